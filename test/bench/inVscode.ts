@@ -36,7 +36,7 @@ export async function run(): Promise<void> {
     writeContext('bench', { url });
     writeContext('other', { url: other });
     const extension = extensions.getExtension('jetstream-backup.jetstream-backup');
-    assert.ok(extension?.isActive === false, 'the extension is active although nobody needed it');
+    assert.ok(extension?.isActive === false, 'the extension was activated before it was needed');
     await extensions.getExtension('vscode.emmet')?.activate();
     await waitUntilIdle();
     await steps.measure('before activation', () => Promise.resolve());

@@ -50,7 +50,7 @@ function compareMessages({ before, after }: BackupObservation, restored: Observe
     const was = before.messages.get(seq) ?? after.messages.get(seq);
     if (was === undefined) {
       // An unknown message is acceptable only if it was published and removed during the backup.
-      if (seq <= before.lastSeq || seq > after.lastSeq) differences.push(`message ${seq} was not there`);
+      if (seq <= before.lastSeq || seq > after.lastSeq) differences.push(`message ${seq} did not exist`);
     } else if (!isDeepStrictEqual(was, message)) {
       differences.push(`message ${seq} is ${describeMessage(message)}, was ${describeMessage(was)}`);
     }
@@ -69,7 +69,7 @@ function compareConsumers({ before, after, inUse, result }: BackupObservation, r
   return [...names].flatMap((name) => {
     const [was, then, is] = [before, after, restored].map(({ consumers }) => consumers.get(name));
     if (is === undefined) return then === undefined ? [] : [`consumer ${name} is missing`];
-    if (was === undefined) return inUse ? [] : [`consumer ${name} was not there`];
+    if (was === undefined) return inUse ? [] : [`consumer ${name} did not exist`];
     if (then === undefined || !isDeepStrictEqual(was, then)) return [];
     if (result.missingConsumers.includes(name)) return checkRecreatedPosition(was, is, restored);
     if (isMovedToFirst(was, is, restored)) return [];
@@ -90,7 +90,7 @@ function checkRecreatedPosition(was: ObservedConsumer, is: ObservedConsumer, res
   const done = unused ? begins : was.ack_floor.stream_seq;
   const expected = Math.max(done, restored.firstSeq - 1);
   const actual = Math.max(is.delivered.stream_seq, restored.firstSeq - 1);
-  return expected === actual ? [] : [`consumer ${was.name} is created anew to go on after ${actual}, not ${expected}`];
+  return expected === actual ? [] : [`consumer ${was.name} was recreated to resume after ${actual}, not ${expected}`];
 }
 
 /**
@@ -163,7 +163,8 @@ export function checkModelRestore(
   found: { all: readonly string[]; unknown: readonly string[] },
 ): string[] {
   if (outcome !== 'restored') return [`restore ${outcome}: ${error?.message}`];
-  if (found.unknown.length > 0 && compared === 'equal' && explained.length === 0) return ['restore is told as equal'];
+  if (found.unknown.length > 0 && compared === 'equal' && explained.length === 0)
+    return ['restore is reported as equal'];
   if (found.all.length > 0 || compared === 'equal') return [];
-  return [`restore is told as ${compared}: ${JSON.stringify({ differences, explained })}`];
+  return [`restore is reported as ${compared}: ${JSON.stringify({ differences, explained })}`];
 }

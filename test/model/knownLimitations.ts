@@ -11,7 +11,7 @@ export interface DifferenceContext {
   target?: NatsServer;
   backedUp: BackupObservation;
   planned?: PlannedStream;
-  told?: StreamRestoreResult;
+  reported?: StreamRestoreResult;
   restored?: ObservedStream;
 }
 
@@ -23,49 +23,49 @@ interface Limitation {
 /** Known server limitations, each matched as narrowly as possible. */
 const limitations: readonly Limitation[] = [
   {
-    name: 'streams in memory are saved from 2.15 on',
+    name: 'backing up memory streams requires 2.15',
     matches: (what, { origin, backedUp }) =>
       /^backup configurationOnly/.test(what) &&
       backedUp.before.config['storage'] === 'memory' &&
       !hasArchiveV2(origin.version),
   },
   {
-    name: 'archives V2 are read from 2.15 on',
+    name: 'reading V2 archives requires 2.15',
     matches: (what, { origin, target }) =>
-      /^refused: .* the archive is of server 2\.15 or later/.test(what) &&
+      /^refused: .* cannot read the archive, which was created by version 2\.15 or later/.test(what) &&
       hasArchiveV2(origin.version) &&
       target !== undefined &&
       !hasArchiveV2(target.version),
   },
   {
-    name: 'tombstones are understood from 2.10 on',
-    matches: (what, { target }) => /^refused: .* holds deletes in a form/.test(what) && target?.version === '2.9.10',
+    name: 'reading tombstones requires 2.10',
+    matches: (what, { target }) => /^refused: .* contains deletion markers/.test(what) && target?.version === '2.9.10',
   },
   {
-    name: 'a stream whose messages are all older than its max_age would be empty at once',
+    name: 'a stream whose messages are all older than its max_age would be emptied immediately',
     matches: (what, { backedUp: { before, inUse } }) =>
-      /^refused: .* so the server would drop all of them at once/.test(what) &&
+      /^refused: .* the server would delete all messages immediately, because max_age/.test(what) &&
       (inUse ||
         [...before.messages.values()].every((message) => mayHaveExpired(message, { ...before, at: Date.now() }))),
   },
   {
-    name: '2.9 does not save sequences of messages that nobody was interested in, which is told',
-    matches: (what, { origin, backedUp: { before, result }, told }) =>
-      /^(last sequence |backup is |consumer \S+: delivered|restore is told as equal)/.test(what) &&
+    name: '2.9 does not save sequences of messages without consumer interest, which is reported',
+    matches: (what, { origin, backedUp: { before, result }, reported }) =>
+      /^(last sequence |backup is |consumer \S+: delivered|restore is reported as equal)/.test(what) &&
       isServer29(origin) &&
       before.messages.size === 0 &&
-      result.differsBecause?.startsWith('the server saved sequence') === true &&
-      (told === undefined || told.explained.some((each) => each.what === 'lastSeq')),
+      /^the server saved \d+ as the last sequence/.test(result.differsBecause ?? '') &&
+      (reported === undefined || reported.explained.some((each) => each.what === 'lastSeq')),
   },
   {
-    name: '2.9 miscounts deletes after some purges, so that removed messages come back, which is told',
+    name: '2.9 miscounts deletes after some purges, so removed messages reappear, which is reported',
     matches: (what, { origin, backedUp: { result } }) =>
-      /^(backup is |message \d+ was not there|consumer \S+: num_pending|restore is told as equal)/.test(what) &&
+      /^(backup is |message \d+ did not exist|consumer \S+: num_pending|restore is reported as equal)/.test(what) &&
       isServer29(origin) &&
-      result.differsBecause?.endsWith('the server did not save which ones') === true,
+      result.differsBecause?.endsWith('the server did not record which') === true,
   },
   {
-    name: 'a limit that was set later may have spared messages, and acts on them when they are restored, as the plan says',
+    name: 'a limit that was added later can remove more messages during a restore, as the plan warns',
     matches: (what, { backedUp: { before }, planned, restored }) => {
       const spared = [...before.messages.keys()].filter((seq) => isOverLimit(seq, before));
       const wasTrimmed = spared.some((seq) => restored?.messages.has(seq) === false);
@@ -75,27 +75,29 @@ const limitations: readonly Limitation[] = [
     },
   },
   {
-    name: 'an interest stream may hold messages that no consumer waits for, until it is restored or its server starts again',
-    matches: (what, { backedUp: { before }, told }) => {
+    name: 'an interest stream may hold messages that no consumer needs until it is restored or its server restarts',
+    matches: (what, { backedUp: { before }, reported }) => {
       const message = before.messages.get(parseMissingSequence(what));
-      const isReported = told?.explained.some(({ because }) => because.includes('no consumer waits for them')) === true;
+      const isReported =
+        reported?.explained.some(({ because }) => because.includes('no consumer needs the removed messages')) === true;
       return (
         message !== undefined && isReported && [...before.consumers.values()].every((each) => isDone(each, message))
       );
     },
   },
   {
-    name: 'consumers may wait for answers to messages that are no more, until they are restored',
-    matches: (what, { told }) => {
+    name: 'consumers can have pending acknowledgments for deleted messages until they are restored',
+    matches: (what, { reported }) => {
       const [, name = '', changed = ''] = /^consumer (\S+): (.*)$/.exec(what) ?? [];
       const fields = changed.split('; ').map((each) => each.split(' ')[0]);
       const isReported = ({ what: named, because }: { what: string; because: string }) =>
-        named === `consumer ${name}: ack pending` && because === 'what it waited for is acknowledged or gone';
+        named === `consumer ${name}: ack pending` &&
+        because === 'its pending messages were acknowledged or no longer exist';
       const allowedFields = ['ack_floor', 'num_ack_pending', 'num_redelivered'];
       return (
         name !== '' &&
         fields.every((field) => allowedFields.includes(field ?? '')) &&
-        told?.explained.some(isReported) === true
+        reported?.explained.some(isReported) === true
       );
     },
   },
@@ -127,5 +129,5 @@ function isOverLimit(seq: number, { config, messages }: ObservedStream): boolean
 
 /** Returns the name of the known limitation that explains a difference, or undefined if the difference is a bug. */
 export function findKnownLimitation(what: string, context: DifferenceContext): string | undefined {
-  return limitations.find(({ matches: holds }) => holds(what, context))?.name;
+  return limitations.find(({ matches }) => matches(what, context))?.name;
 }

@@ -121,7 +121,8 @@ async function backUp(
   for (const [index, stream] of streams.entries()) {
     const reported = result.streams.find(({ name }) => name === stream.stream);
     const [was, is] = [before[index], after[index]];
-    if (reported === undefined || was === undefined || is === undefined) throw new Error(`${stream.stream} is gone`);
+    if (reported === undefined || was === undefined || is === undefined)
+      throw new Error(`${stream.stream} does not exist`);
     const observation = { before: was, after: is, inUse, result: reported };
     report.backups += 1;
     if (!isQuiet(observation)) report.live += 1;
@@ -160,7 +161,7 @@ async function restoreTo(
         target,
         backedUp: observation,
         planned,
-        told: reported,
+        reported,
         ...(restored === undefined ? {} : { restored }),
       };
       if (planned.action === 'refused') {
@@ -169,7 +170,7 @@ async function restoreTo(
         continue;
       }
       report.restores += 1;
-      const all = restored === undefined ? ['it is not there'] : differencesOf(observation, restored);
+      const all = restored === undefined ? ['the stream does not exist'] : differencesOf(observation, restored);
       const unknown = all.filter((what) => findKnownLimitation(what, context) === undefined);
       recordFaults(report, where, [...unknown, ...checkModelRestore(reported, { all, unknown })], history, context);
       await client.sendRequest(`STREAM.DELETE.${reported.name}`);

@@ -118,9 +118,7 @@ function findRestoreProblem(
     return compared === 'differs' ? undefined : problem;
   }
   const exists = observed.after.has(name) && !isForeign;
-  return exists && leftBehind === 'nothing'
-    ? `${outcome}, nothing is said to be left, and the server has it`
-    : undefined;
+  return exists && leftBehind === 'nothing' ? `${outcome}, no leftover is reported, but the stream exists` : undefined;
 }
 
 /**
@@ -134,14 +132,14 @@ export function compareStreamCopy(
   mayLack: readonly string[],
 ): string | undefined {
   const old = before.get(name);
-  if (old === undefined) return 'nobody made such a stream';
-  if (copy === undefined) return 'it is not there';
+  if (old === undefined) return 'no client created this stream';
+  if (copy === undefined) return 'the stream does not exist';
   const now = after.get(name) ?? old;
   const missing = [...old.messages].filter(([seq, hash]) => now.messages.has(seq) && copy.messages.get(seq) !== hash);
   if (missing.length > 0) return `${missing.length} of ${old.messages.size} messages are missing or changed`;
   const newest = Math.max(0, ...old.messages.keys());
   const unexpected = [...copy.messages].filter(([seq, hash]) => seq <= newest && old.messages.get(seq) !== hash);
-  if (unexpected.length > 0) return `${unexpected.length} messages are there that were deleted`;
+  if (unexpected.length > 0) return `${unexpected.length} deleted messages reappeared`;
   for (const [consumer, floor] of old.consumers) {
     const copied = copy.consumers.get(consumer);
     if (copied === undefined && !mayLack.includes(consumer)) return `consumer ${consumer} is missing`;

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs';
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -22,6 +22,7 @@ import { Deployment } from './deployment';
 import { context, Run } from './run';
 import { sizeOf, type PlannedFault, type Scenario } from './scenario';
 import {
+  foldersIn,
   hashFiles,
   checkNoTemporaryFolders,
   checkEarlierSets,
@@ -104,7 +105,7 @@ class ScenarioRunner {
       findings.push(...checkEarlierSets(earlier));
       return {
         injectedFaults: this.happened,
-        summaries: this.runs.map(({ summary: said }) => said),
+        summaries: this.runs.map(({ summary }) => summary),
         findings,
         endSeconds: this.firstAt === undefined ? 0 : ((this.runs[0]?.endedAt ?? 0) - this.firstAt) / 1000,
         messages: this.runs.flatMap(({ engine }) => engine.messages),
@@ -194,6 +195,6 @@ class ScenarioRunner {
   }
 
   private sets(): string[] {
-    return readdirSync(this.contextFolder).map((name) => join(this.contextFolder, name));
+    return foldersIn(this.contextFolder).map((name) => join(this.contextFolder, name));
   }
 }

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { catalogFolderName } from '../../src/engine/backupSet/layout/layout';
 import { findAbandonedSets } from '../../src/engine/backupSet/read/abandonedSets';
 import { eventually } from '../support/eventually';
 import type { Finding } from './finding';
@@ -22,7 +23,7 @@ export function checkEarlierSets(earlier: ReadonlyMap<string, ReadonlyMap<string
     const now = existsSync(folder) ? hashFiles(folder) : new Map<string, string>();
     const changed = [...before].filter(([path, hash]) => now.get(path) !== hash).map(([path]) => path);
     const same = changed.length === 0 && now.size === before.size;
-    return same ? [] : [{ broken: 'lost set', text: `${folder} changed: ${changed.join(', ') || 'files came'}` }];
+    return same ? [] : [{ broken: 'lost set', text: `${folder} changed: ${changed.join(', ') || 'files were added'}` }];
   });
 }
 
@@ -39,7 +40,7 @@ export function checkFinishedSets(contextFolder: string): Finding[] {
       const { files } = JSON.parse(readFileSync(manifestPath, 'utf8')) as { files: { path: string; sha256: string }[] };
       const hashes = hashFiles(folder);
       const wrong = files.filter(({ path, sha256 }) => hashes.get(join(path)) !== sha256).map(({ path }) => path);
-      return wrong.length === 0 ? [] : [{ broken: 'lost set', text: `${folder} is not whole: ${wrong.join(', ')}` }];
+      return wrong.length === 0 ? [] : [{ broken: 'lost set', text: `${folder} is damaged: ${wrong.join(', ')}` }];
     });
 }
 
@@ -52,7 +53,7 @@ export async function checkNoTemporaryFolders(contextFolder: string): Promise<Fi
     });
     return [];
   } catch (error) {
-    return [{ broken: 'left-over', text: `while its owner lives: ${(error as Error).message}` }];
+    return [{ broken: 'left-over', text: `while its process is running: ${(error as Error).message}` }];
   }
 }
 
@@ -64,8 +65,9 @@ export async function checkAbandonedSetsOffered(backupFolder: string, contextFol
   return hidden.length === 0 ? [] : [{ broken: 'left-over', text: `not offered for removal: ${hidden.join(', ')}` }];
 }
 
-function foldersIn(folder: string): string[] {
-  return existsSync(folder) ? readdirSync(folder) : [];
+/** Lists the entries of a context folder, except for the catalog. */
+export function foldersIn(folder: string): string[] {
+  return existsSync(folder) ? readdirSync(folder).filter((name) => name !== catalogFolderName) : [];
 }
 
 function sha256(path: string): string {

@@ -64,18 +64,18 @@ async function runAndReport(scenario: Scenario, tally: Tally, isStopped: () => b
     const outcome = await runScenario(scenario);
     if (isStopped()) return;
     tally.add(outcome);
-    const { injectedFaults: happened, summaries: said, findings, messages, crash } = outcome;
-    lines.push(`[${describeFaults(happened) || 'too late'}]  ${said.join(' | ')}`);
-    if (crash !== undefined) lines.push(`  the server ended by itself: ${crash}`);
+    const { injectedFaults: happened, summaries, findings, messages, crash } = outcome;
+    lines.push(`[${describeFaults(happened) || 'too late'}]  ${summaries.join(' | ')}`);
+    if (crash !== undefined) lines.push(`  the server crashed: ${crash}`);
     for (const { broken, text } of findings) lines.push(`  !! ${broken}: ${text}`);
     // Print the details of a failure without an injected fault, even though it was reported correctly. The usual cause
     // is an overloaded machine.
-    const withoutCause = happened.every(({ what }) => what === 'nothing') && /failed|timeout/.test(said.join());
+    const withoutCause = happened.every(({ what }) => what === 'nothing') && /failed|timeout/.test(summaries.join());
     if (findings.length > 0 || withoutCause) lines.push(...messages.map((message) => `     ${message}`));
   } catch (error) {
     if (isStopped()) return;
     tally.addHarnessError();
-    lines.push(`could not be played: ${error instanceof Error ? error.stack : String(error)}`);
+    lines.push(`could not be run: ${error instanceof Error ? error.stack : String(error)}`);
   }
   const seconds = ((performance.now() - begin) / 1000).toFixed(0);
   console.log(`${scenario.seed}  ${describeScenario(scenario)}, ${seconds} s  ${lines.join('\n')}`);

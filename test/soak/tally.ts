@@ -19,8 +19,8 @@ export class Tally {
   private longest = { seconds: 0, after: 'nothing' };
   private readonly broken = new Map<ViolationKind, number>(columns.map((column) => [column, 0]));
 
-  add({ injectedFaults: happened, summaries: said, findings, endSeconds, crash }: Outcome): void {
-    this.runs += said.length;
+  add({ injectedFaults: happened, summaries, findings, endSeconds, crash }: Outcome): void {
+    this.runs += summaries.length;
     this.faults += happened.filter(({ what }) => what !== 'nothing').length;
     if (crash !== undefined) this.crashes += 1;
     for (const { broken } of findings) this.broken.set(broken, (this.broken.get(broken) ?? 0) + 1);
@@ -44,8 +44,8 @@ export class Tally {
       ['faults', this.faults],
       ...this.broken,
       ['longest end', `${this.longest.seconds.toFixed(1)} s after: ${this.longest.after}`],
-      ['servers that ended by themselves', this.crashes],
-      ['scenarios that could not be played', this.harnessErrors],
+      ['server crashes', this.crashes],
+      ['scenarios that could not be run', this.harnessErrors],
     ];
     const width = Math.max(...rows.map(([name]) => name.length));
     return rows.map(([name, value]) => `${name.padEnd(width)}  ${value}`).join('\n');

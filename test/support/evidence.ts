@@ -24,7 +24,7 @@ export function reportOnFailure(name: string, reportState: StateReporter): () =>
 /** Collects the state of all registered resources concurrently. */
 export function gatherEvidence(): Promise<string> {
   const texts = [...resources].map(async ([reportState, name]) => {
-    const timeout = delay(reportTimeoutMs, 'it did not tell its state in time', { ref: false });
+    const timeout = delay(reportTimeoutMs, 'the state request timed out', { ref: false });
     const text = await Promise.race([Promise.resolve().then(reportState), timeout]).catch(
       (error: Error) => error.message,
     );

@@ -34,7 +34,7 @@ export function injectFaultSync(call: string, target: string | number): void {
 
 function applyEffectSync(call: string, { effect, state }: NonNullable<ReturnType<typeof matchFault>>): void {
   if (effect === 'hook') {
-    if (isMainThread) throw new Error(`${call} holds the thread of the test, which has no time for a hook then`);
+    if (isMainThread) throw new Error(`${call} blocks the test's thread, so a hook cannot run`);
     const channel = new BroadcastChannel(hookChannel);
     channel.postMessage(call);
     state.waitForHook();

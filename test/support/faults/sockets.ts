@@ -26,7 +26,7 @@ export function interceptSockets(): void {
     (original) =>
       function (...args) {
         if (args[0] === 'data' && injectSocketFault(this as Socket, 'data') !== undefined) {
-          throw new Error('only a relay can hold up what is read');
+          throw new Error('only a relay can delay reads');
         }
         return args[0] === 'data' && (this as Socket).destroyed ? false : original.apply(this, args);
       },
@@ -41,7 +41,7 @@ export function interceptSockets(): void {
 function injectSocketFault(socket: Socket, call: string): number | undefined {
   const effect = matchFault(call, socket.remotePort ?? 0)?.effect;
   if (effect === undefined) return undefined;
-  if (effect === 'hook') throw new Error('a socket has no hook: let a relay tell what has passed');
+  if (effect === 'hook') throw new Error('sockets do not support hooks: use a relay to observe traffic');
   if ('lateMs' in effect) return effect.lateMs;
   socket.destroy(systemError(effect.fail, call));
   return undefined;

@@ -189,11 +189,11 @@ class MutationChecker {
       jsm = await this.nc.jetstreamManager();
       const rejection = await restoreRaw(this.nc, { ...archive, bytes: await this.prepareForServer(archive, summary) });
       if (rejection !== undefined)
-        return unpredictableRejection.test(rejection) ? undefined : `whole, but refused: ${rejection}`;
+        return unpredictableRejection.test(rejection) ? undefined : `intact, but rejected: ${rejection}`;
       return await compareRestored(jsm, archive.config.name, summary);
     } catch (error) {
       this.isResponding = false;
-      return `whole, but the server did not answer: ${(error as Error).message}\n${this.server.log().slice(-500)}`;
+      return `intact, but the server did not respond: ${(error as Error).message}\n${this.server.log().slice(-500)}`;
     } finally {
       await jsm?.streams.delete(archive.config.name).catch(() => false);
     }

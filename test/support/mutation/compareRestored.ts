@@ -17,7 +17,7 @@ export async function compareRestored(
   const { state } = await jsm.streams.info(stream);
   const { messages, firstSeq, lastSeq, exact } = summary;
   const first = lastSeq === 0n && state.first_seq === 1 ? 0 : state.first_seq;
-  if (!exact && state.messages > messages) return `told at most ${messages} messages, found ${state.messages}`;
+  if (!exact && state.messages > messages) return `expected at most ${messages} messages, found ${state.messages}`;
   // A server may report a position before the first message as any earlier sequence, so normalize it.
   const formatPosition = (consumer: number, seq: number) => `${consumer}/${Math.max(seq, state.first_seq - 1)}`;
   const expected = [
@@ -32,7 +32,7 @@ export async function compareRestored(
   });
   const found = [...(exact ? [state.messages, first] : []), state.last_seq, consumers.sort()];
   if (JSON.stringify(expected) !== JSON.stringify(found))
-    return `told ${JSON.stringify(expected)}, found ${JSON.stringify(found)}`;
+    return `expected ${JSON.stringify(expected)}, found ${JSON.stringify(found)}`;
   if (!exact || state.last_seq - state.first_seq > maxSequencesToRead) return undefined;
   let read = 0;
   for (let seq = state.first_seq; seq <= state.last_seq; seq++) {

@@ -42,8 +42,8 @@ export function schemaFields(kind: ConfigurationKind): Map<string, SchemaObject>
 
 /** Returns whether nats-server 2.`minor` supports a field, according to the field's description. */
 export function isKnownTo(minor: number, description: string): boolean {
-  const since = Number(/Server 2\.(\d+) and later\.$/.exec(description)?.[1] ?? 9);
-  const until = Number(/Servers up to 2\.(\d+)\.$/.exec(description)?.[1] ?? Infinity);
+  const since = Number(/Requires server 2\.(\d+) or later\.$/.exec(description)?.[1] ?? 9);
+  const until = Number(/Supported up to server 2\.(\d+)\.$/.exec(description)?.[1] ?? Infinity);
   return minor >= since && minor <= until;
 }
 

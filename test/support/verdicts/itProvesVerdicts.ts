@@ -89,8 +89,8 @@ function fieldsInTable(kind: ConfigurationKind, version: string): string[] {
 function formatMismatches(mismatches: Mismatch[]): string {
   return mismatches
     .map(
-      ({ field, change, foreseen, found }) =>
-        `${field}: ${change.slice(0, 1500)}\n    foreseen: ${foreseen}\n    found:    ${found}`,
+      ({ field, change, predicted, found }) =>
+        `${field}: ${change.slice(0, 1500)}\n    predicted: ${predicted}\n    found:     ${found}`,
     )
     .join('\n');
 }

@@ -12,7 +12,7 @@ type TestedServer = Pick<RuleContext, 'version' | 'clustered'>;
 
 const knownDifferences: KnownDifference[] = [
   {
-    reason: 'a cluster looks for servers with the tags of a placement only when it places a stream, as the plan says',
+    reason: 'a cluster checks placement tags only when it places a stream, as the plan warns',
     appliesTo: ({ clustered }) => clustered,
     matches: ({ found }) => found.includes('no suitable peers for placement'),
   },
@@ -20,11 +20,11 @@ const knownDifferences: KnownDifference[] = [
 
 /** Filters out the known mismatches, and adds one for each known difference that no longer occurs. */
 export function unknownDifferences(mismatches: readonly Mismatch[], server: TestedServer): Mismatch[] {
-  const known = knownDifferences.filter(({ appliesTo: holds }) => holds(server));
-  const obsolete = known.filter(({ matches: isOne }) => !mismatches.some(isOne));
+  const known = knownDifferences.filter(({ appliesTo }) => appliesTo(server));
+  const obsolete = known.filter(({ matches }) => !mismatches.some(matches));
   return [
-    ...mismatches.filter((each) => !known.some(({ matches: isOne }) => isOne(each))),
-    ...obsolete.map(({ reason: change }) => ({ field: 'known', change, foreseen: 'a difference', found: 'none' })),
+    ...mismatches.filter((each) => !known.some(({ matches }) => matches(each))),
+    ...obsolete.map(({ reason: change }) => ({ field: 'known', change, predicted: 'a difference', found: 'none' })),
   ];
 }
 

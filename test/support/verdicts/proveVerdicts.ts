@@ -47,7 +47,7 @@ export interface VerdictCase {
 export interface Mismatch {
   field: string;
   change: string;
-  foreseen: string;
+  predicted: string;
   found: string;
 }
 
@@ -307,7 +307,7 @@ export class PredictionChecker {
   }
 
   private mismatch(field: string, change: string, predicted: string, found: string): void {
-    this.mismatches.push({ field, change, foreseen: predicted, found });
+    this.mismatches.push({ field, change, predicted, found });
   }
 
   private async put(

@@ -25,18 +25,18 @@ describe('the Recovery view badge', () => {
 
   it('counts streams that need attention or are overdue for a backup, each only once', () => {
     assert.equal(recoveryBadge(undefined, overdue({ shop: [] })), undefined);
-    assert.deepEqual(recoveryBadge(shown, overdue({})), { value: 1, tooltip: '1 stream of shop to see to' });
+    assert.deepEqual(recoveryBadge(shown, overdue({})), { value: 1, tooltip: '1 stream in shop needing attention' });
     assert.deepEqual(recoveryBadge(shown, overdue({ shop: ['LOST', 'WELL'], prod: ['LOST', 'B'] })), {
       value: 4,
       tooltip:
-        '1 stream of shop to see to, 1 other stream of shop overdue for a backup, 2 streams of prod overdue for a backup',
+        '1 stream in shop needing attention, 1 other stream in shop overdue for a backup, 2 streams in prod overdue for a backup',
     });
   });
 
   it('does not count the results of a simulation', () => {
     const simulated = { ...shown, supposed: ['n1'] };
     assert.equal(recoveryBadge(simulated, overdue({})), undefined);
-    const tooltip = '2 streams of shop overdue for a backup';
+    const tooltip = '2 streams in shop overdue for a backup';
     assert.deepEqual(recoveryBadge(simulated, overdue({ shop: ['LOST', 'WELL'] })), { value: 2, tooltip });
   });
 });

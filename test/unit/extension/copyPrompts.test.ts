@@ -6,11 +6,11 @@ describe('CopyPrompts', () => {
   it('restores nothing if the backup of the stream is incomplete', async () => {
     const error = { code: 'timeout', message: 'The backup lacks consumer OFFLINE.' };
     const saved = { directory: '/sets/1', streams: [{ name: 'ORDERS', outcome: 'backedUp', error }] };
-    const copies = { through: (_: unknown, use: (backup: typeof saved) => Promise<unknown>) => use(saved) };
+    const copies = { withTemporaryBackup: (_: unknown, use: (backup: typeof saved) => Promise<unknown>) => use(saved) };
     const restoreAs = mock.fn();
     const prompts = new CopyPrompts(copies as never, {} as never, {} as never, { restoreAs } as never);
     const copied = prompts.copyAs({ from: 'prod', to: 'spare', stream: 'ORDERS' }, { overrides: {}, renameTo: 'COPY' });
-    await assert.rejects(copied, { code: 'timeout', message: `${error.message} Nothing of prod was copied.` });
+    await assert.rejects(copied, { code: 'timeout', message: `${error.message} Nothing was copied from prod.` });
     assert.equal(restoreAs.mock.callCount(), 0);
   });
 });

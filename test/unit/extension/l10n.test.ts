@@ -42,11 +42,11 @@ describe("the extension's strings", () => {
     const problems = {
       "show('Remove')": "'Remove' is outside of t",
       "t('See {0}', `${name} is gone`)": '`${name} is gone` is outside of t',
-      't(`Remove ${name}`)': 'the message of t is not written out',
+      't(`Remove ${name}`)': 'the message passed to t is not a string literal',
       "t('{0} of {1}', name)": 'placeholders and values differ',
       "t('Remove {1}', name)": 'placeholders and values differ',
       "t('Remove', name)": 'placeholders and values differ',
-      'countOf(2, kind)': 'the noun of countOf is not written out',
+      'countOf(2, kind)': 'the noun passed to countOf is not a string literal',
       "import { joinNames } from '../engine'": 'import joinNames from ui/format',
     };
     for (const [code, problem] of Object.entries(problems)) {

@@ -30,7 +30,7 @@ describe('messagesText', () => {
       '    one',
       '',
     ]);
-    assert.deepEqual((await linesOf([])).slice(1), ['', 'There are none here.', '']);
+    assert.deepEqual((await linesOf([])).slice(1), ['', 'No messages found.', '']);
   });
 
   it('pretty-prints JSON without changing its content', async () => {

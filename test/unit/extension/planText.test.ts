@@ -42,12 +42,12 @@ describe('planText', () => {
       'Plan for context prod: cluster east as user app, which has 1 stream (nats-server 2.15.2)',
       'From config',
       '',
-      '1 to update, 1 refused. Nothing has been sent.',
+      '1 to update, 1 rejected. Nothing has been sent.',
       '',
-      'Refused by the server: not sent (1)',
+      'Rejected by the server: not sent (1)',
       '  stream KV',
       '      storage  "file" → "memory"',
-      '          refused: Never.',
+      '          rejected: Never.',
       '',
       'Update (1)',
       '  stream ORDERS',
@@ -62,27 +62,27 @@ describe('planText', () => {
     const losing = change('ORDERS', { action: 'update', changes: [age], deletes });
     const [, , , summary, first, , title, kept] = lines(page([change('A', { action: 'update' }), losing]));
     assert.equal(summary, '2 to update. Nothing has been sent.');
-    assert.equal(first, '⚠ DELETES 400 messages of ORDERS.');
+    assert.equal(first, '⚠ DELETES 400 messages from ORDERS.');
     assert.deepEqual([title, kept], ['Update (2)', '  stream ORDERS']);
-    assert.deepEqual(lines(page([losing], { state: 'cancelled' })).slice(3, 5), ['Cancelled. Nothing was sent.', '']);
+    assert.deepEqual(lines(page([losing], { state: 'cancelled' })).slice(3, 5), ['Canceled. Nothing was sent.', '']);
     const off = lines(page([{ ...losing, action: 'differs' }]));
     assert.ok(!off.join().includes('DELETES'));
     assert.ok(off.includes('      ⚠ Would delete 400 messages: max_msgs 100 is below 500'));
   });
 
   it('reports which changes the server has validated, and why others were not validated', () => {
-    const unasked = ['Asking about stream A: no permission.'];
-    const asked = (questions: number, more: Partial<PlannedChange>, reasons: string[] = []) => {
+    const failures = ['Validating the configuration of stream A: no permission.'];
+    const validationLines = (questions: number, more: Partial<PlannedChange>, reasons: string[] = []) => {
       const shown = page([change('A', { action: 'create', ...more })]);
       const plan = { ...shown.plan, asked: { questions, unasked: reasons } };
       return lines({ ...shown, plan }).slice(4, -4);
     };
-    assert.deepEqual(asked(2, { judgedBy: 'server' }), [
-      'The server has checked what changes; its figures count that as 2 API errors.',
+    assert.deepEqual(validationLines(2, { judgedBy: 'server' }), [
+      'The server has validated the changes. This adds 2 API errors to its statistics.',
     ]);
-    assert.deepEqual(asked(1, { judgedBy: 'unknown' }, unasked), [
-      'The server checks 1 change only when it is sent.',
-      '  Asking about stream A: no permission.',
+    assert.deepEqual(validationLines(1, { judgedBy: 'unknown' }, failures), [
+      'The server can validate 1 change only when it is sent.',
+      '  Validating the configuration of stream A: no permission.',
     ]);
   });
 
@@ -91,7 +91,7 @@ describe('planText', () => {
       change('ORDERS', { action: 'update', deletes: { messages, exact, reason: 'so' }, ...more });
     const ofConsumer = losing(5, false, { kind: 'consumer', consumer: 'NEW' });
     const text = lines(page([losing(400, true), ofConsumer]));
-    assert.ok(text.includes('⚠ DELETES about 405 messages of ORDERS.'), text.join('\n'));
+    assert.ok(text.includes('⚠ DELETES about 405 messages from ORDERS.'), text.join('\n'));
     assert.ok(text.includes('      ⚠ DELETES about 5 messages: so'), text.join('\n'));
   });
 
@@ -110,7 +110,7 @@ describe('planText', () => {
     assert.equal(shown.filter((line) => line.includes('max_age')).length, 1);
     assert.deepEqual(shown.slice(5, 10), [
       'Update (300)',
-      '  The same in 299 streams:',
+      '  Identical for 299 streams:',
       '      max_age  0 → 86400000000000',
       '          (unlimited → 24 h)',
       '    S000, S001, S002, S003, S004, S005, S006,',
@@ -130,19 +130,19 @@ describe('planText', () => {
   it('shows what a retry would do after an attempt that changed nothing, and hides the failure during the retry', () => {
     const deletes = { messages: 400, exact: true, reason: 'max_msgs 100 is below 500' };
     const planned = [change('ORDERS', { action: 'update', changes: [age], deletes })];
-    const error = { code: 'serverError', message: 'The server says no.' } as const;
+    const error = { code: 'serverError', message: 'The server rejected the request.' } as const;
     const failed = [{ kind: 'stream', stream: 'ORDERS', action: 'update', error }] as const;
     const result: RestoreConfigurationResult = { plan: [], problems: [], applied: [], failed: [...failed] };
     const after = (state: PlanPage['state']) => lines(page(planned, { state, result })).slice(3, 5);
-    const deleting = '⚠ DELETES 400 messages of ORDERS.';
-    assert.deepEqual(after('open'), ['Nothing was changed: 1 failed. Apply tries it again.', deleting]);
-    assert.deepEqual(after('decided'), ['1 to update. Waiting for a confirmation; nothing has been sent.', deleting]);
+    const deleting = '⚠ DELETES 400 messages from ORDERS.';
+    assert.deepEqual(after('open'), ['Nothing was changed: 1 failed. Choose Apply to try again.', deleting]);
+    assert.deepEqual(after('decided'), ['1 to update. Waiting for confirmation. Nothing has been sent.', deleting]);
     assert.deepEqual(after('applying'), ['Applying: 1 to update …', deleting]);
-    assert.equal(after('cancelled')[0], 'Cancelled. Nothing was changed.');
+    assert.equal(after('cancelled')[0], 'Canceled. Nothing was changed.');
   });
 
   it('shows the outcome of each change after the plan is applied', () => {
-    const error = { code: 'serverError', message: 'The server says no.' } as const;
+    const error = { code: 'serverError', message: 'The server rejected the request.' } as const;
     const done = { kind: 'stream', stream: 'B', action: 'update', differences: [] } as const;
     const dropped = { field: 'max_age', sent: 5, returned: 0 };
     const result: RestoreConfigurationResult = {
@@ -156,11 +156,11 @@ describe('planText', () => {
     const shown = page([...planned, change('C', { action: 'update' })], { state: 'applied', result });
     assert.deepEqual(lines(shown).slice(3), [
       'Applied: 1 updated, 1 failed, 1 not sent.',
-      'The configuration as it was before is in undo/1.',
+      'The previous configuration is saved in undo/1.',
       '',
       'Failed (1)',
       '  stream A',
-      '      The server says no.',
+      '      The server rejected the request.',
       '',
       'Updated (1)',
       '  stream B',
@@ -173,14 +173,14 @@ describe('planText', () => {
   });
 
   it('explains why nothing was changed and offers a retry', () => {
-    const error = { code: 'serverError', message: 'The server says no.' } as const;
+    const error = { code: 'serverError', message: 'The server rejected the request.' } as const;
     const result: RestoreConfigurationResult = {
       ...{ plan: [], problems: [], applied: [] },
       failed: [{ kind: 'stream', stream: 'A', action: 'create', error }],
     };
     const text = lines(page([change('A', { action: 'create' })], { result }));
-    assert.equal(text[3], 'Nothing was changed: 1 failed. Apply tries it again.');
-    assert.ok(text.includes('      The server says no.'), text.join('\n'));
+    assert.equal(text[3], 'Nothing was changed: 1 failed. Choose Apply to try again.');
+    assert.ok(text.includes('      The server rejected the request.'), text.join('\n'));
   });
 
   it('lists each source backup with the streams taken from it', () => {
@@ -190,8 +190,8 @@ describe('planText', () => {
       return { path: `/w/${day}`, set: set(day), streams: index === 0 ? ['A'] : ['B', 'C', 'D', 'E'] };
     });
     const from = (lines(shown)[1] ?? '').replace(/\d\d:00:00/g, 'noon');
-    const first = 'From the backup of prod of 2026-11-23 noon (A); ';
-    assert.equal(from, `${first}the backup of prod of 2026-11-24 noon (B, C, D and 1 more)`);
+    const first = 'From the backup of prod taken at 2026-11-23 noon (A); ';
+    assert.equal(from, `${first}the backup of prod taken at 2026-11-24 noon (B, C, D and 1 more)`);
   });
 
   it('lists unusable files before the changes', () => {
@@ -216,9 +216,9 @@ describe('formatting a changed value', () => {
 
   it('shows only the added and removed items of a long list', () => {
     const without = subjects.filter((subject) => subject !== 'orders.7');
-    assert.equal(shown(subjects, without), '1,000 → 999 values, without "orders.7"');
-    assert.match(shown([], subjects), /^0 → 1,000 values, with "orders.0", "orders.1", "orders.2" and 997 more$/);
-    assert.equal(shown(subjects, [...subjects].reverse()), '1,000 → 1,000 values, in another order');
+    assert.equal(shown(subjects, without), '1,000 → 999 values, removing "orders.7"');
+    assert.match(shown([], subjects), /^0 → 1,000 values, adding "orders.0", "orders.1", "orders.2" and 997 more$/);
+    assert.equal(shown(subjects, [...subjects].reverse()), '1,000 → 1,000 values, reordered');
   });
 
   it('shows only the differing part of a long string', () => {

@@ -17,14 +17,17 @@ describe('describeProgress', () => {
   it('shows the rate and remaining time only while data is being transferred', () => {
     const known = '99 % · 99 KiB of 100 KiB';
     assert.equal(describeProgress(run('upload')), `${known} · 2.0 KiB/s · 1 s left · Uploading ORDERS`);
-    assert.equal(describeProgress(run('upload'), 12), `${known} · Uploading ORDERS, nothing new for 12 s`);
-    assert.equal(describeProgress(run('recover')), `${known} · The server recovers ORDERS`);
-    assert.equal(describeProgress(run('recover'), 600), `${known} · The server recovers ORDERS for 10 min`);
+    assert.equal(describeProgress(run('upload'), 12), `${known} · Uploading ORDERS, no progress for 12 s`);
+    assert.equal(describeProgress(run('recover')), `${known} · Waiting for the server to recover ORDERS`);
+    assert.equal(
+      describeProgress(run('recover'), 600),
+      `${known} · Waiting for the server to recover ORDERS for 10 min`,
+    );
   });
 
   it('shows the remaining phase after all streams have finished', () => {
     const flushing = { ...run('flush'), streamsDone: 10_000, streamsTotal: 10_000, total: 0, active: [] };
-    assert.equal(describeProgress(flushing, 5), '100 % · 10,000 of 10,000 streams · Writing to the disk for 5 s');
+    assert.equal(describeProgress(flushing, 5), '100 % · 10,000 of 10,000 streams · Writing to disk for 5 s');
   });
 
   it('shows 50% after half of many small streams, regardless of their bytes', () => {

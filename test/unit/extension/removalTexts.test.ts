@@ -13,11 +13,11 @@ describe('the messages for a deletion', () => {
   it('count the deleted messages and name the backup of a stream whose outcome is unknown', () => {
     const streams: RemovedFrom[] = [
       { name: 'A', outcome: 'removed', messages: 0, savedIn: '/a' },
-      { name: 'B', outcome: 'unknown', savedIn: '/b', error: { code: 'timeout', message: 'No answer.' } },
+      { name: 'B', outcome: 'unknown', savedIn: '/b', error: { code: 'timeout', message: 'No response.' } },
     ];
     assert.equal(
       summarizeRemoval({ kind: 'messages' }, { streams, seconds: 1 }),
-      'Deleted 0 messages of A. No answer. What was there is in /a and /b.',
+      'Deleted 0 messages from A. No response. The original data was backed up to /a and /b.',
     );
   });
 });

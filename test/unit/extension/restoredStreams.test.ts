@@ -14,11 +14,11 @@ describe('restoredStreams', () => {
       requests += 1;
       return Promise.reject(new BackupError(code, 'It cannot be read.'));
     });
-    return { asked: requests, told: streams.length };
+    return { requests, reported: streams.length };
   }
 
   it('queries streams in limited batches and stops if the server does not respond', async () => {
-    assert.deepEqual(await withFailures('timeout'), { asked: 32, told: 1000 });
+    assert.deepEqual(await withFailures('timeout'), { requests: 32, reported: 1000 });
   });
 
   it('queries the remaining streams if only one times out', async () => {
@@ -35,6 +35,6 @@ describe('restoredStreams', () => {
   });
 
   it('queries every stream even if some no longer exist', async () => {
-    assert.deepEqual(await withFailures('streamNotFound'), { asked: 1000, told: 1000 });
+    assert.deepEqual(await withFailures('streamNotFound'), { requests: 1000, reported: 1000 });
   });
 });

@@ -14,7 +14,7 @@ describe('the restore result document', () => {
   const page = async (streams: ResultPage['streams'], lacking: StreamRestoreResult[] = []) =>
     (
       await resultPageText({
-        ...{ context: 'prod', from: 'the backup of prod of yesterday', at: new Date(2026, 10, 23, 12) },
+        ...{ context: 'prod', from: 'the latest backup of prod', at: new Date(2026, 10, 23, 12) },
         streams,
         lacking,
       } as ResultPage)
@@ -22,25 +22,25 @@ describe('the restore result document', () => {
 
   it('names the source backup, then describes each stream', async () => {
     const lines = await page([restored('A'), restored('B', { restoredAs: 'COPY' })]);
-    assert.equal(lines[0], 'Restored into context prod, 2026-11-23 12:00:00, from the backup of prod of yesterday.');
+    assert.equal(lines[0], 'Restored to context prod at 2026-11-23 12:00:00 from the latest backup of prod.');
     assert.deepEqual(
       lines.filter((line) => line.startsWith('Information')),
-      ['Information for Stream A', 'Information for Stream COPY, in the backup B'],
+      ['Information for Stream A', 'Information for Stream COPY, named B in the backup'],
     );
   });
 
   it('starts with the number of streams that match the backup, and lists those that differ or were not restored', async () => {
-    assert.equal((await page([restored('A'), restored('B')]))[2], 'Equal to the backup: 2 streams.');
+    assert.equal((await page([restored('A'), restored('B')]))[2], 'Matches the backup: 2 streams.');
     const lacking = [
       restored('C', { outcome: 'cancelled' }).result,
       restored('D', { outcome: 'failed', error: { code: 'stalled', message: 'It stalled.' } }).result,
     ];
     const lines = await page([restored('A'), restored('B', { compared: 'notCompared' })], lacking);
     assert.deepEqual(lines.slice(1, lines.indexOf('Information for Stream A')).filter(Boolean), [
-      'Only 1 of 4 streams restored and equal to the backup.',
+      'Only 1 of 4 streams restored and verified against the backup.',
       'Restored, but different or not compared: B.',
       'Not restored:',
-      '  C: cancelled',
+      '  C: canceled',
       '  D: It stalled.',
     ]);
   });
@@ -48,7 +48,9 @@ describe('the restore result document', () => {
   it('uses the singular for a count of one', async () => {
     const differences = [{ what: 'messages', expected: '2', actual: '1' }];
     const lines = await page([restored('A'), restored('B', { compared: 'differs', differences })]);
-    assert.ok(lines.includes('Equal to the backup: messages, bytes, sequences, 1 consumer and where they stand.'));
+    assert.ok(
+      lines.includes('Matches the backup: messages, bytes, sequences and 1 consumer, including consumer positions.'),
+    );
     assert.ok(lines.includes('Compared with the backup: 1 difference.'));
   });
 });

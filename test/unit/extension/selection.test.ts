@@ -62,7 +62,10 @@ describe('selectionOf', () => {
     const rows = [{ context: 'prod', stream: 'A' }, { context: 'test' }];
     const selection = selectionOf([rows[0], rows]);
     assert.deepEqual(selection.contexts, [{ context: 'prod', streams: ['A'] }, { context: 'test' }]);
-    assert.throws(() => onlyContext(selection), { code: 'invalidOption', message: /prod, test\. Select rows of one/ });
+    assert.throws(() => onlyContext(selection), {
+      code: 'invalidOption',
+      message: /\(prod, test\)\. Select items from a single context/,
+    });
     assert.equal(onlyContext(selectionOf([rows[1]])), 'test');
   });
 

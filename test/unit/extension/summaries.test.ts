@@ -7,7 +7,7 @@ import { shortenNotification } from '../../../src/extension/ui/shortenNotificati
 
 const displayPath = (path: string) => path;
 const many = <T>(count: number, make: (name: string) => T) => Array.from({ length: count }, (_, id) => make(`S${id}`));
-const cancelError = (name: string) => ({ code: 'cancelled', message: `The run of ${name} was cancelled.` }) as const;
+const cancelError = (name: string) => ({ code: 'cancelled', message: `The run of ${name} was canceled.` }) as const;
 const connectionError = (name: string) => ({ code: 'connectionLost', message: `${name} lost its server.` }) as const;
 
 describe('the notification after a backup', () => {
@@ -36,8 +36,8 @@ describe('the notification after a backup', () => {
     }));
     assert.equal(
       notificationFor([...many(2380, backedUpStream), ...cancelled]),
-      'The backup was cancelled. Backed up and verified 2,380 of 10,000 streams: 2,380 messages, 0 B, in 2.0 s. ' +
-        '7,620 streams were cancelled. Written to set.',
+      'The backup was canceled. Backed up and verified 2,380 of 10,000 streams: 2,380 messages, 0 B, in 2.0 s. ' +
+        '7,620 streams were canceled. Written to set.',
     );
   });
 
@@ -49,7 +49,7 @@ describe('the notification after a backup', () => {
     }));
     const text = notificationFor([...many(100, backedUpStream), ...failed]);
     assert.match(text, /^The backup is incomplete\. Backed up and verified 100 of 300 streams.* S0 lost its server\./);
-    assert.match(text, /its server\. The rest is in the log\.$/);
+    assert.match(text, /its server\. See the log for the full message\.$/);
     assert.ok(text.length < 650, text);
   });
 
@@ -62,9 +62,9 @@ describe('the notification after a backup', () => {
   });
 
   it('warns if the listing may have missed a stream', () => {
-    const result = { ...resultOf(many(3, backedUpStream)), mayLackStreams: 'It may lack one.' };
+    const result = { ...resultOf(many(3, backedUpStream)), mayLackStreams: 'A stream may be missing.' };
     assert.ok(!isFlawless(result));
-    assert.match(summarizeBackup(result, displayPath), /It may lack one\.$/);
+    assert.match(summarizeBackup(result, displayPath), /A stream may be missing\.$/);
   });
 });
 
@@ -81,8 +81,8 @@ describe('the notification after a restore', () => {
         ...restored,
         ...many(229, (name) => stream(name, { outcome: 'cancelled', error: cancelError(name) })),
       ]),
-      'The restore was cancelled. Restored 71 of 300 streams into prod: 0 messages in 2.0 s. ' +
-        'Read back and equal to the backup. 229 streams were cancelled.',
+      'The restore was canceled. Restored 71 of 300 streams into prod: 0 messages in 2.0 s. ' +
+        'The restored state was read back and matches the backup. 229 streams were canceled.',
     );
   });
 
@@ -99,14 +99,14 @@ describe('the notification after a restore', () => {
     ]);
     assert.match(
       text,
-      /^The restore is incomplete\..* GONE that was there is only in safe now.* a part of stream HALF/,
+      /^The restore is incomplete\..* GONE was deleted and could not be rolled back\. Restore it from safe\..* an incomplete copy of stream HALF/,
     );
   });
 });
 
 describe('a notification that is too long', () => {
   it('is truncated mid-sentence if it has no sentence boundary', () => {
-    assert.equal(shortenNotification('a'.repeat(1001)), `${'a'.repeat(600)}… The rest is in the log.`);
+    assert.equal(shortenNotification('a'.repeat(1001)), `${'a'.repeat(600)}… See the log for the full message.`);
     assert.equal(shortenNotification('a'.repeat(1000)), 'a'.repeat(1000));
   });
 });

@@ -23,7 +23,7 @@ describe('typed confirmation', () => {
   it('requires only the count if there are many names', () => {
     const [step, ...others] = createSteps(100);
     assert.deepEqual(others, []);
-    assert.equal(step?.prompt, '100 streams are replaced. Type their number, 100, to confirm.');
+    assert.equal(step?.prompt, '100 streams are replaced. To confirm, type the count: 100.');
     assert.equal(step.validate?.('100'), undefined);
     assert.equal(step.validate?.('S0'), 'Type 100 to confirm, or press Escape.');
   });

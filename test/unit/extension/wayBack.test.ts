@@ -38,8 +38,8 @@ class ScriptedUser {
     const before = previousAnswer(question);
     this.seen.push(typeof before === 'string' ? `${question} ${before}` : question);
     const answer = this.answers.shift();
-    assert.ok(answer !== undefined, `nobody answers ${question}`);
-    assert.ok(answer !== '<' || canGoBack(), `no way back from ${question}`);
+    assert.ok(answer !== undefined, `no scripted answer for ${question}`);
+    assert.ok(answer !== '<' || canGoBack(), `no Back button at ${question}`);
     return answer;
   }
 }

@@ -81,7 +81,7 @@ describe('downloadProgram', () => {
 
   it('rejects an archive that is missing from the checksum list', async () => {
     files[`${serverFolder}/SHA256SUMS`] = Buffer.from(`${'0'.repeat(64)}  other.zip\n`);
-    await assert.rejects(get(), /does not name nats-server-v1\.2\.3-linux-amd64\.tar\.gz/);
+    await assert.rejects(get(), /does not list nats-server-v1\.2\.3-linux-amd64\.tar\.gz/);
   });
 
   it('rejects an archive that does not contain the program', async () => {
@@ -90,7 +90,7 @@ describe('downloadProgram', () => {
 
   it('reports the URL and HTTP status if the archive is missing', async () => {
     delete files[linuxArchive];
-    await assert.rejects(get(), /amd64\.tar\.gz cannot be had: status 404/);
+    await assert.rejects(get(), /could not download .*amd64\.tar\.gz: status 404/);
   });
 });
 

@@ -100,7 +100,7 @@ describe('consumersBehind', () => {
       [consumerAt('A', 20), consumerAt('B', 7)],
       [consumerAt('A', 30, 20), consumerAt('B', 7)],
     );
-    assert.match(text ?? '', /^Stream S: .* consumer A at sequence 20, but 30 was delivered/);
+    assert.match(text ?? '', /^Stream S: .* consumer A at sequence 20, but sequence 30 was delivered/);
     assert.deepEqual(others, []);
   });
 

@@ -49,7 +49,8 @@ describe('extractToStore', () => {
 
   it('rejects a V2 archive and explains how to restore it instead', async () => {
     await make({ format: 'v2' });
-    const advice = /another form than any server has on its disk\. Start a server of 2\.15 or later and restore/;
+    const advice =
+      /a format that servers cannot load from a data directory\. Start nats-server 2\.15 or later and restore/;
     await assertRejected('notSupported', advice);
     const target = temp('files');
     const { result } = await finishRun(exportTgz({ source: temp('S'), target, ...common }, never));
@@ -62,7 +63,10 @@ describe('extractToStore', () => {
     for (const path of ['../../../../evil', '/evil', 'obs/../../../evil/o.dat']) {
       const files = [...(await streamMeta('S', { subjects: ['s'] })), { path, content: 'evil' }];
       writeFileSync(temp('S', 'stream.tar.s2'), s2(tar(files)));
-      await assertRejected('archiveDamaged', /no server writes a file of this name|can be called so/);
+      await assertRejected(
+        'archiveDamaged',
+        /NATS servers do not write a file with this name|has the invalid \w+ name/,
+      );
     }
     assert.deepEqual(readdirSync(temp()).sort(), ['S', 'store']);
     assert.equal(existsSync('/evil'), false);
@@ -70,14 +74,14 @@ describe('extractToStore', () => {
 
   it('rejects a stream that the server would skip or empty at startup', async () => {
     await make({ config: { name: 'S', subjects: ['s'], max_age: 3600e9 }, times: [Date.now() - 7200e3] });
-    await assertRejected('archiveMismatch', /max_age is 1 h.*would drop all of them/);
+    await assertRejected('archiveMismatch', /would delete all messages immediately, because max_age is 1 h/);
     await make({ config: { name: 'A/B', subjects: ['s'] } });
-    await assertRejected('notSupported', /whose name has a slash/);
+    await assertRejected('notSupported', /its name contains a slash/);
     await make();
     assert.equal((await extract())[0]?.outcome, 'extracted');
     await make({ config: { name: 'T', subjects: ['*'] } }, 'T');
     const [other] = await extract({ source: temp('T') });
-    assert.match(other?.error?.message ?? '', /takes subject \*, which overlaps s of stream S/);
+    assert.match(other?.error?.message ?? '', /uses subject \*, which overlaps s of stream S/);
     const [changed] = await extract({ source: temp('T'), config: { subjects: ['t'] } });
     assert.equal(changed?.outcome, 'extracted', changed?.error?.message);
     assert.deepEqual(readdirSync(streams()).sort(), ['S', 'T']);
@@ -87,8 +91,8 @@ describe('extractToStore', () => {
     mkdirSync(temp('store', 'jetstream', '$G', 'streams', 'OLD', 'msgs'), { recursive: true });
     writeFileSync(temp('store', 'jetstream', '$G', 'streams', 'OLD', 'msgs', '1.idx'), '');
     await make({ config: { name: 'S', subjects: ['s'], allow_msg_ttl: true } });
-    const warned = /nats-server 2\.9\.0 does not know allow_msg_ttl/;
-    assert.match((await extract())[0]?.warnings.join() ?? '', warned);
+    const warning = /nats-server 2\.9\.0 does not support were removed: allow_msg_ttl/;
+    assert.match((await extract())[0]?.warnings.join() ?? '', warning);
     await make({ config: { name: 'T', subjects: ['t'], allow_msg_ttl: true } }, 'T');
     assert.deepEqual((await extract({ source: temp('T'), serverVersion: '2.14.9' }))[0]?.warnings, []);
   });
@@ -113,7 +117,7 @@ describe('extractToStore', () => {
       const { openBy } = await findFolderUsers(temp('store', 'jetstream'));
       assert.deepEqual(openBy, [`sleep (process ${other.pid})`]);
       const inUse = (error: unknown) =>
-        isBackupError(error) && /is in use: .* has files of it open/.test(error.message);
+        isBackupError(error) && /is in use by .*Stop every process that has files open there/.test(error.message);
       await assert.rejects(extract(), inUse);
     } finally {
       other.kill();

@@ -10,6 +10,6 @@ describe('awaitReplicas', () => {
       result.streams.map(({ name, outcome }) => `${name} ${outcome}`),
       ['A waiting', 'B waiting'],
     );
-    assert.match(result.streams[0]?.why ?? '', /^It could not be looked at\. ./);
+    assert.match(result.streams[0]?.why ?? '', /^The stream could not be checked\. ./);
   });
 });

@@ -21,20 +21,29 @@ describe('planStreamRemoval', () => {
   it('allows the removal only if another replica has the messages and a spare server exists', async () => {
     const four = picture('n1 n2 n3- n4');
     assert.equal(await plan(stream('n1 n2 n3-'), four), 'yes');
-    assert.match(await plan(stream('n1 n3-'), four), /has no quorum: it goes on with what n1 holds/);
-    assert.match(await plan(stream('n1 n2 n3-'), picture('n1 n2 n3-')), /no other server can take its place/);
-    assert.match(await plan(stream('n3-'), four), /another one would begin with none. Start that server, or restore/);
+    assert.match(
+      await plan(stream('n1 n3-'), four),
+      /may lose its newest messages\. It has no quorum and will continue with the data on n1/,
+    );
+    assert.match(await plan(stream('n1 n2 n3-'), picture('n1 n2 n3-')), /no other server can replace it/);
+    assert.match(
+      await plan(stream('n3-'), four),
+      /a replacement replica would start empty. Start that server, or restore/,
+    );
     assert.match(await plan(stream('n1 n2'), four), /its replicas are on n1 and n2/);
   });
 
   it('requires force if the peer is online or an older server could lose the replica', async () => {
-    const [there, gone] = [stream('n1 n2 n3'), stream('n1 n2 n3-')];
-    assert.match(await plan(there, picture('n1 n2 n3 n4')), /it answers. The option "force"/);
-    assert.equal(await plan(there, picture('n1 n2 n3 n4'), { force: true }), 'yes');
+    const [online, gone] = [stream('n1 n2 n3'), stream('n1 n2 n3-')];
+    assert.match(await plan(online, picture('n1 n2 n3 n4')), /the peer is online. Use the option "force"/);
+    assert.equal(await plan(online, picture('n1 n2 n3 n4'), { force: true }), 'yes');
     const unsure = picture('n1 n2 n3-', { allServers: false });
     assert.equal(await plan(gone, unsure), 'yes');
     const old = { ...unsure, serverVersion: '2.14.9' };
-    assert.match(await plan(gone, old), /not known. Without a free one the stream loses this replica for good/);
+    assert.match(
+      await plan(gone, old),
+      /unknown whether .*If none is available, the stream loses this replica permanently/,
+    );
     assert.equal(await plan(gone, old, { force: true }), 'yes');
   });
 
@@ -42,7 +51,7 @@ describe('planStreamRemoval', () => {
     const growing = { ...stream('n3 n1? n2?'), leader: 'n3' };
     assert.match(
       await plan(growing, picture('n1 n2 n3 n4'), { force: true }),
-      /n1 and n2 do not have all of its messages yet/,
+      /n1 and n2 do not have all of the stream's messages yet/,
     );
   });
 });
@@ -107,21 +116,27 @@ describe('buildRemovalPlan', () => {
     assert.ok(meta);
     assert.match(
       await refusal({ ...gone, quorumOfMeta: { ...meta, others: ['cluster EDGE'] } }),
-      /cluster EDGE answers/,
+      /also reaches cluster EDGE/,
     );
     assert.match(await refusal({ ...gone, quorumOfMeta: { ...meta, held: false } }), /lost its quorum.*rescue/);
     assert.match(
       await refusal({ ...gone, quorumOfMeta: { held: true } }),
       /^invalidOption Only a user of the system account/,
     );
-    assert.match(await refusal(picture('n1 n2 n3')), /n3 answers: removed, it would lose all/);
-    assert.match(await refusal(picture('n1 n2')), /^invalidOption The cluster has no server n3, only n1, n2/);
+    assert.match(await refusal(picture('n1 n2 n3')), /n3 is online, and would lose all its data/);
+    assert.match(
+      await refusal(picture('n1 n2')),
+      /^invalidOption The cluster has no server named n3\. Its servers are: n1, n2/,
+    );
     assert.equal(await refusal(gone), 'planned');
   });
 
   it('rejects a removal that would leave the meta group without a quorum, even with force', async () => {
     const report = await reportOf(picture('n1 n2- n3'));
     const forced = () => buildRemovalPlan(report, [], { peer: 'n3', force: true, accounts: [], serverIds: [] });
-    assert.throws(forced, /without n3 1 of 2 servers would answer, and 2 are needed/);
+    assert.throws(
+      forced,
+      /Cannot remove n3: only 1 of the remaining 2 servers would be online, but a quorum requires 2/,
+    );
   });
 });

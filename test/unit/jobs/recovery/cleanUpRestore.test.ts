@@ -12,7 +12,7 @@ describe('cleanup of a failed restore', () => {
     assert.ok(matchesLeftover(empty, infoOf(0, 0)));
     assert.ok(!matchesLeftover(empty, infoOf(1, 1)));
     assert.ok(!matchesLeftover(empty, infoOf(0, 1)), 'it took a message, which was consumed');
-    assert.ok(!matchesLeftover(empty, infoOf(0, 0, '2026-12-01T12:00:01Z')), 'it was made anew');
+    assert.ok(!matchesLeftover(empty, infoOf(0, 0, '2026-12-01T12:00:01Z')), 'the stream was recreated');
     assert.ok(matchesLeftover({ kind: 'partial', created, messages: 7 }, infoOf(7, 9)));
     assert.ok(!matchesLeftover({ kind: 'partial', created, messages: 7 }, infoOf(8, 10)));
     assert.ok(matchesLeftover({ kind: 'name' }, undefined));

@@ -35,7 +35,7 @@ describe('differingReplicas', () => {
   });
 
   it('does not query the servers again if all replicas match', async () => {
-    const never = () => Promise.reject(new Error('asked again'));
+    const never = () => Promise.reject(new Error('unexpected second request'));
     assert.deepEqual([...(await differingReplicas(reports([9, 9], [9, 9], [9, 9]), never))], []);
   });
 });

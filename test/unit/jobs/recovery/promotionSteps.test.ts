@@ -23,10 +23,10 @@ const texts = (steps: readonly GuidedStep[]) => steps.map(({ text, why }) => `${
 describe('promotionSteps', () => {
   it("starts with recovering the origin's servers and ends with a backup", () => {
     const steps = promotionSteps({ ...lost, lag: 3 }, 'ORDERS');
-    assert.match(steps[0]?.text ?? '', /^Start the servers of ORDERS/);
-    assert.match(steps[0]?.why ?? '', /lacks 3 messages or more/);
+    assert.match(steps[0]?.text ?? '', /^If the disks are intact, start the servers of ORDERS/);
+    assert.match(steps[0]?.why ?? '', /is missing at least 3 messages/);
     const part = promotionSteps({ ...lost, mirror: { name: 'ORDERS', filter_subject: 'orders.new' } }, 'ORDERS');
-    assert.match(part[0]?.why ?? '', /lacks all that it was told to leave out/);
+    assert.match(part[0]?.why ?? '', /is missing the messages that its configuration excludes/);
     assert.deepEqual(commandsOf(steps), [
       { id: 'promoteMirror', options: { stream: 'COPY', as: 'ORDERS' } },
       { id: 'restoreConfiguration', options: { streams: ['ORDERS'], updateStreams: true } },
@@ -36,12 +36,12 @@ describe('promotionSteps', () => {
 
   it('describes the consequences of copying or promoting in place for the server version', () => {
     const copied = (serverVersion: string) => texts(promotionSteps({ ...lost, serverVersion }, 'ORDERS'));
-    assert.match(copied('2.15.2'), /copy all of it again/);
-    assert.doesNotMatch(copied('2.14.9'), /copy all of it again/);
+    assert.match(copied('2.15.2'), /copy all its messages again/);
+    assert.doesNotMatch(copied('2.14.9'), /copy all its messages again/);
     const changed = (serverVersion: string) => texts(promotionSteps({ ...elsewhere, serverVersion }, 'ORDERS'));
-    assert.match(changed('2.12.0'), /At once, whatever its size/);
-    assert.match(changed('2.11.17'), /nats-server 2.11.17 cannot change a mirror/);
-    assert.match(texts(promotionSteps(lost, 'COPY')), /opt_start_seq 11/);
+    assert.match(changed('2.12.0'), /immediate, regardless of the stream's size/);
+    assert.match(changed('2.11.17'), /nats-server 2.11.17 cannot promote a mirror in place/);
+    assert.match(texts(promotionSteps(lost, 'COPY')), /opt_start_seq to 11/);
   });
 
   it('returns no commands while the origin is available', () => {
@@ -51,7 +51,7 @@ describe('promotionSteps', () => {
 
 describe('failBackSteps', () => {
   it('requires no action if the stream was recovered under its original name', () => {
-    assert.match(texts(failBackSteps(lost, 'ORDERS')), /^Nothing: ORDERS is there/);
+    assert.match(texts(failBackSteps(lost, 'ORDERS')), /^No action is needed: ORDERS exists/);
   });
 
   it('releases the subjects before copying within an account', () => {

@@ -126,7 +126,7 @@ describe('runbookOf', () => {
     ];
     assert.deepEqual(summarizeSteps(rescued), expected);
     assert.deepEqual(rescued.steps[1]?.typed, ['nats server cluster rescue']);
-    assert.match(rescued.steps[3]?.why ?? '', /THREE then goes on with what is left/);
+    assert.match(rescued.steps[3]?.why ?? '', /THREE resumes with the remaining replicas/);
     assert.deepEqual(summarizeSteps(rebuilt), expected);
     const [restored] = rebuilt.steps[1]?.commands ?? [];
     assert.deepEqual([restored?.id, restored?.elsewhere, restored?.targets.length], ['restoreStream', true, 2]);
@@ -189,19 +189,19 @@ describe('runbookOf', () => {
       return (await runbookOf(seen)).steps.find(({ kind }) => kind === 'redoRestore')?.why ?? '';
     };
     const restore = { began: backup.takenAt, ended: backup.takenAt };
-    assert.match(await why({ kind: 'name', restore }), /^A restore of it failed/);
-    assert.match(await why({ kind: 'name' }), /^It is as a restore that failed leaves it.*log of its server/);
+    assert.match(await why({ kind: 'name', restore }), /^A restore of this stream failed/);
+    assert.match(await why({ kind: 'name' }), /^It may have been left by a failed restore.*check the server log/);
   });
 
   it('includes the step to regain the quorum even if the offline servers are unknown', async () => {
     const leaderless = picture('n1', { quorumOfMeta: { held: false }, allServers: false });
     const { steps } = await runbookOf(report(leaderless, stream('', { name: 'SAVED', ...saved })));
     assert.deepEqual(summarizeSteps({ steps }).slice(0, 3), [
-      '1 startServers what does not answer',
-      '2 regainMajority what does not answer',
+      '1 startServers each unresponsive server',
+      '2 regainMajority each unresponsive server',
       '3 restore SAVED (waits for 2)',
     ]);
-    assert.match(steps[1]?.why ?? '', /needed: as many as still answer/);
+    assert.match(steps[1]?.why ?? '', /needed, enter the number of servers that still respond/);
   });
 
   it('omits names that are unsafe for a shell from command lines', async () => {

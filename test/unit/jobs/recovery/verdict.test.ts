@@ -26,39 +26,69 @@ describe('recovery status of a stream', () => {
   delete alone.leader;
 
   const table: [string, SeenStream, RecoveryPicture, string][] = [
-    ['is all there', stream('n1 n2 n3', saved), picture('n1 n2 n3'), 'healthy -'],
-    ['has no backup', stream('n1 n2 n3'), picture('n1 n2 n3'), 'healthy backupStream'],
-    ['differs', stream('n1 n2 n3', { ...saved, differing: ['n3'] }), picture('n1 n2 n3'), 'healsByItself -'],
-    ['lags', stream('n1 n2 n3?', saved), picture('n1 n2 n3'), 'healsByItself -'],
-    ['elects', stream('n1? n2? n3?', { holds }), picture('n1 n2 n3'), 'healsByItself -'],
-    ['lost one of three, all servers have it', stream('n1 n2 n3-'), picture('n1 n2 n3-'), 'noFreeServer -'],
-    ['lost one of three, one is free', stream('n1 n2 n3-'), picture('n1 n2 n3- n4'), 'waitsForPeerRemoval removePeer'],
-    ['lost one of three, the fourth too', stream('n1 n2 n3-'), picture('n1 n2 n3- n4- n5-'), 'noFreeServer -'],
-    ['lost one, others unknown', stream('n1 n2 n3-'), picture('n1 n2 n3-', partial), 'waitsForPeerRemoval removePeer'],
+    ['all replicas online', stream('n1 n2 n3', saved), picture('n1 n2 n3'), 'healthy -'],
+    ['no backup', stream('n1 n2 n3'), picture('n1 n2 n3'), 'healthy backupStream'],
+    ['a replica differs', stream('n1 n2 n3', { ...saved, differing: ['n3'] }), picture('n1 n2 n3'), 'healsByItself -'],
+    ['a replica lags', stream('n1 n2 n3?', saved), picture('n1 n2 n3'), 'healsByItself -'],
+    ['leader election', stream('n1? n2? n3?', { holds }), picture('n1 n2 n3'), 'healsByItself -'],
+    ['one of three replicas lost, no spare server', stream('n1 n2 n3-'), picture('n1 n2 n3-'), 'noFreeServer -'],
+    [
+      'one of three replicas lost, spare server',
+      stream('n1 n2 n3-'),
+      picture('n1 n2 n3- n4'),
+      'waitsForPeerRemoval removePeer',
+    ],
+    [
+      'one of three replicas lost, spare servers offline',
+      stream('n1 n2 n3-'),
+      picture('n1 n2 n3- n4- n5-'),
+      'noFreeServer -',
+    ],
+    [
+      'one replica lost, other servers unknown',
+      stream('n1 n2 n3-'),
+      picture('n1 n2 n3-', partial),
+      'waitsForPeerRemoval removePeer',
+    ],
     // Before 2.15, a failed removal loses the replica.
     [
-      'the same before 2.15',
+      'one replica lost, other servers unknown, before 2.15',
       stream('n1 n2 n3-'),
       picture('n1 n2 n3-', { ...partial, ...old }),
       'waitsForPeerRemoval -',
     ],
-    ['its lost one was removed', stream('n1 n2', { replicas: 3 }), picture('n1 n2'), 'noFreeServer -'],
-    ['gets another one', stream('n1 n2', { replicas: 3 }), picture('n1 n2 n4'), 'healsByItself -'],
-    ['lost one of two', stream('n1 n2-'), picture('n1 n2- n3'), 'waitsForPeerRemoval removePeer'],
+    ['lost peer removed, no spare server', stream('n1 n2', { replicas: 3 }), picture('n1 n2'), 'noFreeServer -'],
+    ['lost peer removed, spare server', stream('n1 n2', { replicas: 3 }), picture('n1 n2 n4'), 'healsByItself -'],
+    ['one of two replicas lost', stream('n1 n2-'), picture('n1 n2- n3'), 'waitsForPeerRemoval removePeer'],
     [
-      'lost two of three with the meta group',
+      'two of three replicas and the meta quorum lost',
       stream('n1 n2- n3-'),
       picture('n1 n2- n3-', noMeta),
       'waitsForPeerRemoval -',
     ],
-    ['the same before 2.15', stream('n1 n2- n3-'), picture('n1 n2- n3-', { ...noMeta, ...old }), 'noFreeServer -'],
-    ['lost its only one', stream('n1-'), picture('n1- n2 n3'), 'noWayBack -'],
-    ['lost its only one, saved', stream('n1-', saved), picture('n1- n2 n3'), 'restoreFromBackup restoreStream'],
-    ['is nowhere', stream('', { replicas: 3, ...saved }), picture('n1 n2 n3-'), 'restoreFromBackup restoreStream'],
-    ['is what a restore left', stream('', leftover), picture('n1 n2 n3'), 'leftByRestore cleanUpRestore'],
-    ['is that, saved', stream('n1', { ...leftover, ...saved }), picture('n1'), 'leftByRestore restoreStream'],
-    ['needs more', stream('', { needsNewerServer: 'level 9' }), picture('n1 n2 n3'), 'needsNewerServer -'],
-    ['is on a server by itself', alone, picture('n1', { clustered: false }), 'healthy -'],
+    [
+      'two of three replicas and the meta quorum lost, before 2.15',
+      stream('n1 n2- n3-'),
+      picture('n1 n2- n3-', { ...noMeta, ...old }),
+      'noFreeServer -',
+    ],
+    ['only replica lost', stream('n1-'), picture('n1- n2 n3'), 'noWayBack -'],
+    ['only replica lost, with a backup', stream('n1-', saved), picture('n1- n2 n3'), 'restoreFromBackup restoreStream'],
+    [
+      'no known replicas, with a backup',
+      stream('', { replicas: 3, ...saved }),
+      picture('n1 n2 n3-'),
+      'restoreFromBackup restoreStream',
+    ],
+    ['leftover of a failed restore', stream('', leftover), picture('n1 n2 n3'), 'leftByRestore cleanUpRestore'],
+    [
+      'leftover of a failed restore, with a backup',
+      stream('n1', { ...leftover, ...saved }),
+      picture('n1'),
+      'leftByRestore restoreStream',
+    ],
+    ['requires a newer server', stream('', { needsNewerServer: 'level 9' }), picture('n1 n2 n3'), 'needsNewerServer -'],
+    ['standalone server', alone, picture('n1', { clustered: false }), 'healthy -'],
   ];
   for (const [what, seen, around, expected] of table) {
     it(`for the case "${what}" is ${expected}`, () => assert.equal(summarizeStatus(assess(seen, around)), expected));
@@ -66,7 +96,7 @@ describe('recovery status of a stream', () => {
 
   it('explains what a replica change is waiting for', () => {
     const moving = stream('n1 n2', { replicas: 3, change: 'waiting for peer to catch up' });
-    assert.match(assess(moving, picture('n1 n2 n4')).why, /2 of 3 replicas.*says: waiting for peer to catch up/);
+    assert.match(assess(moving, picture('n1 n2 n4')).why, /2 of 3 replicas.*reports: waiting for peer to catch up/);
   });
 
   it('counts a mirror as a recovery source only while it is reachable', () => {
@@ -159,7 +189,7 @@ describe('simulation of server loss', () => {
     const before = structuredClone(report);
     await verdicts('n1');
     assert.deepEqual(report, before);
-    await assert.rejects(verdicts('n9'), /n9.*Known are n1, n2, n3/);
+    await assert.rejects(verdicts('n9'), /n9.*Known servers: n1, n2, n3/);
   });
 
   it('assesses 10,000 streams in a cluster of 45 servers without blocking the event loop', async () => {
@@ -167,7 +197,7 @@ describe('simulation of server loss', () => {
     const wide = picture(servers.join(' '));
     const many = Array.from({ length: 10_000 }, (_, index) => stream('n1 n2 n3', { name: `S${index}` }));
     const large = { ...wide, streams: await assessStreams(many, wide) };
-    const { streams } = await assertNonBlocking('judging', () => withoutServers(large, ['n3']));
+    const { streams } = await assertNonBlocking('the assessment', () => withoutServers(large, ['n3']));
     assert.equal(streams.filter(({ verdict }) => verdict === 'waitsForPeerRemoval').length, many.length);
   });
 });

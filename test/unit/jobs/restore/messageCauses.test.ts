@@ -65,41 +65,54 @@ describe('explaining message differences between a restored stream and its archi
   });
 
   it('attributes to TTLs or consumers only as many messages as they can remove', () => {
-    assert.match(explain({ allow_msg_ttl: true }, 190, { expiring: 10 }), /time to live/);
+    assert.match(explain({ allow_msg_ttl: true }, 190, { expiring: 10 }), /per-message TTLs have expired/);
     assert.equal(explain({ allow_msg_ttl: true }, 189, { expiring: 10 }), 'unexplained');
     assert.equal(explain({}, 190, { expiring: 10 }), 'unexplained');
-    assert.match(explain({}, 190, { expiring: 10, format: 'v2' }), /time to live/);
-    assert.equal(explain({ retention: 'workqueue' }, 0, { delivered: 200 }), 'consumers took messages since');
+    assert.match(explain({}, 190, { expiring: 10, format: 'v2' }), /per-message TTLs have expired/);
+    assert.equal(
+      explain({ retention: 'workqueue' }, 0, { delivered: 200 }),
+      'messages have been consumed since the backup',
+    );
     assert.equal(explain({ retention: 'workqueue' }, 0, { delivered: 199 }), 'unexplained');
     assert.equal(explain({ retention: 'limits' }, 0, { delivered: 200 }), 'unexplained');
   });
 
   it('combines several causes if no single cause is sufficient', () => {
     const queue = { retention: 'workqueue', max_msgs: 100 };
-    assert.equal(explain(queue, 70, { delivered: 30 }), 'max_msgs is 100; consumers took messages since');
+    assert.equal(
+      explain(queue, 70, { delivered: 30 }),
+      'max_msgs is 100; messages have been consumed since the backup',
+    );
     assert.equal(explain(queue, 69, { delivered: 30 }), 'unexplained');
     const limits = { max_msgs: 100, max_bytes: 5000, max_msgs_per_subject: 2 };
     assert.equal(explain(limits, 40, { above: 10 }), 'max_bytes is 5,000; max_msgs_per_subject is 2');
-    assert.equal(explain(limits, 39, { above: 10 }), 'unexplained', 'two that take the oldest ones take the same');
+    assert.equal(
+      explain(limits, 39, { above: 10 }),
+      'unexplained',
+      'two limits that remove the oldest messages do not add up',
+    );
   });
 
   it('reports no loss if new messages arrived or evicted older ones', () => {
-    assert.equal(explain({}, 205, { lastSeq: 205n }), 'messages came since');
+    assert.equal(explain({}, 205, { lastSeq: 205n }), 'new messages have arrived');
     assert.equal(explain({}, 204, { lastSeq: 205n }), 'unexplained');
     const five = { lastSeq: 205n };
-    assert.equal(explain({ max_msgs: 202 }, 202, five), 'messages came since; max_msgs is 202');
+    assert.equal(explain({ max_msgs: 202 }, 202, five), 'new messages have arrived; max_msgs is 202');
     assert.equal(explain({ max_msgs: 202 }, 201, five), 'unexplained');
-    assert.equal(explain({ max_msgs_per_subject: 1 }, 200, five), 'messages came since; max_msgs_per_subject is 1');
+    assert.equal(
+      explain({ max_msgs_per_subject: 1 }, 200, five),
+      'new messages have arrived; max_msgs_per_subject is 1',
+    );
     assert.equal(explain({ max_msgs_per_subject: 1 }, 199, five), 'unexplained');
     const full = { ...five, bytes: 19_900 };
-    assert.equal(explain({ max_bytes: 20_000 }, 150, full), 'messages came since; max_bytes is 20,000');
+    assert.equal(explain({ max_bytes: 20_000 }, 150, full), 'new messages have arrived; max_bytes is 20,000');
     assert.equal(explain({ max_bytes: 20_000 }, 150, five), 'unexplained');
   });
 
   it('explains extra messages or a lower last sequence only if the archive is inexact', () => {
     assert.equal(explain({}, 230), 'unexplained');
-    assert.match(explain({}, 230, {}, false), /does not tell all/);
+    assert.match(explain({}, 230, {}, false), /does not record all deletions/);
     assert.equal(explain({ max_age: 30 * minute }, 0, { lastSeq: 0n }), 'unexplained');
-    assert.match(explain({}, 200, { lastSeq: 190n }, false), /came while it was made/);
+    assert.match(explain({}, 200, { lastSeq: 190n }, false), /arrived while it was created/);
   });
 });

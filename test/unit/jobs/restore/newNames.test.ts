@@ -10,10 +10,16 @@ describe('renameWarnings', () => {
   it('warns once about a stream that keeps reading the old name', () => {
     const sources = [{ name: 'ORDERS', filter_subject: 'a' }, { name: 'ORDERS' }, { name: 'OTHER' }];
     const [only, ...others] = renameWarnings({ name: 'ALL' }, { name: 'ALL_COPY', sources }, names);
-    assert.match(only ?? '', /^ALL_COPY reads ORDERS, not COPY, .* with another "sources"/);
+    assert.match(
+      only ?? '',
+      /^ORDERS is restored as COPY, but ALL_COPY still reads ORDERS\. .* with a different "sources"/,
+    );
     assert.deepEqual(others, []);
     const [mirror] = renameWarnings({ name: 'MIRROR' }, { name: 'MIRROR', mirror: { name: 'ORDERS' } }, names);
-    assert.match(mirror ?? '', /^MIRROR reads ORDERS, not COPY, .* with another "mirror"/);
+    assert.match(
+      mirror ?? '',
+      /^ORDERS is restored as COPY, but MIRROR still reads ORDERS\. .* with a different "mirror"/,
+    );
   });
 
   it('does not warn if the origin keeps its name or is in another account', () => {

@@ -41,7 +41,7 @@ describe('restore scheduling', () => {
     await settled();
     assert.equal(names(), 's0,s1');
     await end('s0', false);
-    assert.equal(names(), 's1,s2', 'a refusal that came at once was taken for a quick link');
+    assert.equal(names(), 's1,s2', 'an immediate rejection was mistaken for a fast connection');
   });
 
   it('starts a stream after its origins, except in a cycle', async () => {

@@ -50,7 +50,7 @@ describe('backup set management', () => {
     const { problems, unproved } = await changesOfSet(directory);
     assert.deepEqual([problems, [...unproved]], [[], []]);
     assert.deepEqual(readdirSync(dirname(directory)), [basename(set)]);
-    await assert.rejects(copy(set, target), { message: /is there already and is not replaced/ });
+    await assert.rejects(copy(set, target), { message: /already exists and was not replaced/ });
     assert.deepEqual(filesIn(directory), filesIn(set));
   });
 
@@ -68,7 +68,9 @@ describe('backup set management', () => {
     );
     await assert.rejects(copy(set, target), { code: 'archiveMismatch' });
     appendFileSync(archive, 'x');
-    await assert.rejects(copy(set, target), { message: /bytes long, but the manifest says .* damaged backup/ });
+    await assert.rejects(copy(set, target), {
+      message: /bytes long, but the manifest lists .* not copied because it is damaged/,
+    });
     assert.ok(!existsSync(target));
   });
 

@@ -22,8 +22,8 @@ describe(`a plan of ${streams} streams`, () => {
   const numbers = Array.from({ length: streams }, (_, index) => index);
   const live = numbers.map((number): StreamInfo => ({ config: config(number), state, created: '' }));
   const sources = numbers.map((number): SourceConfiguration => {
-    const wanted = config(number, { description: 'reviewed' });
-    return { kind: 'stream', stream: wanted.name, config: wanted, file: `/config/${number}`, form: 'plain' };
+    const desired = config(number, { description: 'reviewed' });
+    return { kind: 'stream', stream: desired.name, config: desired, file: `/config/${number}`, form: 'plain' };
   });
   const planner = (present: StreamInfo[]) => {
     const consumers = new Map<never, never>();

@@ -24,6 +24,9 @@ describe('readConfigurationSource with several sources', () => {
     assert.deepEqual(await names(['C']), ['A', 'B', 'C']);
     assert.deepEqual(await names(['B', 'C']), ['A', 'C']);
     const [problem] = (await read(['B'])).problems;
-    assert.match(problem?.error.message ?? '', /backup\.json.* is of stream B, and so is .*stream_B\.json/);
+    assert.match(
+      problem?.error.message ?? '',
+      /backup\.json.* defines stream B, which is also defined in .*stream_B\.json/,
+    );
   });
 });
