@@ -48,7 +48,7 @@ function patchRealArchive(from: string, to: string): Buffer {
   new S2Decoder((bytes) => parts.push(Buffer.from(bytes))).write(natsArchiveWire);
   const plain = Buffer.concat(parts);
   const at = plain.indexOf(from, 0, 'latin1');
-  assert.ok(at > 0, `${from} is not there`);
+  assert.ok(at > 0, `${from} was not found`);
   plain.write(to, at, 'latin1');
   return s2(plain);
 }

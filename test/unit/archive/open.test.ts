@@ -128,8 +128,8 @@ describe('archive verifier', () => {
   it('reports the stream, the problem, its location and the remedy', async () => {
     await assert.rejects(verify(natsArchiveWire.subarray(0, 300), { stream: 'V' }), {
       message:
-        'The archive of stream "V" is not whole: it ends inside chunk 2 ' +
-        '(chunk 2, byte 300 of the archive). Use another backup, or make a new one.',
+        'The archive of stream "V" is incomplete: it ends inside chunk 2 ' +
+        '(chunk 2, byte 300 of the archive). Use another backup, or create a new one.',
     });
   });
 });

@@ -68,15 +68,15 @@ async function blocksAndIndex(): Promise<{ blocks: TestFile[]; index: TestFile }
 
 /** File orders that different server versions write. */
 const orders: Record<string, () => Promise<TestFile[]>> = {
-  'its index behind the blocks, as from 2.10.21 on': async () => {
+  'its index after the blocks (2.10.21 and later)': async () => {
     const { blocks, index } = await blocksAndIndex();
     return [...blocks, index];
   },
-  'its index before the blocks, as before': async () => {
+  'its index before the blocks (before 2.10.21)': async () => {
     const { blocks, index } = await blocksAndIndex();
     return [index, ...blocks];
   },
-  'an index before each block, as up to 2.9': async () => {
+  'an index before each block (2.9 and earlier)': async () => {
     const content = await block('S', 1, messages(1, 20));
     const state = { bytes: 18 * 40, first: 1, last: 20, deleted: [5, 6] };
     const index = blockIndexFile(1, content, state);

@@ -12,12 +12,12 @@ describe('readArguments', () => {
     [['constructor'], /must be backup/],
     [['backup', 'ORDERS'], /--stream/],
     [['backup', '--steam', 'A'], /--steam/],
-    [['backup', '--context', ''], /--context is empty/],
-    [['backup', '--context', 'a', '--context', 'b'], /twice/],
+    [['backup', '--context', ''], /--context must not be empty/],
+    [['backup', '--context', 'a', '--context', 'b'], /more than once/],
     [['backup', '--parallel', '9'], /1 to 8/],
     [['verify', '--stream', 'A'], /no option --stream/],
     [['verify', 'a', 'b'], /one source/],
-    [['verify', ''], /not empty/],
+    [['verify', ''], /must not be empty/],
   ];
   for (const [args, message] of invalidCases) {
     it(`rejects ${JSON.stringify(args)}`, () => {

@@ -36,17 +36,17 @@ describe('context file format', () => {
   });
 
   const damaged: [title: string, text: string, message: RegExp][] = [
-    ['text that is not JSON', '{"password":"geheim', /is not JSON/],
-    ['an empty file', '', /is not JSON/],
-    ['a list', '["geheim"]', /holds no JSON object/],
-    ['null', 'null', /holds no JSON object/],
+    ['text that is not JSON', '{"password":"geheim', /is not valid JSON/],
+    ['an empty file', '', /is not valid JSON/],
+    ['an array', '["geheim"]', /does not contain a JSON object/],
+    ['null', 'null', /does not contain a JSON object/],
     ['a number for a string', '{"password":1234}', /field "password" that must be a string/],
-    ['a string for a boolean', '{"tls_first":"true"}', /"tls_first" must be true or false/],
+    ['a string for a boolean', '{"tls_first":"true"}', /"tls_first" that must be true or false/],
     ['numbers in a list of strings', '{"windows_ca_certs_match":[1]}', /must be a list of strings/],
-    ['a field twice', '{"url":"nats://a",\n"URL":"nats://elsewhere"}', /"URL" beside "url".*\(line 2\)/],
-    ['a secret for a name, twice', '{"geheim":1,"geheim":2}', /has a field a second time \(line 1\)/],
-    ['a field with letters that Go takes for s', '{"u\u017fer":"elsewhere"}', /must be written "user"/],
-    ['a field in another case', '{"URL":"nats://elsewhere"}', /field "URL" that must be written "url"/],
+    ['a duplicate field', '{"url":"nats://a",\n"URL":"nats://elsewhere"}', /both "url" and "URL".*\(line 2\)/],
+    ['a duplicate field whose name is a secret', '{"geheim":1,"geheim":2}', /has a duplicate field \(line 1\)/],
+    ['a field with a letter that Go treats as s', '{"u\u017fer":"elsewhere"}', /must be spelled "user"/],
+    ['a field in another case', '{"URL":"nats://elsewhere"}', /field "URL" that must be spelled "url"/],
   ];
   for (const [title, text, message] of damaged) {
     it(`rejects ${title} without quoting the contents in the error`, () => {

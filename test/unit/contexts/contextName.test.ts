@@ -14,7 +14,7 @@ describe('context name validation', () => {
 
   for (const name of ['a:b', 'a*', 'what?', 'a\tb', 'dot.', 'space ']) {
     it(`rejects ${JSON.stringify(name)} on Windows but not on Linux`, () => {
-      assert.equal(contextNameProblem(name, 'win32'), 'holds what Windows refuses in a file name');
+      assert.equal(contextNameProblem(name, 'win32'), 'is not a valid file name on Windows');
       assert.equal(contextNameProblem(name, 'linux'), undefined);
     });
   }

@@ -6,7 +6,7 @@ describe('contextPrograms', () => {
   const none: [title: string, file: ContextFile][] = [
     ['paths and other schemes', { creds: '/home/joe/joe.creds', token: 'env://TOKEN' }],
     ['a password that begins like a reference', { user: 'joe', password: 'op:hunter2', token: 'nsc:hunter2' }],
-    ['a secret in the field of nsc', { nsc: 'hunter2' }],
+    ['a secret in the nsc field', { nsc: 'hunter2' }],
     ['fields that are not read', { user: 'joe', password: 'x', creds: 'op://vault/nats/creds' }],
   ];
   for (const [title, file] of none)

@@ -71,7 +71,7 @@ describe('ContextStore', () => {
         code: 'fileAccess',
         message: new RegExp(`^Could not ${what} .*: a part of the path is a file, not a folder\\. Check the path\\.$`),
       });
-      await assert.rejects(store().save('prod', {}), because('make the folder'));
+      await assert.rejects(store().save('prod', {}), because('create the folder'));
       await assert.rejects(store().list(), because('list the contexts'));
     });
   }

@@ -45,20 +45,24 @@ describe('resolveContext', () => {
       ['the user before creds', () => ({ user: 'a', password: 'b', creds: '/nowhere' }), { user: 'a', password: 'b' }],
       ['creds before the NKEY', () => ({ creds: writeTempFile('a.creds', creds), nkey: '/nowhere' }), { jwt, seed }],
       ['the NKEY before the JWT', () => ({ nkey: writeTempFile('a.nk', seed), user_jwt: 'bad' }), { seed }],
-      ['a token besides', () => ({ token: 't', user: 'a', password: 'b' }), { user: 'a', password: 'b', token: 't' }],
-      ['user and password of the URL', () => ({ url: 'nats://u:p%21@a' }), { user: 'u', password: 'p!' }],
-      ['a token of the URL', () => ({ url: 'nats://t@a' }), { token: 't' }],
+      [
+        'a token in addition to a user',
+        () => ({ token: 't', user: 'a', password: 'b' }),
+        { user: 'a', password: 'b', token: 't' },
+      ],
+      ['user and password from the URL', () => ({ url: 'nats://u:p%21@a' }), { user: 'u', password: 'p!' }],
+      ['a token from the URL', () => ({ url: 'nats://t@a' }), { token: 't' }],
       [
         'the URL before the fields',
         () => ({ url: 'nats://u:p@a', user: 'x', token: 'y' }),
         { user: 'u', password: 'p' },
       ],
       [
-        'the URL besides a JWT',
+        'the URL in addition to a JWT',
         () => ({ url: 'nats://u:p@a', creds: writeTempFile('a.creds', creds) }),
         { user: 'u', password: 'p', jwt, seed },
       ],
-      ['URLs that agree', () => ({ url: 'nats://u:p@a,nats://u:p@b' }), { user: 'u', password: 'p' }],
+      ['URLs with the same credentials', () => ({ url: 'nats://u:p@a,nats://u:p@b' }), { user: 'u', password: 'p' }],
     ];
     for (const [title, file, expected] of given) {
       it(`resolves ${title}`, async () => assert.deepEqual((await resolve(file())).credentials, expected));
@@ -97,15 +101,20 @@ describe('resolveContext', () => {
   const rejected: [title: string, code: string, message: RegExp, file: () => ContextFile][] = [
     ['SOCKS', 'notSupported', /"socks_proxy"/, () => ({ socks_proxy: 'socks5://127.0.0.1:1080' })],
     ['the Windows store', 'notSupported', /"windows_cert_store"/, () => ({ windows_cert_store: 'user' })],
-    ['ws://', 'notSupported', /WebSocket \(ws:\/\/\)/, () => ({ url: 'nats://a,ws://b' })],
-    ['wss://', 'notSupported', /WebSocket \(wss:\/\/\)/, () => ({ url: 'wss://b' })],
+    ['ws://', 'notSupported', /WebSocket address \(ws:\/\/\)/, () => ({ url: 'nats://a,ws://b' })],
+    ['wss://', 'notSupported', /WebSocket address \(wss:\/\/\)/, () => ({ url: 'wss://b' })],
     [
       'op:// without consent',
       'notSupported',
-      /"creds".*op read op:\/\/v\/i\/f.*consent/,
+      /"creds".*op read op:\/\/v\/i\/f.*must explicitly allow/,
       () => ({ creds: 'op://v/i/f' }),
     ],
-    ['a password at op://', 'notSupported', /"password".*consent/, () => ({ user: 'a', password: 'op://v/i/f' })],
+    [
+      'a password at op://',
+      'notSupported',
+      /"password".*must explicitly allow/,
+      () => ({ user: 'a', password: 'op://v/i/f' }),
+    ],
     [
       'nsc:// without consent',
       'notSupported',
@@ -119,42 +128,52 @@ describe('resolveContext', () => {
       () => ({ nsc: 'nsc://o/a/u' }),
     ],
     ['domain and prefix', 'invalidContext', /together/, () => ({ jetstream_domain: 'a', jetstream_api_prefix: 'b' })],
-    ['a domain of two words', 'invalidContext', /"jetstream_domain"/, () => ({ jetstream_domain: 'a.b' })],
+    ['a domain with two tokens', 'invalidContext', /"jetstream_domain"/, () => ({ jetstream_domain: 'a.b' })],
     ['a prefix with a wildcard', 'invalidContext', /"jetstream_api_prefix"/, () => ({ jetstream_api_prefix: 'a.>' })],
     [
-      'an event prefix that is no subject',
+      'an event prefix that is not a subject',
       'invalidContext',
       /"jetstream_event_prefix"/,
       () => ({ jetstream_event_prefix: 'a\r\nPUB b' }),
     ],
-    ['an inbox with a dot at its end', 'invalidContext', /"inbox_prefix"/, () => ({ inbox_prefix: 'a.' })],
+    ['an inbox with a trailing dot', 'invalidContext', /"inbox_prefix"/, () => ({ inbox_prefix: 'a.' })],
     ['an inbox with a wildcard', 'invalidContext', /"inbox_prefix"/, () => ({ inbox_prefix: 'a.*' })],
-    ['a certificate without key', 'invalidContext', /"cert" needs a "key"/, () => ({ cert: '/c' })],
-    ['a key without certificate', 'invalidContext', /"key" needs a "cert"/, () => ({ key: '/c' })],
+    ['a certificate without a key', 'invalidContext', /"cert" requires "key"/, () => ({ cert: '/c' })],
+    ['a key without a certificate', 'invalidContext', /"key" requires "cert"/, () => ({ key: '/c' })],
     ['a certificate at op://', 'invalidContext', /"ca" must be the path/, () => ({ ca: 'op://v/i/f' })],
     [
-      'a CA that is no PEM',
+      'a CA that is not a PEM file',
       'invalidContext',
-      /"ca" does not lead to a PEM/,
+      /"ca" does not refer to a PEM/,
       () => ({ ca: writeTempFile('ca', 'geheim') }),
     ],
     [
-      'a locked key',
+      'a passphrase-protected key',
       'invalidContext',
       /passphrase/,
       () => ({ cert: writeTempFile('c', pem('CERTIFICATE')), key: writeTempFile('k', pem('ENCRYPTED PRIVATE KEY')) }),
     ],
-    ['creds that are none', 'invalidContext', /credentials file/, () => ({ creds: writeTempFile('a', 'geheim') })],
-    ['an NKEY that is none', 'invalidContext', /NKEY seed/, () => ({ nkey: writeTempFile('a', 'geheim') })],
-    ['a JWT that is none', 'invalidContext', /not a JWT/, () => ({ user_jwt: 'geheim' })],
-    ['a seed that is none', 'invalidContext', /not an NKEY seed/, () => ({ user_jwt: jwt, user_seed: 'geheim' })],
     [
-      'URLs that disagree',
+      'an invalid credentials file',
       'invalidContext',
-      /different credentials/,
+      /credentials file/,
+      () => ({ creds: writeTempFile('a', 'geheim') }),
+    ],
+    ['an invalid NKEY', 'invalidContext', /NKEY seed/, () => ({ nkey: writeTempFile('a', 'geheim') })],
+    ['an invalid JWT', 'invalidContext', /not a JWT/, () => ({ user_jwt: 'geheim' })],
+    ['an invalid seed', 'invalidContext', /not an NKEY seed/, () => ({ user_jwt: jwt, user_seed: 'geheim' })],
+    [
+      'URLs with different credentials',
+      'invalidContext',
+      /must have the same credentials/,
       () => ({ url: 'nats://u:geheim@a,nats://u:q@b' }),
     ],
-    ['URLs of which one has a user', 'invalidContext', /some of its/, () => ({ url: 'nats://u:geheim@a,nats://b' })],
+    [
+      'URLs of which only one has a user',
+      'invalidContext',
+      /in all of its addresses or in none/,
+      () => ({ url: 'nats://u:geheim@a,nats://b' }),
+    ],
   ];
   for (const [title, code, message, file] of rejected) {
     it(`rejects ${title} without exposing a secret`, async () => {
@@ -192,11 +211,11 @@ describe('checkContextFile', () => {
   const bad: [file: ContextFile, message: RegExp][] = [
     [{ user: 'anna', creds: '/a' }, /only one of "user" and "creds"/],
     [{ nkey: '/a', user_jwt: jwt }, /only one of "nkey" and "user_jwt"/],
-    [{ user_seed: seed }, /"user_seed" needs a "user_jwt"/],
-    [{ password: 'geheim' }, /"password" needs a "user"/],
-    [{ url: 'ftp://a' }, /something else than nats/],
+    [{ user_seed: seed }, /"user_seed" requires "user_jwt"/],
+    [{ password: 'geheim' }, /"password" requires "user"/],
+    [{ url: 'ftp://a' }, /scheme other than nats/],
     [{ jetstream_domain: 'a', jetstream_api_prefix: 'b' }, /together/],
-    [{ cert: '/c' }, /"cert" needs a "key"/],
+    [{ cert: '/c' }, /"cert" requires "key"/],
   ];
   for (const [file, message] of bad) {
     it(`rejects ${JSON.stringify(Object.keys(file))}`, () => {

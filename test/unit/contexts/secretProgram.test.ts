@@ -49,9 +49,9 @@ if (process.platform !== 'win32') {
     });
 
     const failing: [title: string, script: string, message: RegExp][] = [
-      ['fails', 'echo geheim; echo geheim >&2; exit 3', /ended with exit code 3\. Run "op read op:\/\/v\/i\/f"/],
-      ['prints without end', 'yes geheim', /printed more than 1048576 bytes/],
-      ['is killed', 'echo geheim >&2; kill -9 $$', /ended by SIGKILL/],
+      ['fails', 'echo geheim; echo geheim >&2; exit 3', /exited with code 3\. Run "op read op:\/\/v\/i\/f"/],
+      ['prints indefinitely', 'yes geheim', /printed more than 1048576 bytes/],
+      ['is killed', 'echo geheim >&2; kill -9 $$', /terminated by SIGKILL/],
     ];
     for (const [title, script, message] of failing) {
       it(`reports an error without quoting the output if the program ${title}`, async () => {
@@ -68,7 +68,7 @@ if (process.platform !== 'win32') {
     it('does not suggest running a failed command that contains shell metacharacters', async () => {
       program('op', 'exit 3');
       for (const field of ['$(x)', 'f;x', 'f&x', 'f\nx']) {
-        await assert.rejects(resolve({ token: `op://v/i/${field}` }), /exit code 3\. Try the program op in a terminal/);
+        await assert.rejects(resolve({ token: `op://v/i/${field}` }), /exited with code 3\. Run op in a terminal/);
       }
     });
 
@@ -76,7 +76,7 @@ if (process.platform !== 'win32') {
       const env = { PATH: temp('bin') };
       await assert.rejects(resolveContext('prod', { nsc: 'o/a/u' }, { allowPrograms: true, env }), {
         code: 'invalidContext',
-        message: /needs the program nsc, but the program is not found on the path/,
+        message: /requires the program nsc, but it was not found on the PATH/,
       });
     });
 

@@ -60,7 +60,7 @@ describe('secret redaction in context messages', () => {
         for (const address of [`nats://joe:${text}@${url}`, `nats://${text}@${url}`, `joe:${text}@${url}`]) {
           await check(credential, address, { url: address });
           await check(credential, `the first of two, ${address}`, { url: `${address},nats://joe:x@${url}` });
-          await check(credential, `an address without port, ${address}`, { url: `${address}x` });
+          await check(credential, `an address without a port, ${address}`, { url: `${address}x` });
         }
       }
     });

@@ -89,22 +89,22 @@ describe('readSecret', () => {
   });
 
   const bad: [value: string, message: RegExp][] = [
-    ['/nowhere/$UNSET/a.creds', /the file that it names does not exist; a variable in its path is not set/],
-    ['relative/a.creds', /not the absolute path of a file/],
+    ['/nowhere/$UNSET/a.creds', /the referenced file does not exist; a variable in its path is not set/],
+    ['relative/a.creds', /not an absolute file path/],
     ['file://', /its path is empty/],
-    ['env://UNSET', /environment variable that it names is not set/],
-    ['env://EMPTY', /environment variable that it names is not set/],
-    ['data:geheim', /not of the form data:;base64/],
-    ['data:text/plain,geheim', /not of the form data:;base64/],
-    ['data:;base64,ge=heim', /not of the form data:;base64/],
-    ['vault://geheim', /neither a path nor one of env:/],
+    ['env://UNSET', /referenced environment variable is not set/],
+    ['env://EMPTY', /referenced environment variable is not set/],
+    ['data:geheim', /does not have the format data:;base64/],
+    ['data:text/plain,geheim', /does not have the format data:;base64/],
+    ['data:;base64,ge=heim', /does not have the format data:;base64/],
+    ['vault://geheim', /must be a file path, env:/],
   ];
   for (const [value, message] of bad) {
     it(`rejects ${value} with an error that names the field but not the secret`, async () => {
       await assert.rejects(read(value), (error: Error & { code?: string }) => {
         assert.equal(error.code, 'invalidContext');
         assert.match(error.message, message);
-        assert.match(error.message, /"creds" of context "prod"/);
+        assert.match(error.message, /"creds" in context "prod"/);
         assert.doesNotMatch(error.message, /geheim/);
         return true;
       });

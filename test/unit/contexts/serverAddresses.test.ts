@@ -31,19 +31,19 @@ describe('parseServerAddresses', () => {
   }
 
   const bad: [url: string, message: RegExp][] = [
-    ['http://demo', /begins with something else than nats/],
-    ['nats://demo:0', /port beyond 1 to 65535\./],
-    ['nats://demo:65536', /port beyond/],
-    ['nats://demo:port', /cannot be read/],
-    ['nats://', /cannot be read/],
-    ['nats://a b', /cannot be read/],
-    ['nats://::1', /cannot be read/],
-    ['nats://demo/path', /cannot be read/],
+    ['http://demo', /has a scheme other than nats/],
+    ['nats://demo:0', /port outside the range 1 to 65535\./],
+    ['nats://demo:65536', /port outside the range/],
+    ['nats://demo:port', /cannot be parsed/],
+    ['nats://', /cannot be parsed/],
+    ['nats://a b', /cannot be parsed/],
+    ['nats://::1', /cannot be parsed/],
+    ['nats://demo/path', /cannot be parsed/],
     ['nats://a,nats://anna:ge,heim@demo', /number 2 of 3/],
-    ['SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY', /has a key where its host should be/],
-    ['nats://anna:geheim@demo:x', /cannot be read\..*%40/],
-    ['nats://anna:geheim%zz@demo', /user part that is not URL-encoded/],
-    ['nats://anna:ge#heim@demo:99999', /port beyond/],
+    ['SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY', /has a key in place of the host name/],
+    ['nats://anna:geheim@demo:x', /cannot be parsed\..*%40/],
+    ['nats://anna:geheim%zz@demo', /credentials that are not URL-encoded/],
+    ['nats://anna:ge#heim@demo:99999', /port outside the range/],
   ];
   for (const [url, message] of bad) {
     it(`rejects ${JSON.stringify(url)} without exposing a secret`, () => {
@@ -52,7 +52,7 @@ describe('parseServerAddresses', () => {
         (error: Error & { code?: string }) => {
           assert.equal(error.code, 'invalidContext');
           assert.match(error.message, message);
-          assert.match(error.message, /^"url" of context "prod"/);
+          assert.match(error.message, /^"url" in context "prod"/);
           assert.doesNotMatch(error.message, /heim/);
           return true;
         },

@@ -21,7 +21,7 @@ const creds = [
 describe('parseUserCredentials', () => {
   for (const [title, text] of [
     ['as nsc writes it', creds],
-    ['with line ends of Windows', creds.replaceAll('\n', '\r\n')],
+    ['with Windows line endings', creds.replaceAll('\n', '\r\n')],
     ['without anything after its last line', creds.slice(0, creds.indexOf('SEED------') + 'SEED------'.length)],
     ['indented', creds.replaceAll('\n', '\n  ')],
   ] as const) {
@@ -30,10 +30,10 @@ describe('parseUserCredentials', () => {
 
   for (const [title, text] of [
     ['empty', ''],
-    ['cut before the seed', creds.slice(0, creds.indexOf('-----BEGIN USER NKEY'))],
-    ['cut in the seed', creds.replace(seed, seed.slice(0, 40))],
-    ['with a seed that is none', creds.replace(seed, 'X'.repeat(58))],
-    ['with a JWT that is none', creds.replace(jwt, 'eyJ0')],
+    ['truncated before the seed', creds.slice(0, creds.indexOf('-----BEGIN USER NKEY'))],
+    ['truncated inside the seed', creds.replace(seed, seed.slice(0, 40))],
+    ['an invalid seed', creds.replace(seed, 'X'.repeat(58))],
+    ['an invalid JWT', creds.replace(jwt, 'eyJ0')],
     ['a certificate', '-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n'],
   ] as const) {
     it(`returns undefined for invalid input: ${title}`, () => assert.equal(parseUserCredentials(text), undefined));

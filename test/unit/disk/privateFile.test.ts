@@ -12,7 +12,7 @@ describe('creating a private folder', () => {
     symlinkSync(temp('nowhere'), temp('link'));
     await assert.rejects(createPrivateFolder(temp('link', 'a', 'b')), {
       code: 'fileAccess',
-      message: /link is a link to a place that does not exist\. Correct the link/,
+      message: /link is a broken symbolic link\. Fix the link/,
     });
     writeFileSync(temp('file'), '');
     await assert.rejects(createPrivateFolder(temp('file', 'a')), { message: /a part of the path is a file/ });

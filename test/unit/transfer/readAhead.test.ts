@@ -43,7 +43,7 @@ describe('ReadAhead', () => {
       const bytes = randomBytes(size);
       const ahead = overFile(bytes, 256 * kib);
       assert.ok(Buffer.concat(await takeAll(ahead)).equals(bytes), `${size} bytes`);
-      assert.equal(await ahead.next(), undefined, 'the end stays the end');
+      assert.equal(await ahead.next(), undefined, 'reading past the end returns undefined again');
     }
   });
 
@@ -101,7 +101,7 @@ describe('ReadAhead', () => {
     await assert.rejects(takeAll(ahead), { code: 'archiveMismatch' });
     await assert.rejects(ahead.next(), { code: 'archiveMismatch' });
     const missing = new ReadAhead(readChunks(temp('missing')), kib);
-    await assert.rejects(missing.fill(), { code: 'fileAccess' }, 'before anything is asked of a server');
+    await assert.rejects(missing.fill(), { code: 'fileAccess' }, 'fails before any request is sent to a server');
     await assert.rejects(missing.next(), { code: 'fileAccess' });
   });
 });

@@ -26,7 +26,7 @@ describe('endSoonAfterAbort', () => {
     const ended: string[] = [];
     let finish: (result: string) => void = () => undefined;
     const work = new Promise<string>((resolve) => (finish = resolve));
-    void endSoonAfterAbort(work, cancel.signal, probe, () => 'left to itself').then((result) => ended.push(result));
+    void endSoonAfterAbort(work, cancel.signal, probe, () => 'abandoned').then((result) => ended.push(result));
     cancel.abort();
     return { ended, finish };
   }
@@ -34,7 +34,7 @@ describe('endSoonAfterAbort', () => {
   it('abandons the work within 2 s if the disk hangs', async () => {
     const { ended } = startAndAbort(hangs);
     await advanceTime(1900);
-    assert.deepEqual(ended, ['left to itself']);
+    assert.deepEqual(ended, ['abandoned']);
   });
 
   it('waits for the work if the disk is only slow', async () => {

@@ -5,7 +5,7 @@ import { assertNonBlocking } from '../../support/vscode/threadLoad';
 describe('EventLoopYielder', () => {
   it('shares one time slice between concurrent callers', async () => {
     const pieces = Array.from({ length: 5000 });
-    await assertNonBlocking('work side by side', async () => {
+    await assertNonBlocking('concurrent work', async () => {
       const yielder = new EventLoopYielder();
       await inParallel(pieces, 64, async () => {
         await yielder.yieldIfDue();

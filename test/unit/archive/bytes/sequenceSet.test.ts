@@ -98,7 +98,7 @@ describe('sequenceSet', () => {
       for (let low = 0; low < 20 * 65_536; low += 17) set.add(0, low);
     };
     assert.throws(fill, { code: 'limitExceeded' });
-    assert.ok(set.size > 30_000, 'two bytes a member must have room');
+    assert.ok(set.size > 30_000, 'the limit must allow two bytes per member');
   });
 
   it('counts and removes the members that it shares with another set', () => {

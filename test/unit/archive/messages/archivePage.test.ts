@@ -65,6 +65,6 @@ describe('readArchivePage', () => {
   });
 
   it('rejects an archive whose blocks are out of order', async () => {
-    await assert.rejects(pageOf(s2(await tarOf([messages(5, 1), messages(1, 1)]))), /message 1 comes after a later/);
+    await assert.rejects(pageOf(s2(await tarOf([messages(5, 1), messages(1, 1)]))), /message 1 is out of order/);
   });
 });

@@ -68,7 +68,10 @@ describe('gzipToS2', () => {
     const gzip = gzipSync(tar(MiB));
     const flipped = Buffer.from(gzip);
     flipped[gzip.length - 6]! ^= 1;
-    await assert.rejects(convert(gzip.subarray(0, -9)), { code: 'archiveTruncated', message: /ends before its end/ });
+    await assert.rejects(convert(gzip.subarray(0, -9)), {
+      code: 'archiveTruncated',
+      message: /gzip file is truncated/,
+    });
     await assert.rejects(convert(gzip.subarray(0, 1000)), { code: 'archiveTruncated' });
     await assert.rejects(convert(flipped), { code: 'archiveDamaged', message: /incorrect data check/ });
     await assert.rejects(convert(Buffer.from('1f8b08000000', 'hex')), { code: 'archiveTruncated' });

@@ -104,11 +104,11 @@ describe('s2Block', () => {
       ['a long literal of 4 GiB', [63 << 2, 255, 255, 255, 255, 97], 4],
       ['content that is too short', literal('abc'), 4],
       ['no elements', [], 1],
-      ['a copy1 cut', [...literal('abcd'), 1], 8],
-      ['a copy2 cut', [...literal('abcd'), 2 | (3 << 2), 4], 8],
-      ['a copy4 cut', [...literal('abcd'), 3 | (3 << 2), 4, 0, 0], 8],
-      ['a repeat cut', [...literal('abcd'), ...copy1(4, 4), ...repeat(5)], 20],
-      ['a literal length cut', [61 << 2, 1], 2],
+      ['a truncated copy1', [...literal('abcd'), 1], 8],
+      ['a truncated copy2', [...literal('abcd'), 2 | (3 << 2), 4], 8],
+      ['a truncated copy4', [...literal('abcd'), 3 | (3 << 2), 4, 0, 0], 8],
+      ['a truncated repeat', [...literal('abcd'), ...copy1(4, 4), ...repeat(5)], 20],
+      ['a truncated literal length', [61 << 2, 1], 2],
     ];
     for (const [what, elements, length] of bad) assert.throws(() => decode(elements, length), corrupt, what);
   });

@@ -13,7 +13,7 @@ const pending = [2, ...time, 5, 3, ...varint(5), ...uvarint(130), ...uvarint(90)
 function cut(bytes: number[], lastSeq: bigint) {
   const whole = Uint8Array.from(bytes);
   const result = consumerStateUpTo(whole, readConsumerState(whole), lastSeq);
-  assert.ok(result.bytes.length <= whole.length, 'it has room in its file');
+  assert.ok(result.bytes.length <= whole.length, 'the state fits in its original file');
   assert.deepEqual(readConsumerState(result.bytes), result.position);
   return result.position;
 }

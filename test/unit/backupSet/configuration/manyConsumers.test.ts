@@ -15,16 +15,16 @@ describe('the files of 4,000 consumers of one stream', () => {
   const files = (of = names) => new ConfigurationFiles(['S']).of({ name: 'S' }, of.map(consumer));
 
   it('are generated without blocking the event loop', async () => {
-    const made = await assertNonBlocking('making them', async () => {
-      const turns = new EventLoopYielder();
+    const generated = await assertNonBlocking('generating the files', async () => {
+      const yielder = new EventLoopYielder();
       let count = 0;
       for (const { text } of files()) {
         count += text === '' ? 0 : 1;
-        await turns.yieldIfDue();
+        await yielder.yieldIfDue();
       }
       return count;
     });
-    assert.equal(made, names.length + 1);
+    assert.equal(generated, names.length + 1);
   });
 
   it('are checked for deleted consumers without blocking the event loop', async () => {

@@ -17,7 +17,7 @@ describe('the display name of a source', () => {
     const path = temp('before the migration');
     renameSync(await set.finish(content(['A'])), path);
     const name = await nameOf(path);
-    assert.match(name, /^the backup of local of 2026-11-2\d \d\d:\d\d:00 \(folder before the migration\)$/);
+    assert.match(name, /^the backup of local taken at 2026-11-2\d \d\d:\d\d:00 \(folder before the migration\)$/);
     assert.equal(await nameOf(join(path, 'data', 'A')), `${name}, ${join('data', 'A')}`);
     assert.equal(await nameOf(join(path, 'config', 'stream_A.json')), `${name}, ${join('config', 'stream_A.json')}`);
     mkdirSync(join(path, 'other'));

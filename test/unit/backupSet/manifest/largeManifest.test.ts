@@ -69,7 +69,7 @@ describe('the manifest of 10,000 streams', () => {
   });
 
   it('is checked for unlisted files without blocking the event loop', async () => {
-    assert.deepEqual(await assertNonBlocking('looking through', () => unlistedFiles(manifest)), []);
+    assert.deepEqual(await assertNonBlocking('finding unlisted files', () => unlistedFiles(manifest)), []);
   });
 });
 
@@ -84,7 +84,11 @@ describe('an artificially large manifest', () => {
     writeFileSync(temp('manifest.json'), `${JSON.stringify(head).slice(0, -1)},"files":[${files}]}`);
     assert.equal((await assertNonBlocking('finding 300,000 files', () => firstOf(findBackups(temp()))))?.kind, 'set');
     writeFileSync(temp('manifest.json'), '['.repeat(95_000_000));
-    assert.equal((await assertNonBlocking('finding brackets', () => firstOf(findBackups(temp()))))?.kind, 'damaged');
+    assert.equal(
+      (await assertNonBlocking('finding a manifest that contains only brackets', () => firstOf(findBackups(temp()))))
+        ?.kind,
+      'damaged',
+    );
   });
 });
 

@@ -91,9 +91,9 @@ describe('inspectSource', () => {
       ['ORDERS', 'notABackup'],
     ]);
     const message = (index: number) => streams[index]?.problem?.message ?? '';
-    assert.match(message(1), /holds both stream\.tar\.s2 and stream\.arc\.s2/);
+    assert.match(message(1), /contains both stream\.tar\.s2 and stream\.arc\.s2/);
     assert.match(message(4), /backup\.json is damaged: it is empty/);
-    assert.match(message(5), /MEMORY is empty; the nats command line leaves such a folder/);
+    assert.match(message(5), /MEMORY is empty\. The NATS CLI leaves an empty folder/);
     for (const index of [0, 6]) {
       assert.ok(message(index).includes(temp('account', 'A')) && message(index).includes(temp('account', 'OTHER')));
     }
@@ -159,7 +159,8 @@ describe('inspectSource', () => {
       symlinkSync(temp('elsewhere'), join(path, 'data', 'FOLDER'));
       const { streams } = await inspectSource(path);
       assert.equal(streams.length, 2);
-      for (const { problem } of streams) assert.match(problem?.message ?? '', /is a link out of its backup set/);
+      for (const { problem } of streams)
+        assert.match(problem?.message ?? '', /is a link to .*, which is outside the backup set/);
     });
   }
 
@@ -178,7 +179,8 @@ describe('inspectSource', () => {
     for (const path of [temp('account'), temp('account', 'FILE'), temp('flat'), set]) {
       const { streams } = await inspectSource(path);
       assert.ok(streams.length > 0);
-      for (const { problem } of streams) assert.match(problem?.message ?? path, /is a link out of its backup set/);
+      for (const { problem } of streams)
+        assert.match(problem?.message ?? path, /is a link to .*, which is outside the backup set/);
     }
   });
 
@@ -224,12 +226,12 @@ describe('inspectSource', () => {
     mkdirSync(temp('empty'));
     await rejects(temp('empty'), /it is empty/);
     mkdirSync(temp('folders', 'a'), { recursive: true });
-    await rejects(temp('folders'), /found are 0 files and 1 folder \(a\/\)/);
+    await rejects(temp('folders'), /it contains 0 files and 1 folder \(a\/\)/);
     mkdirSync(temp('config'));
     writeFileSync(temp('config', 'stream_ORDERS.json'), '{}');
-    await rejects(temp('config'), /1 stream_\*\.json files are a backup of configuration/);
+    await rejects(temp('config'), /is a configuration backup \(1 stream_\*\.json file\)/);
     createStreamFolder(temp('one'), 'ONE');
-    await rejects(temp('one', 'stream.tar.s2'), /is an archive by itself, not a folder .* Choose its folder/);
+    await rejects(temp('one', 'stream.tar.s2'), /is an archive file, not a backup folder\. Choose its folder/);
     await rejects(temp('one', 'backup.json'), /is a JSON file/);
     await assert.rejects(inspectSource(temp('gone')), { code: 'fileAccess' });
   });

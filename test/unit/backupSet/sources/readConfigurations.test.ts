@@ -201,8 +201,8 @@ describe('readConfigurations', () => {
       [relativePathOf(join(path, 'config', 'stream_B_consumer_NEW.json')), undefined, 'fileAccess'],
     ]);
     const [changed, added] = warnings(source);
-    assert.match(changed ?? '', /stream_A\.json is not as it was backed up/);
-    assert.match(added ?? '', /stream_C\.json is not in the manifest/);
+    assert.match(changed ?? '', /stream_A\.json has changed since the backup/);
+    assert.match(added ?? '', /stream_C\.json is not listed in the manifest/);
     writeFileSync(join(path, 'manifest.json'), '{"kind":"jetstream-backup-set"');
     const damaged = await readConfigurations(path);
     assert.deepEqual(listConfigurations(damaged), listConfigurations(source));
@@ -260,9 +260,9 @@ describe('readConfigurations', () => {
     const message = (name: string) => source.problems.find(({ file }) => file.endsWith(name))?.error.message ?? '';
     assert.match(
       message('stream_LOST_consumer_X.json'),
-      /"X" of a stream that is nowhere: no file .*stream_LOST\.json/,
+      /"X", but its stream is unknown: its folder has no stream file such as stream_LOST\.json/,
     );
-    assert.match(message('stream_TEXT_consumer_Y.json'), /its file stream_TEXT\.json cannot be used/);
+    assert.match(message('stream_TEXT_consumer_Y.json'), /the stream file stream_TEXT\.json cannot be used/);
     assert.match(message('stream_UTF16.json'), /UTF-16/);
     assert.match(message('stream_LARGE.json'), /1\.0 MiB/);
   });
@@ -299,11 +299,11 @@ describe('readConfigurations', () => {
     write(relativePathOf(join(context, 'config', 'stream_B.json')), stream('B'));
     const assertRejected = (message: RegExp) =>
       assert.rejects(readConfigurations(context), { code: 'notABackup', message });
-    await assertRejected(/holds a backup set \(2026-11-23T12-00-00Z\), and configuration beside\. Choose/);
+    await assertRejected(/contains a backup set \(2026-11-23T12-00-00Z\) and other configuration files\. Choose/);
     rmSync(join(context, 'config'), { recursive: true });
     renameSync(first, join(context, '2026-11-22T12-00-00Z'));
     await createTestSet('A', 'B');
-    await assertRejected(/holds 2 backup sets \(2026-11-23T12-00-00Z, 2026-11-22T12-00-00Z\)\. Choose/);
+    await assertRejected(/contains 2 backup sets \(2026-11-23T12-00-00Z, 2026-11-22T12-00-00Z\)\. Choose/);
   });
 
   it('warns if a file name does not match the stream or consumer in the file', async () => {
@@ -312,17 +312,20 @@ describe('readConfigurations', () => {
     const source = await readConfigurations(temp('f'));
     assert.deepEqual(listConfigurations(source), ['plain B', 'plain B/D']);
     const [first, second] = warnings(source);
-    assert.match(first ?? '', /stream_A\.json, line 2, is stream B, although/);
-    assert.match(second ?? '', /stream_A_consumer_C\.json, line 1, is consumer D, although/);
+    assert.match(first ?? '', /stream_A\.json, line 2, defines stream B, which does not match the file name/);
+    assert.match(
+      second ?? '',
+      /stream_A_consumer_C\.json, line 1, defines consumer D, which does not match the file name/,
+    );
   });
 
   it('rejects a folder that is missing or has no configuration', async () => {
     mkdirSync(temp('empty'));
-    await assert.rejects(readConfigurations(temp('empty')), { code: 'notABackup', message: /it is empty/ });
+    await assert.rejects(readConfigurations(temp('empty')), { code: 'notABackup', message: /the folder is empty/ });
     write('other/readme.md', '');
     await assert.rejects(readConfigurations(temp('other')), {
       code: 'notABackup',
-      message: /neither a stream_\*\.json/,
+      message: /contain no stream_\*\.json files or stream backups/,
     });
     await assert.rejects(readConfigurations(temp('gone')), { code: 'fileAccess' });
   });

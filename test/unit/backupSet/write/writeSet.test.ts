@@ -95,9 +95,9 @@ describe('createSet', () => {
   });
 
   it('removes only the folders that it created on discard', async () => {
-    const made = await newSet(temp('new', 'backups'), ['A']);
-    await writeData(made, 'A');
-    await made.discard();
+    const created = await newSet(temp('new', 'backups'), ['A']);
+    await writeData(created, 'A');
+    await created.discard();
     assert.deepEqual(readdirSync(temp()), []);
 
     mkdirSync(temp('backups', 'local'), { recursive: true });
@@ -141,12 +141,15 @@ describe('createSet', () => {
         assert.equal(path, final());
         assert.deepEqual(readdirSync(join(path, 'data')).sort(), ['A', 'C']);
         assert.deepEqual(await checkFiles(path, await readManifest(path)), []);
-        assert.ok(existsSync(partialPath), 'what is held is where it was, to be offered for removal');
+        assert.ok(
+          existsSync(partialPath),
+          'the folder that could not be removed is kept, so that it can be offered for removal',
+        );
       });
     });
   } else {
     console.log(
-      '    (a folder that cannot be removed is not tested: this machine lets nobody mount a small file system)',
+      '    (skipped the test of a folder that cannot be removed: this machine does not allow mounting a small file system)',
     );
   }
 

@@ -40,8 +40,8 @@ const meanings: ['stream' | 'consumer', path: string[], value: bigint, text: str
   ['stream', ['toString'], 1n, undefined],
   ['consumer', ['backoff'], 5_000_000_000n, '5 s'],
   ['consumer', ['max_deliver'], -1n, 'unlimited'],
-  ['consumer', ['rate_limit_bps'], 8_388_608n, '8,388,608 bits a second, 1.0 MiB a second'],
-  ['consumer', ['num_replicas'], 0n, "as many as the stream's"],
+  ['consumer', ['rate_limit_bps'], 8_388_608n, '8,388,608 bits per second, 1.0 MiB per second'],
+  ['consumer', ['num_replicas'], 0n, 'same as the stream'],
 ];
 
 describe('describeField', () => {
@@ -63,7 +63,7 @@ const changes: ['stream' | 'consumer', field: string, from: PlainValue, to: Plai
   ['stream', 'description', '0', '1', undefined],
   ['stream', 'mirror.opt_start_seq', null, 5_000, 'not set → sequence 5,000'],
   ['consumer', 'backoff', [1_000_000_000], [1_000_000_000, 60_000_000_000], '1 s → 1 s, 1 min'],
-  ['consumer', 'rate_limit_bps', 0, 8_388_608, 'unlimited → 1.0 MiB a second'],
+  ['consumer', 'rate_limit_bps', 0, 8_388_608, 'unlimited → 1.0 MiB per second'],
 ];
 
 describe('describeChange', () => {

@@ -15,7 +15,7 @@ describe('inferSubjects', () => {
     [['shop.1', 'shop.2'], ['shop.3'], ['shop.1', 'shop.2']],
   ];
   for (const [messages, taken, expected] of table) {
-    it(`infers subjects from ${messages.join(', ') || 'no message'}${taken.map((each) => ` beside ${each}`).join()}`, async () => {
+    it(`infers subjects from ${messages.join(', ') || 'no messages'}${taken.map((each) => ` when ${each} is taken`).join()}`, async () => {
       const isTaken = (subject: string) => taken.some((other) => subjectsOverlap(subject, other));
       assert.deepEqual(await inferSubjects(messages, isTaken), expected);
     });

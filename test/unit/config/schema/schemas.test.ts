@@ -20,7 +20,11 @@ for (const kind of ['stream', 'consumer'] as const) {
     it('documents each field with a description and the server versions that support it', () => {
       for (const [path, { markdownDescription }] of fields) {
         const text = String(markdownDescription);
-        assert.match(text, /(Every server from 2\.9 on|Server 2\.\d+ and later|Servers up to 2\.\d+)\.$/, path);
+        assert.match(
+          text,
+          /(Supported by server 2\.9 and later|Requires server 2\.\d+ or later|Supported up to server 2\.\d+)\.$/,
+          path,
+        );
         assert.match(text, /^[A-Z][^]{15,}\.\n\n/, path);
         assert.doesNotMatch(text, /undefined|NaN/, path);
       }
@@ -47,15 +51,15 @@ const stream = (fields: object) => ({ name: 'S', storage: 'file', ...fields });
 const consumer = (fields: object) => ({ durable_name: 'C', ack_policy: 'explicit', ...fields });
 
 const valid: [what: string, kind: ConfigurationKind, config: unknown][] = [
-  ['a stream with what a person writes', 'stream', stream({ subjects: ['a.>'], max_age: 3_600_000_000_000 })],
+  ['a typical handwritten stream', 'stream', stream({ subjects: ['a.>'], max_age: 3_600_000_000_000 })],
   ['limits beyond 2^53', 'stream', stream({ max_bytes: 9007199254740994, first_seq: Number('18446744073709551615') })],
-  ['fields that nobody knows', 'stream', stream({ tomorrow: { a: 1 }, mirror: { name: 'M', later: true } })],
+  ['unknown fields', 'stream', stream({ tomorrow: { a: 1 }, mirror: { name: 'M', later: true } })],
   ['an age of 0', 'stream', stream({ max_age: 0 })],
   ['a name with a slash, which 2.9 allows', 'stream', stream({ name: 'a/b' })],
-  ['a file of another tool', 'stream', { id: 7, url: 'https://example.com', items: [] }],
-  ['a list of another tool', 'stream', [1, 2]],
-  ['an envelope of the old command line', 'stream', { type: 'stream', checksum: '00', configuration: 'e30=' }],
-  ['a consumer with what a person writes', 'consumer', consumer({ backoff: [1_000_000_000], sample_freq: '30%' })],
+  ['a file from another tool', 'stream', { id: 7, url: 'https://example.com', items: [] }],
+  ['an array from another tool', 'stream', [1, 2]],
+  ['an envelope from the old NATS CLI', 'stream', { type: 'stream', checksum: '00', configuration: 'e30=' }],
+  ['a typical handwritten consumer', 'consumer', consumer({ backoff: [1_000_000_000], sample_freq: '30%' })],
   ['a consumer named by name only', 'consumer', { name: 'C', ack_policy: 'none' }],
   ["a stream's configuration under a consumer's name", 'consumer', stream({ max_bytes: -1, num_replicas: 1 })],
 ];
@@ -66,25 +70,25 @@ const invalid: [what: string, kind: ConfigurationKind, config: unknown, problem:
   ['an unknown discard', 'stream', stream({ discard: 'none' }), '/discard must be equal to one of'],
   ['an unknown compression', 'stream', stream({ compression: 'zip' }), '/compression must be equal to one of'],
   ['an unknown persist_mode', 'stream', stream({ persist_mode: 'sync' }), '/persist_mode must be equal to one of'],
-  ['a duration as a text', 'stream', stream({ max_age: '24h' }), '/max_age must be integer'],
+  ['a duration as a string', 'stream', stream({ max_age: '24h' }), '/max_age must be integer'],
   ['an age below 100 ms', 'stream', stream({ max_age: 99_999_999 }), '/max_age must be >= 100000000'],
   ['a negative age', 'stream', stream({ max_age: -1 }), '/max_age must be >= 0'],
   ['a fraction', 'stream', stream({ max_msgs: 1.5 }), '/max_msgs must be integer'],
   ['six replicas', 'stream', stream({ num_replicas: 6 }), '/num_replicas must be <= 5'],
-  ['subjects as a text', 'stream', stream({ subjects: 'a' }), '/subjects must be array'],
-  ['a subject twice', 'stream', stream({ subjects: ['a', 'a'] }), '/subjects must NOT have duplicate items'],
+  ['subjects as a string', 'stream', stream({ subjects: 'a' }), '/subjects must be array'],
+  ['a duplicate subject', 'stream', stream({ subjects: ['a', 'a'] }), '/subjects must NOT have duplicate items'],
   ['a name with a dot', 'stream', stream({ name: 'a.b' }), '/name must match pattern'],
   ['no name', 'stream', { subjects: ['a'] }, " must have required property 'name'"],
-  ['a wrong type inside', 'stream', stream({ placement: { tags: 'a' } }), '/placement/tags must be array'],
+  ['a nested field of the wrong type', 'stream', stream({ placement: { tags: 'a' } }), '/placement/tags must be array'],
   ['a mirror by name only', 'stream', stream({ mirror: 'M' }), '/mirror must be object'],
-  ['a time that is none', 'stream', stream({ mirror: { name: 'M', opt_start_time: 'now' } }), '/mirror/opt_start_time'],
-  ['metadata that is no text', 'stream', stream({ metadata: { a: 1 } }), '/metadata/a must be string'],
+  ['an invalid time', 'stream', stream({ mirror: { name: 'M', opt_start_time: 'now' } }), '/mirror/opt_start_time'],
+  ['metadata that is not a string', 'stream', stream({ metadata: { a: 1 } }), '/metadata/a must be string'],
   ['an unknown deliver_policy', 'consumer', consumer({ deliver_policy: 'first' }), '/deliver_policy must be equal'],
   ['an unknown ack_policy', 'consumer', consumer({ ack_policy: 'some' }), '/ack_policy must be equal to one of'],
   ['an unknown replay_policy', 'consumer', consumer({ replay_policy: 'fast' }), '/replay_policy must be equal'],
   ['an unknown priority_policy', 'consumer', consumer({ priority_policy: 'x' }), '/priority_policy must be equal'],
-  ['a wait as a text', 'consumer', consumer({ backoff: ['1s'] }), '/backoff/0 must be integer'],
-  ['a sample_freq of words', 'consumer', consumer({ sample_freq: 'half' }), '/sample_freq must match pattern'],
+  ['a backoff delay as a string', 'consumer', consumer({ backoff: ['1s'] }), '/backoff/0 must be integer'],
+  ['a nonnumeric sample_freq', 'consumer', consumer({ sample_freq: 'half' }), '/sample_freq must match pattern'],
   ['a group with a space', 'consumer', consumer({ priority_groups: ['a b'] }), '/priority_groups/0 must match'],
   ['no name at all', 'consumer', { ack_policy: 'none' }, " must have required property 'durable_name'"],
 ];

@@ -17,7 +17,7 @@ describe('parseConfiguration', () => {
       if (line !== undefined) assert.ok(message.includes(`line ${line},`), message);
       return { code, line, message };
     }
-    throw new Error('it was read');
+    throw new Error('expected parsing to fail');
   }
 
   function assertParseError(text: string, code: string, line: number | undefined, message: RegExp): void {
@@ -105,12 +105,17 @@ describe('parseConfiguration', () => {
       envelope('stream', { name: 'A', template_owner: 'T' }),
       'notSupported',
       undefined,
-      /"A" of the template "T"/,
+      /"A", which belongs to the template "T"/,
     );
     assertParseError(envelope('account', { name: 'A' }), 'notABackup', 2, /"account"/);
-    assertParseError(envelope('stream', 'no json'), 'notABackup', 1, /is not JSON/);
-    assertParseError(envelope('consumer', { name: 'A', config: {} }), 'notABackup', undefined, /without its stream/);
-    assertParseError(envelope('stream', { name: '../../etc' }), 'notABackup', undefined, /two dots/);
+    assertParseError(envelope('stream', 'no json'), 'notABackup', 1, /is not valid JSON/);
+    assertParseError(
+      envelope('consumer', { name: 'A', config: {} }),
+      'notABackup',
+      undefined,
+      /stream name or configuration is missing/,
+    );
+    assertParseError(envelope('stream', { name: '../../etc' }), 'notABackup', undefined, /two consecutive dots/);
   });
 
   it('reads stream info and consumer info responses', () => {
@@ -128,47 +133,57 @@ describe('parseConfiguration', () => {
 
   it('reports a configuration field that is outside the "config" object', () => {
     const inside = '{"config":{"name":"A"},\n"sources":[{"name":"B"}]}';
-    assertParseError(inside, 'notABackup', 2, /has "sources" beside "config"/);
-    assertParseError('{"ack_wait":1,"config":{"durable_name":"A"}}', 'notABackup', 1, /has "ack_wait" beside "config"/);
+    assertParseError(inside, 'notABackup', 2, /has "sources" at the same level as "config"/);
+    assertParseError(
+      '{"ack_wait":1,"config":{"durable_name":"A"}}',
+      'notABackup',
+      1,
+      /has "ack_wait" at the same level as "config"/,
+    );
   });
 
   it('reports the line and cause of invalid JSON', () => {
     assertParseError('', 'notABackup', undefined, /is empty/);
     assertParseError(' \n', 'notABackup', undefined, /is empty/);
     assertParseError('{\n  "name": "A",\n  "max_msgs": }', 'notABackup', 3, /a value is missing/);
-    assertParseError('{\n  "name": "A",\n}', 'notABackup', 3, /is not JSON/);
+    assertParseError('{\n  "name": "A",\n}', 'notABackup', 3, /is not valid JSON/);
     assertParseError('{\n  // mine\n  "name": "A"}', 'notABackup', 2, /comment/);
-    assertParseError('{"name": "A"}\n{"name": "B"}', 'notABackup', 2, /more text after the end/);
-    assertParseError('{"name": "A",\n"subjects": ["a"', 'notABackup', 2, /is not JSON/);
-    assertParseError('name: ORDERS\nsubjects:\n  - orders.>\n', 'notABackup', 1, /is not JSON/);
-    assertParseError('["name"]', 'notABackup', 1, /no JSON object/);
+    assertParseError('{"name": "A"}\n{"name": "B"}', 'notABackup', 2, /unexpected text after the end/);
+    assertParseError('{"name": "A",\n"subjects": ["a"', 'notABackup', 2, /is not valid JSON/);
+    assertParseError('name: ORDERS\nsubjects:\n  - orders.>\n', 'notABackup', 1, /is not valid JSON/);
+    assertParseError('["name"]', 'notABackup', 1, /does not contain a JSON object/);
     assertParseError('{"name":\n"A\0"}', 'notABackup', 2, /NUL byte/);
     assertParseError(`{"name":"A","x":\n${'['.repeat(5000)}`, 'notABackup', 2, /levels deep/);
   });
 
   it('rejects a duplicate property', () => {
-    assertParseError('{"name":"A",\n"max_age":1,\n"max_age":2}', 'notABackup', 3, /"max_age" a second time/);
-    assertParseError('{"name":"A",\n"metadata":{"a":"1",\n"a":"1"}}', 'notABackup', 3, /"a" a second time/);
+    assertParseError('{"name":"A",\n"max_age":1,\n"max_age":2}', 'notABackup', 3, /a duplicate property "max_age"/);
+    assertParseError('{"name":"A",\n"metadata":{"a":"1",\n"a":"1"}}', 'notABackup', 3, /a duplicate property "a"/);
   });
 
   it('rejects a field name in the wrong case at any depth, because the server would apply it', () => {
     const rejected: [members: string, why: RegExp][] = [
-      ['"max_msgs":-1,\n"MAX_MSGS":1', /"MAX_MSGS" beside "max_msgs"/],
-      ['"max_age":0,\n"MAX_MSGS":1', /"MAX_MSGS", which a server takes for "max_msgs"/],
-      ['"mirror":{\n"Name":"B"}', /"Name", which a server takes for "name"/],
-      ['"sources":[{"name":"B"},{"name":"C","external":{\n"API":"$JS"}}]', /takes for "api"/],
-      ['"consumer_limits":{\n"max_ac\u212a_pending":1}', /takes for "max_ack_pending"/],
+      ['"max_msgs":-1,\n"MAX_MSGS":1', /both "max_msgs" and "MAX_MSGS"/],
+      ['"max_age":0,\n"MAX_MSGS":1', /"MAX_MSGS", which the server reads as "max_msgs"/],
+      ['"mirror":{\n"Name":"B"}', /"Name", which the server reads as "name"/],
+      ['"sources":[{"name":"B"},{"name":"C","external":{\n"API":"$JS"}}]', /reads as "api"/],
+      ['"consumer_limits":{\n"max_ac\u212a_pending":1}', /reads as "max_ack_pending"/],
     ];
     for (const [members, why] of rejected) assertParseError(`{"name":"A",${members}}`, 'notABackup', 2, why);
-    assertParseError('{\n"NAME":"A"}', 'notABackup', 2, /takes for "name"/);
-    assertParseError('{"durable_name":"A",\n"Ack_Wait":1}', 'notABackup', 2, /takes for "ack_wait"/);
-    assertParseError(envelope('stream', '{"name":"A","MAX_MSGS":1}'), 'notABackup', undefined, /takes for "max_msgs"/);
-    assertParseError('{"state":{},"config":{"name":"A",\n"MAX_MSGS":1}}', 'notABackup', 2, /takes for "max_msgs"/);
+    assertParseError('{\n"NAME":"A"}', 'notABackup', 2, /reads as "name"/);
+    assertParseError('{"durable_name":"A",\n"Ack_Wait":1}', 'notABackup', 2, /reads as "ack_wait"/);
+    assertParseError(envelope('stream', '{"name":"A","MAX_MSGS":1}'), 'notABackup', undefined, /reads as "max_msgs"/);
+    assertParseError('{"state":{},"config":{"name":"A",\n"MAX_MSGS":1}}', 'notABackup', 2, /reads as "max_msgs"/);
   });
 
   it('rejects integers that exceed 64 bits', () => {
     assertParseError('{"name":"A",\n"max_bytes":18446744073709551616}', 'limitExceeded', 2, /18446744073709551616/);
-    assertParseError('{"name":"A",\n"max_bytes":-9223372036854775809}', 'limitExceeded', 2, /beyond the 64 bits/);
+    assertParseError(
+      '{"name":"A",\n"max_bytes":-9223372036854775809}',
+      'limitExceeded',
+      2,
+      /outside the server's 64-bit range/,
+    );
     assertParseError('{"name":"A",\n"max_bytes":1e400}', 'limitExceeded', 2, /1e400/);
     assertParseError(`{"name":"A",\n"max_bytes":${'9'.repeat(100_000)}}`, 'limitExceeded', 2, /9…/);
   });
@@ -177,7 +192,7 @@ describe('parseConfiguration', () => {
     const rejected: [name: string, why: RegExp][] = [
       ['', /is empty/],
       ['a.b', /a dot/],
-      ['..', /two dots/],
+      ['..', /two consecutive dots/],
       ['a/b', /a slash/],
       ['a\\b', /a backslash/],
       ['a b', /a space/],
@@ -193,9 +208,9 @@ describe('parseConfiguration', () => {
     for (const [name, why] of rejected.slice(1)) {
       assertParseError(`{"ack_policy":"none",\n"durable_name":${JSON.stringify(name)}}`, 'notABackup', 2, why);
     }
-    assertParseError('{"subjects":["a"],\n"name":7}', 'notABackup', 2, /does not name its stream/);
-    assertParseError('{"subjects":["a"]}', 'notABackup', 1, /does not name its stream/);
-    assertParseError('{"ack_policy":"none"}', 'notABackup', 1, /does not name its consumer/);
+    assertParseError('{"subjects":["a"],\n"name":7}', 'notABackup', 2, /does not specify a stream name/);
+    assertParseError('{"subjects":["a"]}', 'notABackup', 1, /does not specify a stream name/);
+    assertParseError('{"ack_policy":"none"}', 'notABackup', 1, /does not specify a consumer name/);
     assertParseError('{"durable_name":"A",\n"name":"B"}', 'notABackup', 2, /must be the same/);
     for (const name of ['CON', 'a:b', 'ä€😀', 'x'.repeat(255)]) {
       assert.equal(parseConfiguration(JSON.stringify({ name }), file).name, name);
@@ -205,7 +220,7 @@ describe('parseConfiguration', () => {
   it("does not mistake another tool's JSON file for a stream", () => {
     assertParseError('{"name":"my-app","version":"1.0.0","dependencies":{}}', 'notABackup', 1, /another tool/);
     assertParseError('{"name":"x","description":"y","private":true}', 'notABackup', 1, /another tool/);
-    assertParseError('{}', 'notABackup', 1, /does not name its stream/);
+    assertParseError('{}', 'notABackup', 1, /does not specify a stream name/);
   });
 
   it('reports a field that has the wrong type', () => {
@@ -213,11 +228,11 @@ describe('parseConfiguration', () => {
       '{"name":"A",\n"subjects":"orders.>"}',
       'notABackup',
       2,
-      /"subjects" of the wrong type: it must be a list of texts/,
+      /wrong type for "subjects": it must be an array of strings/,
     );
-    assertParseError('{"name":"A",\n"max_age":"1h"}', 'notABackup', 2, /must be a whole number/);
-    assertParseError('{"name":"A",\n"max_age":1.5}', 'notABackup', 2, /must be a whole number/);
+    assertParseError('{"name":"A",\n"max_age":"1h"}', 'notABackup', 2, /must be an integer/);
+    assertParseError('{"name":"A",\n"max_age":1.5}', 'notABackup', 2, /must be an integer/);
     assertParseError('{"name":"A",\n"mirror":"B"}', 'notABackup', 2, /must be an object/);
-    assertParseError('{"durable_name":"A",\n"backoff":[1,"2"]}', 'notABackup', 2, /must be a list of whole numbers/);
+    assertParseError('{"durable_name":"A",\n"backoff":[1,"2"]}', 'notABackup', 2, /must be an array of integers/);
   });
 });

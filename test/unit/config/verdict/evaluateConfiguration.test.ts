@@ -36,19 +36,19 @@ describe('update rules for other server versions', () => {
     ['allow_msg_ttl', '2.11.1', {}, { allow_msg_ttl: true }, { allow_msg_ttl: 'refused' }],
     ['allow_msg_ttl', '2.11.2', {}, { allow_msg_ttl: true }, { allow_msg_ttl: 'applies' }],
     ['allow_msg_ttl', '2.11.2', { allow_msg_ttl: true }, {}, { allow_msg_ttl: 'refused' }],
-    ['a field of 2.12', '2.11.9', {}, { allow_atomic: true }, { allow_atomic: 'ignored' }],
-    ['a field of 2.14', '2.12.0', {}, { allow_batched: true }, { allow_batched: 'refused' }],
-    ['a field of 2.14 at its default', '2.12.0', {}, { allow_batched: false }, {}],
-    ['a field of tomorrow', '2.16.0', {}, { tomorrow: 1 }, { tomorrow: 'applies' }],
+    ['a field added in 2.12', '2.11.9', {}, { allow_atomic: true }, { allow_atomic: 'ignored' }],
+    ['a field added in 2.14', '2.12.0', {}, { allow_batched: true }, { allow_batched: 'refused' }],
+    ['a field added in 2.14 at its default', '2.12.0', {}, { allow_batched: false }, {}],
+    ['a future field', '2.16.0', {}, { tomorrow: 1 }, { tomorrow: 'applies' }],
     [
-      'no mirror any more',
+      'removing the mirror',
       '2.11.9',
       { subjects: [], mirror: { name: 'O' } },
       {},
       { mirror: 'refused', subjects: 'applies', duplicate_window: 'applies' },
     ],
     [
-      'no mirror any more',
+      'removing the mirror',
       '2.12.0',
       { subjects: [], mirror: { name: 'O' } },
       {},
@@ -79,9 +79,9 @@ describe('update rules for other server versions', () => {
       .map(({ reason }) => reason);
     assert.equal(
       mirror,
-      "No server from 2.12 on adds or replaces a stream's mirror (10055). Make another stream as that mirror.",
+      "Servers 2.12 and later cannot add or replace a stream's mirror (10055). Create a new stream as the mirror.",
     );
-    assert.equal(consumers, "No server below 2.12.5 changes a stream's max_consumers. Leave it as the stream has it.");
+    assert.equal(consumers, "Servers before 2.12.5 cannot change a stream's max_consumers. Keep the current value.");
   });
 });
 
@@ -89,12 +89,12 @@ describe('configuration change evaluation', () => {
   it('warns about arrays that are dropped because the new configuration omits them', () => {
     const transforms = { subject_transforms: [{ src: 'a', dest: 'b' }] };
     const live = stream({ placement: { cluster: 'C', tags: ['ssd'] }, sources: [{ name: 'A', ...transforms }] });
-    const notes = (wanted: StreamConfig) =>
-      evaluateStreamUpdate(live, wanted, on('2.14.9')).map(({ field, reason = '' }) => [field, reason.split(',')[0]]);
+    const notes = (desired: StreamConfig) =>
+      evaluateStreamUpdate(live, desired, on('2.14.9')).map(({ field, reason = '' }) => [field, reason.split(',')[0]]);
     assert.deepEqual(notes({ name: 'S', placement: { cluster: 'C' }, sources: [{ name: 'A' }] }), [
-      ['subjects', 'Drops subjects'],
-      ['placement.tags', 'Drops placement.tags'],
-      ['sources', 'Drops sources.subject_transforms'],
+      ['subjects', 'This update removes subjects'],
+      ['placement.tags', 'This update removes placement.tags'],
+      ['sources', 'This update removes sources.subject_transforms'],
     ]);
     // No warning: an empty array is deliberate, and a source with a different name is a different source.
     assert.deepEqual(notes({ ...live, subjects: [], sources: [{ name: 'B' }] }), [
@@ -103,7 +103,7 @@ describe('configuration change evaluation', () => {
     ]);
     const filters = { durable_name: 'C', filter_subjects: ['s.a', 's.b'] };
     const [change] = evaluateConsumerUpdate(filters, { durable_name: 'C' }, on('2.14.9'));
-    assert.match(change?.reason ?? '', /^Drops filter_subjects, which the new configuration does not have at all/);
+    assert.match(change?.reason ?? '', /^This update removes filter_subjects, which the new configuration omits/);
   });
 
   it('reports no changes for equivalent configurations that are written differently', () => {
@@ -157,10 +157,13 @@ describe('configuration change evaluation', () => {
 
   it('rejects a field that the responding server supports but an older cluster member does not', () => {
     const server = on('2.12.15', { clustered: true, answer: { valid: true } });
-    const wanted = stream({ allow_batched: true });
-    for (const changes of [evaluateStreamUpdate(stream(), wanted, server), evaluateCreate('stream', wanted, server)]) {
+    const desired = stream({ allow_batched: true });
+    for (const changes of [
+      evaluateStreamUpdate(stream(), desired, server),
+      evaluateCreate('stream', desired, server),
+    ]) {
       assert.deepEqual(verdicts(changes), { allow_batched: 'refused' });
-      assert.match(changes[0]?.reason ?? '', /where nats-server 2\.12\.15 has it, it would go offline/);
+      assert.match(changes[0]?.reason ?? '', /a replica on nats-server 2\.12\.15 would go offline/);
     }
   });
 

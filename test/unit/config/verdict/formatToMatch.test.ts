@@ -47,7 +47,7 @@ describe('formatToMatch', () => {
       tabs: JSON.stringify(live, undefined, '\t'),
       'on one line, without a final newline': JSON.stringify(live),
       'with CRLF': canonical.replaceAll('\n', '\r\n'),
-      'other order of keys and subjects': `{ "subjects": ["orders.old", "orders.new"],\n${canonical.replace('{\n', '').replace(/ {2}"subjects": \[[^\]]*\],\n/, '')}`,
+      'with keys and subjects in a different order': `{ "subjects": ["orders.old", "orders.new"],\n${canonical.replace('{\n', '').replace(/ {2}"subjects": \[[^\]]*\],\n/, '')}`,
     };
     for (const [name, text] of Object.entries(texts)) assert.equal(format(live, text), text, name);
   });
@@ -91,7 +91,7 @@ describe('formatToMatch', () => {
     assert.equal(format(live, last), canonical);
     const only = '{ "zone": 1, "zone2": 2 }';
     assert.equal(formatToMatch('stream', { name: 'A' }, only, server), '{ "name": "A" }');
-    assert.equal(format(rest as StreamConfig, canonical), canonical, 'the default is no difference');
+    assert.equal(format(rest as StreamConfig, canonical), canonical, 'a default value does not count as a difference');
     const other = canonical.replace('"limits"', '"interest"');
     assert.equal(format(rest as StreamConfig, other).includes('"retention"'), false);
   });

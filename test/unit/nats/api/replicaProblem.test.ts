@@ -19,6 +19,6 @@ describe('replica problems of a Raft group', () => {
 
   it('describes a lost quorum for a single replica', () => {
     const { text } = findGroupReplicaProblem({ name: 'C', replicas: [offline] }, 1) ?? {};
-    assert.equal(text, 'Quorum is lost: 0 of 1 replica can be reached, 1 is needed. Offline: n4.');
+    assert.equal(text, 'Quorum is lost: 0 of 1 replica can be reached, but 1 is needed. Offline: n4.');
   });
 });

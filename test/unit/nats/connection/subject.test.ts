@@ -9,21 +9,27 @@ import {
 const commands = 'B 0\r\n\r\nPUB $JS.API.STREAM.DELETE.VICTIM 0\r\n\r\nPUB c';
 
 describe('subject validation', () => {
-  const refused = { code: 'invalidOption', message: /cannot be part of a subject, because it .*Nothing was sent/ };
+  const expectedError = {
+    code: 'invalidOption',
+    message: /cannot be part of a subject, because it .*Nothing was sent/,
+  };
 
   it('accepts only strings that are a single valid token', () => {
     const api = parseSubject('$JS.API');
     assert.equal(subjectBelow(api, 'STREAM', 'INFO', 'заказы\x1b\u3000a/b'), '$JS.API.STREAM.INFO.заказы\x1b\u3000a/b');
     for (const token of ['', 'a.b', '*', 'a>', 'a b', 'a\tb', 'a\r', '\n', 'a\f', '\ud800', commands]) {
-      assert.throws(() => subjectBelow(api, 'STREAM', 'INFO', token), refused, JSON.stringify(token));
-      if (token !== 'a.b') assert.throws(() => parseSubject(token), refused, JSON.stringify(token));
+      assert.throws(() => subjectBelow(api, 'STREAM', 'INFO', token), expectedError, JSON.stringify(token));
+      if (token !== 'a.b') assert.throws(() => parseSubject(token), expectedError, JSON.stringify(token));
     }
   });
 
   it("uses the context's prefixes and rejects invalid ones", () => {
     const settings = { context: 'prod', servers: [], credentials: {}, apiPrefix: '$JS.hub.API' };
     assert.deepEqual(prefixesOf(settings), { api: '$JS.hub.API', inbox: '_INBOX' });
-    const wrong = { code: 'invalidContext', message: /^Context "prod": .* is not a subject\. Edit the context\.$/ };
+    const wrong = {
+      code: 'invalidContext',
+      message: /^Context "prod": .* is not a valid subject\. Edit the context\.$/,
+    };
     assert.throws(() => prefixesOf({ ...settings, apiPrefix: commands }), wrong);
     assert.throws(() => prefixesOf({ ...settings, inboxPrefix: commands }), wrong);
   });

@@ -85,7 +85,7 @@ describe('WorkerPool', () => {
   it('cancels a running task and remains usable', async () => {
     const abort = new AbortController();
     const run = pool.run(large(), () => abort.abort(), abort.signal);
-    await assert.rejects(run, { code: 'cancelled', message: 'The verification of stream S was cancelled.' });
+    await assert.rejects(run, { code: 'cancelled', message: 'The verification of stream S was canceled.' });
     assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
   });
 
@@ -101,7 +101,7 @@ describe('WorkerPool', () => {
 
   it('fails the task of a worker that dies and continues with a new worker', async () => {
     const run = pool.run(large(), () => void workers[0]?.terminate());
-    await assert.rejects(run, { code: 'internal', message: /worker ended in the middle/ });
+    await assert.rejects(run, { code: 'internal', message: /worker exited before it finished/ });
     assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
     assert.equal(workers.length, 2);
   });

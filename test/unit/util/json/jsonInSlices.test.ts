@@ -19,18 +19,18 @@ async function written(value: object): Promise<string> {
 describe('JSON in slices', () => {
   const texts: [name: string, text: string][] = [
     ['a short text', '{"a":[1,2,{"b":null}]}'],
-    ['a list of objects', list('{"a":[1,2],"b":{"c":"d"}}')],
-    ['lists in an object', `{"x":1,"first":${list('"e"')},"second":${list('[]')},"y":{"z":${list('7')}}}`],
-    ['an object of many members', `{${Array.from({ length: 9000 }, (_, id) => `"k${id}":{"v":${id}}`).join()}}`],
+    ['an array of objects', list('{"a":[1,2],"b":{"c":"d"}}')],
+    ['arrays in an object', `{"x":1,"first":${list('"e"')},"second":${list('[]')},"y":{"z":${list('7')}}}`],
+    ['an object with many properties', `{${Array.from({ length: 9000 }, (_, id) => `"k${id}":{"v":${id}}`).join()}}`],
     ['integers beyond 2^53', list('{"seq":18446744073709551615,"near":-9007199254740993}')],
-    ['brackets, commas and quotes in texts', list(String.raw`{"a\",[":"]},{\\","b\\":"\u0022"}`)],
-    ['letters of more than one byte', list('"größer, 語, 🐇"')],
-    ['one long text in a list', `["${long('a,]')}", 1]`],
-    ['lists in lists in lists in lists in lists', `[[[[[${list('[1]')}],2],3],4],5]`],
-    ['nothing but space inside', `{"a":[${long(' ')}],"b":{${long('\n')}}}`],
-    ['space between all', `\t{ "a" :\r\n ${list(' [ 1 , 2 ] ')} , "b" : ${list('3')} }\n`],
-    ['names that people choose', `{"metadata":{"a":${list('"x"')},"A":1,"b":${list('{"a":1}')},"B":2}}`],
-    ['names that mean something', `{"__proto__":${list('1')},"constructor":${list('2')},"":${list('3')}}`],
+    ['brackets, commas and quotes in strings', list(String.raw`{"a\",[":"]},{\\","b\\":"\u0022"}`)],
+    ['multibyte characters', list('"größer, 語, 🐇"')],
+    ['one long string in an array', `["${long('a,]')}", 1]`],
+    ['deeply nested arrays', `[[[[[${list('[1]')}],2],3],4],5]`],
+    ['containers with only whitespace', `{"a":[${long(' ')}],"b":{${long('\n')}}}`],
+    ['whitespace between all tokens', `\t{ "a" :\r\n ${list(' [ 1 , 2 ] ')} , "b" : ${list('3')} }\n`],
+    ['user-defined metadata keys', `{"metadata":{"a":${list('"x"')},"A":1,"b":${list('{"a":1}')},"B":2}}`],
+    ['special property names', `{"__proto__":${list('1')},"constructor":${list('2')},"":${list('3')}}`],
   ];
   for (const [name, text] of texts) {
     it(`parses ${name} like parseJson`, async () => {
@@ -39,21 +39,21 @@ describe('JSON in slices', () => {
   }
 
   const wrong: [name: string, text: string][] = [
-    ['a comma at the end of a list', `[${long('1,')}]`],
-    ['a comma at the end of an object', `{"a":${list('1')},}`],
-    ['a comma at the beginning', `[,${long('1,')}1]`],
+    ['a trailing comma in an array', `[${long('1,')}]`],
+    ['a trailing comma in an object', `{"a":${list('1')},}`],
+    ['a leading comma', `[,${long('1,')}1]`],
     ['two commas', `[${long('1,')},${long('1,')}1]`],
     ['a missing comma', `[${long('1,')}1 1]`],
     ['a missing colon', `{"a" ${list('1')}}`],
     ['a missing value', `{"a":,"b":${list('1')}}`],
-    ['a name that is no text', `{a:${list('1')}}`],
+    ['an unquoted name', `{a:${list('1')}}`],
     ['brackets that do not match', `[${long('{],')}1]`],
-    ['a name that is there twice', `{"a":${list('1')},"a":${list('2')}}`],
-    ['a name that is there in another case', `{"a":${list('{"b":1}')},"c":[{"A":${list('2')},"a":3}]}`],
-    ['a list that does not end', `{"a":${list('1').slice(0, -1)}}`],
-    ['a text that does not end', `["${long('a')}]`],
-    ['more after the end', `${list('1')} 2`],
-    ['a closing bracket too many', `[${long('1,')}1]]`],
+    ['a duplicate name', `{"a":${list('1')},"a":${list('2')}}`],
+    ['a duplicate name in a different case', `{"a":${list('{"b":1}')},"c":[{"A":${list('2')},"a":3}]}`],
+    ['an unterminated array', `{"a":${list('1').slice(0, -1)}}`],
+    ['an unterminated string', `["${long('a')}]`],
+    ['text after the end', `${list('1')} 2`],
+    ['an extra closing bracket', `[${long('1,')}1]]`],
   ];
   for (const [name, text] of wrong) {
     it(`rejects ${name}`, async () => {
@@ -74,7 +74,7 @@ describe('JSON in slices', () => {
   });
 
   it('reports the offset of the piece that contains a syntax error', async () => {
-    await assert.rejects(parsed(`[${long('1,')}x]`), /in the piece from byte \d{5,} on/);
+    await assert.rejects(parsed(`[${long('1,')}x]`), /in the section that starts at byte \d{5,}\)/);
   });
 
   it('parses a reply like parseReplyJson, including duplicate names', async () => {

@@ -7,16 +7,19 @@ const megabyte = 1024 * 1024;
 describe('JsonWeight', () => {
   const heavy: [name: string, text: string][] = [
     ['opening brackets alone', '['.repeat(8 * megabyte)],
-    ['lists nested deeper than anything', `${'['.repeat(101)}${']'.repeat(101)}`],
-    ['empty lists', `[${'[],'.repeat(2 * megabyte)}[]]`],
+    ['arrays nested too deeply', `${'['.repeat(101)}${']'.repeat(101)}`],
+    ['empty arrays', `[${'[],'.repeat(2 * megabyte)}[]]`],
     ['empty objects', `{"a":[${'{},'.repeat(2 * megabyte)}{}]}`],
     ['nothing but digits', `[${'1,'.repeat(4 * megabyte)}1]`],
   ];
   for (const [name, text] of heavy) {
     it(`rejects before parsing: ${name}`, async () => {
-      const refused = { name: 'SyntaxError', message: /nested more than 100 deep|far more .* than anything to tell/ };
-      assert.throws(() => parseJson(text), refused);
-      await assert.rejects(parseJsonInSlices(Buffer.from(text)), refused);
+      const expectedError = {
+        name: 'SyntaxError',
+        message: /nested more than 100 levels deep|too many .* for its size/,
+      };
+      assert.throws(() => parseJson(text), expectedError);
+      await assert.rejects(parseJsonInSlices(Buffer.from(text)), expectedError);
     });
   }
 

@@ -48,7 +48,7 @@ describe('detection of commands that a configuration would publish', () => {
   it('reports nothing for harmless configurations', () => {
     const external = { api: '$JS.hub.API', deliver: 'from.hub' };
     assert.equal(found({}), undefined);
-    assert.equal(found({ republısh: { dest: victim } }), undefined, 'a field that servers do not know');
+    assert.equal(found({ republısh: { dest: victim } }), undefined, 'a field that is unknown to servers');
     assert.equal(found({ ...sources({ external }), ...republish('copy.>') }), undefined);
     assert.equal(found(republish('>')), undefined);
     assert.equal(found(republish('{{wildcard(1)}}.orders', 'orders.*')), undefined);
