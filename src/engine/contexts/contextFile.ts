@@ -128,7 +128,7 @@ function fieldProblem(field: string, content: JsonValue | undefined): string | u
     return typeof content === 'boolean' ? undefined : 'has a field "tls_first" that must be true or false';
   if (field === 'windows_ca_certs_match') {
     const strings = Array.isArray(content) && content.every((each) => typeof each === 'string');
-    return strings ? undefined : 'has a field "windows_ca_certs_match" that must be a list of strings';
+    return strings ? undefined : 'has a field "windows_ca_certs_match" that must be an array of strings';
   }
   return typeof content === 'string' ? undefined : `has a field "${field}" that must be a string`;
 }

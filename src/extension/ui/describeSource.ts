@@ -25,7 +25,7 @@ function joinFirstNames(names: readonly string[], separator: string): string {
 }
 
 /**
- * Describes a source. A set is shown as `the backup of prod of 2026-11-23 12:00:00`, followed by its folder name if it
+ * Describes a source. A set is shown as `the backup of prod taken at 2026-11-23 12:00:00`, followed by its folder name if it
  * was renamed and by the path within the set. Any other source is shown by its path.
  *
  * @param shorten Converts an absolute path to a workspace-relative path.

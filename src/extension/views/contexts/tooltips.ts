@@ -31,7 +31,7 @@ export function resetMark(backup: VerifiedBackup | undefined): Mark | undefined 
   if (backup?.reset === undefined) return undefined;
   const [time, messages] = [describeTime(Date.parse(backup.takenAt)), countOf(backup.messages, 'message')];
   const text = t(
-    'The stream was reset: {0}. Restore the backup of {1} with {2}, or accept the reset.',
+    'The stream was reset: {0}. Restore the backup from {1} with {2}, or accept the reset.',
     backup.reset.reason,
     time,
     messages,

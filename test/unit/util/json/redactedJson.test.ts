@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { redactedJson } from '../../../../src/engine';
+import { redactedJson } from '../../../../src/engine/helpers';
 
 describe('redactedJson', () => {
   it('redacts secrets and produces valid JSON', () => {
