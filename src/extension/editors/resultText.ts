@@ -41,7 +41,7 @@ async function overview({ streams, lacking }: ResultPage): Promise<string[]> {
   return [
     others.length + lacking.length === 0
       ? t('Matches the backup: {0}.', equal)
-      : t('Only {0} restored and verified against the backup.', equal),
+      : t('Restored and verified against the backup: only {0}.', equal),
     ...(others.length === 0
       ? []
       : [escapeInvisible(t('Restored, but different or not compared: {0}.', namesOf(others)))]),

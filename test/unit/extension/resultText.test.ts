@@ -37,7 +37,7 @@ describe('the restore result document', () => {
     ];
     const lines = await page([restored('A'), restored('B', { compared: 'notCompared' })], lacking);
     assert.deepEqual(lines.slice(1, lines.indexOf('Information for Stream A')).filter(Boolean), [
-      'Only 1 of 4 streams restored and verified against the backup.',
+      'Restored and verified against the backup: only 1 of 4 streams.',
       'Restored, but different or not compared: B.',
       'Not restored:',
       '  C: canceled',
