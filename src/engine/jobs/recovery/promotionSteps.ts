@@ -83,7 +83,7 @@ function promoteInPlaceStep({ name, origin, serverVersion }: SeenMirror): Guided
  */
 function configurationStep({ origin, originIs }: SeenMirror, as: string): GuidedStep {
   const why =
-    `It has the mirror's consumers and limits. The positions of the consumers of ${origin} are lost, ` +
+    `${as} has the mirror's consumers and limits. The positions of the consumers of ${origin} are lost, ` +
     'so check where each consumer starts.';
   if (as !== origin || originIs === 'elsewhere') {
     const there = originIs === 'elsewhere' ? ' in its original location' : '';
