@@ -5,22 +5,40 @@ import type * as ListTests from '../../../scripts/testRun/listTests.mjs';
 import { scriptModule } from '../../support/scriptModule';
 import { repositoryRoot } from '../../support/servers/tools';
 
-const command = /`npm test -- --(unit|server) --grep "([^"`]+)"`/;
+/** An entry of knownFaults.json. Its key is the bold name of a fault in docs/known-faults.md, without the period. */
+interface FaultTest {
+  suite: 'unit' | 'server';
+  /** A regular expression that matches the full title of the test. */
+  grep: string;
+  /** Server versions on which the test was seen to fail with our workaround removed. */
+  failsWithoutWorkaroundOn?: string[];
+  /** Server versions on which the fault itself was measured. */
+  demonstratedOn?: string[];
+  /** Server versions on which the test avoids a fault that has no workaround. The test does not assert the fault. */
+  toleratedOn?: string[];
+}
+
+const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
 
 describe('docs/known-faults.md', () => {
-  const text = readFileSync(join(repositoryRoot, 'docs', 'known-faults.md'), 'utf8');
-  const rows = text.split('\n').filter((line) => line.startsWith('|') && !/^\| (Fault|-+) +\|/.test(line));
+  const faultTests = JSON.parse(read('test/unit/docs/knownFaults.json')) as Record<string, FaultTest>;
 
-  it('has a command in every row that matches an existing test', async () => {
+  it('lists the same faults as knownFaults.json', () => {
+    const names = read('docs/known-faults.md')
+      .split('\n')
+      .filter((line) => line.startsWith('|') && !/^\| (Fault|-+) +\|/.test(line))
+      .map((row) => /^\| \*\*(.+?)\.\*\*/.exec(row)?.[1] ?? row);
+    assert.ok(names.length > 0);
+    assert.deepEqual(names.sort(), Object.keys(faultTests).sort());
+  });
+
+  it('has an existing test for every fault', async () => {
     const { listTests } = await scriptModule<typeof ListTests>('testRun/listTests.mjs');
     const [unit, server] = await Promise.all([listTests('unit'), listTests('server')]);
-    const titles = { unit, server };
-    assert.ok(rows.length > 0);
-    const rowsWithoutTest = rows.filter((row) => {
-      const [, kind = '', grep = ''] = command.exec(row) ?? [];
-      const known = titles[kind as keyof typeof titles] ?? [];
-      return !known.some(({ fullTitle }) => new RegExp(grep).test(fullTitle));
-    });
-    assert.deepEqual(rowsWithoutTest, []);
+    const tests = { unit, server };
+    const faultsWithoutTest = Object.entries(faultTests).filter(
+      ([, { suite, grep }]) => !tests[suite].some(({ fullTitle }) => new RegExp(grep).test(fullTitle)),
+    );
+    assert.deepEqual(faultsWithoutTest, []);
   });
 });
