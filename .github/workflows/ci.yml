@@ -22,7 +22,7 @@ jobs:
         with:
           path: ~/.cache/jetstream-backup-dev
           key: tools-${{ runner.os }}-${{ hashFiles('scripts/versions.json') }}
-      # A display, so that the host tests run in the desktop VS Code.
+      # Provide a display, so that the host tests run in desktop VS Code.
       - run: xvfb-run --auto-servernum bash .ci/run
       - uses: actions/upload-artifact@v4
         if: always()
@@ -47,7 +47,7 @@ jobs:
           cache: npm
       - run: npm ci --no-audit --no-fund
       - run: npm run package
-      # Not by npm: PowerShell would swallow its `--`.
+      # Bypass npm, because PowerShell would swallow the `--` separator.
       - run: node scripts/test.mjs --unit
 
   oldest-vscode:

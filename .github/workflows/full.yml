@@ -24,7 +24,7 @@ jobs:
           key: tools-${{ runner.os }}-${{ hashFiles('scripts/versions.json') }}
       - run: npm ci --no-audit --no-fund
       - run: npm run package
-      # A display, so that the host tests run in the desktop VS Code.
+      # Provide a display, so that the host tests run in desktop VS Code.
       - run: xvfb-run --auto-servernum npm run test:full -- --vsix jetstream-backup.vsix --screenshots
       - uses: actions/upload-artifact@v4
         if: always()

@@ -1,11 +1,11 @@
-# Publishes the version of package.json. CONTRIBUTING.md says what it needs.
+# Publishes the version in package.json. See CONTRIBUTING.md for the prerequisites.
 name: Release
 
 on:
   workflow_dispatch:
     inputs:
       channel:
-        description: A pre-release reaches only those who have switched to pre-releases
+        description: Release channel. A pre-release reaches only users who have opted in.
         type: choice
         options: [pre-release, release]
         default: pre-release
@@ -24,7 +24,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
-      - name: The version is new, and in the changelog
+      - name: Check that the version is new and in the changelog
         run: |
           version=$(jq -r .version package.json)
           if ! grep -qxF "## $version" CHANGELOG.md; then
@@ -44,7 +44,7 @@ jobs:
           path: jetstream-backup.vsix
           if-no-files-found: error
 
-  # One job for each, so that one that failed can be run again by itself.
+  # One job per marketplace, so that a failed upload can be rerun separately.
   publish:
     name: ${{ matrix.marketplace }}
     needs: build
