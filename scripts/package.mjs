@@ -20,5 +20,7 @@ async function passes(...args) {
   return code === 0 && !warned;
 }
 
-const packed = await passes(vsce, 'package', '--no-dependencies', '--out', vsix, ...process.argv.slice(2));
+// VS Code shows MARKETPLACE.md as the extension's details page. README.md opens with instructions for a clone.
+const options = ['--no-dependencies', '--readme-path', 'MARKETPLACE.md', '--out', vsix];
+const packed = await passes(vsce, 'package', ...options, ...process.argv.slice(2));
 process.exitCode = packed && (await passes(join('scripts', 'check-vsix.mjs'), vsix)) ? 0 : 1;

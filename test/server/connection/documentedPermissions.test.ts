@@ -1,0 +1,187 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { AckPolicy, type JetStreamManager } from 'nats';
+import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
+import { compareConfiguration } from '../../../src/engine/jobs/configuration/compare/compareLive';
+import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { removeFromStreams, type Removal } from '../../../src/engine/jobs/delete/removeFromStreams';
+import { readLiveMessages } from '../../../src/engine/jobs/messages/liveMessages';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
+import { connectServer } from '../../../src/engine/nats/connection/connect';
+import { useTempDir } from '../../support/disk/tempDir';
+import {
+  backupRequest,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+  workerFile,
+} from '../../support/engine/engineRun';
+import { backUpStream, deleteRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
+import { eachServerTiered } from '../../support/servers/eachServer';
+import { repositoryRoot } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+
+const signal = new AbortController().signal;
+const page = readFileSync(join(repositoryRoot, 'docs', 'permissions.md'), 'utf8');
+const sectionOf = (heading: string) => page.split('\n## ').find((section) => section.startsWith(heading)) ?? '';
+const quotedIn = (text: string) => [...text.matchAll(/[`"]([^`"\n]+)[`"]/g)].map(([, subject = '']) => subject);
+
+const [introduction = '', , , ...rowLines] = sectionOf('Permissions by operation').split('\n|');
+const rows = rowLines.map((line) => {
+  const [operation = '', includes = '', publish = ''] = line.split('|').map((cell) => cell.trim());
+  return { operation, includes: includes.split(', ').filter(Boolean), publish: quotedIn(publish) };
+});
+
+/** Returns the subjects that the page lists for an operation, including those of the rows that it includes. */
+function publishSubjectsOf(operation: string): string[] {
+  const row = rows.find((each) => each.operation === operation);
+  assert.ok(row, `docs/permissions.md has no row "${operation}"`);
+  return [...new Set([...row.includes.flatMap(publishSubjectsOf), ...row.publish])];
+}
+
+const users = rows.map(({ operation }) => ({
+  user: operation,
+  password: 'secret',
+  permissions: { publish: publishSubjectsOf(operation), subscribe: quotedIn(introduction) },
+}));
+
+/** Server configuration with one user for each row. The test setup connects without credentials, as `admin`. */
+const config = `
+  authorization { users: ${JSON.stringify([{ user: 'admin', password: 'secret' }, ...users], null, 2)} }
+  no_auth_user: admin`;
+
+describe('docs/permissions.md', () => {
+  it('gives the example user the permissions of a backup', () => {
+    const example = quotedIn(sectionOf('Example: a backup user'));
+    assert.deepEqual(example.sort(), [...quotedIn(introduction), ...publishSubjectsOf('Back up')].sort());
+  });
+});
+
+eachServerTiered(
+  'a user with only the documented permissions',
+  (server) => {
+    const tempDir = useTempDir();
+    const stream = 'ORDERS';
+    const asAdmin = (action: (jsm: JetStreamManager) => Promise<unknown>) =>
+      withClient(server().url, (_, jsm) => action(jsm));
+    const backUpAsAdmin = () => backUpStream(server().url, stream, tempDir('sets'));
+    const settingsFor = (user: string) => ({
+      ...plainSettings(server().url),
+      credentials: { user, password: 'secret' },
+    });
+
+    /** Defines a test that also fails on a denied request that the engine tolerates. */
+    function itCan(operation: string, run: (settings: ReturnType<typeof settingsFor>) => Promise<void>): void {
+      it(`can ${operation.toLowerCase()}`, async () => {
+        const logStart = server().log().length;
+        await run(settingsFor(operation));
+        const log = server().log().slice(logStart).split('\n');
+        assert.deepEqual(
+          log.filter((line) => line.includes('Violation')),
+          [],
+        );
+      });
+    }
+
+    beforeEach(async () => {
+      await withClient(server().url, async (nc, jsm) => {
+        for await (const name of jsm.streams.names()) await jsm.streams.delete(name);
+        await jsm.streams.add({ name: stream, subjects: ['orders.*'] });
+        await jsm.consumers.add(stream, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+        // Random data makes the archive span several chunks, which must be acknowledged.
+        for (let index = 0; index < 20; index++) {
+          await nc.jetstream().publish('orders.new', crypto.getRandomValues(new Uint8Array(60_000)));
+        }
+      });
+    });
+
+    itCan('Export or compare configuration', async (settings) => {
+      const source = tempDir('config');
+      await finishRun(backupConfiguration({ settings, directory: source }, signal));
+      const { result } = await finishRun(compareConfiguration({ settings, source, workerFile }, signal));
+      assert.deepEqual(result.problems, []);
+      assert.deepEqual(
+        result.pairs.map(({ compared }) => compared.state),
+        ['same', 'same'],
+      );
+    });
+
+    itCan('Browse and assess', async (settings) => {
+      const connection = await connectServer(settings, { purpose: 'shared' });
+      try {
+        const api = await JetStreamApi.open(connection);
+        await api.accountInfo();
+        await api.listStreams();
+        await api.listConsumers(stream);
+        assert.equal((await api.findConsumer(stream, 'worker'))?.name, 'worker');
+        assert.equal((await readLiveMessages(api, stream, { limit: 5 })).messages.length, 5);
+      } finally {
+        await connection.close();
+      }
+      const { result } = await finishRun(assessRecovery({ settings, backups: new Map() }, signal));
+      assert.deepEqual(
+        result.streams.map(({ name }) => name),
+        [stream],
+      );
+    });
+
+    itCan('Back up', async (settings) => {
+      const [saved] = (await runBackup(backupRequest(settings, tempDir('sets')))).result.streams;
+      assert.deepEqual([saved?.outcome, saved?.error, saved?.messages], ['backedUp', undefined, 20]);
+    });
+
+    itCan('Apply configuration', async (settings) => {
+      const source = await backUpAsAdmin();
+      const apply = async () => {
+        const request = { settings, source, workerFile, updateStreams: true, askServer: true };
+        const plan = (await finishRun(planConfiguration(request, signal))).result;
+        const run = applyConfiguration({ settings, confirmed: [stream], undoFolder: tempDir('undo') }, plan, signal);
+        const { applied, failed } = (await finishRun(run)).result;
+        assert.deepEqual([applied.length, failed], [2, []]);
+      };
+      await asAdmin(async (jsm) => {
+        await jsm.streams.update(stream, { description: 'changed' });
+        await jsm.consumers.update(stream, 'worker', { description: 'changed' });
+      });
+      await apply();
+      await asAdmin((jsm) => jsm.streams.delete(stream));
+      await apply();
+    });
+
+    itCan('Restore', async (settings) => {
+      const source = await backUpAsAdmin();
+      await asAdmin((jsm) => jsm.streams.delete(stream));
+      const [restored] = (await runRestore(restoreRequest(settings, source, { askServer: true }))).result.streams;
+      assert.deepEqual([restored?.outcome, restored?.error], ['restored', undefined]);
+    });
+
+    itCan('Replace', async (settings) => {
+      const folders = { source: await backUpAsAdmin(), safetyFolder: tempDir('safety') };
+      await withClient(server().url, (nc) => nc.jetstream().publish('orders.new'));
+      const restored = await runReplace(
+        await planReplace(server().url, stream, folders, { settings, askServer: true }),
+      );
+      assert.deepEqual([restored.outcome, restored.error], ['restored', undefined]);
+    });
+
+    itCan('Delete and purge', async (settings) => {
+      const removals: Removal[] = [
+        { kind: 'message', seq: 3n },
+        { kind: 'consumer', consumer: 'worker' },
+        { kind: 'messages' },
+        { kind: 'stream' },
+      ];
+      for (const removal of removals) {
+        const request = { ...deleteRequest(server().url, stream, tempDir('safety')), settings, removal };
+        const [removed] = (await finishRun(removeFromStreams(request, signal))).result.streams;
+        assert.deepEqual([removed?.outcome, removed?.warnings], ['removed', undefined], JSON.stringify(removed));
+      }
+    });
+  },
+  { config },
+);
