@@ -15,69 +15,72 @@ const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8'
  * every module in the next step.
  * @returns {Map<string, Set<string>>}
  */
-function readDrawing() {
+function readDiagram() {
   const text = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8');
   const drawing = /```arrows\n([\s\S]*?)```/.exec(text)?.[1];
   if (drawing === undefined)
     throw new Error('ARCHITECTURE.md has no dependency diagram (a block that starts with ```arrows)');
   /** @type {Map<string, Set<string>>} */
   const arrows = new Map();
-  let half = '';
+  let layer = '';
   for (const line of drawing.split('\n').filter((each) => each.trim() !== '')) {
     if (!line.startsWith(' ')) {
-      half = line.trim();
+      layer = line.trim();
       continue;
     }
-    const links = line.split('->').map((link) => link.split(',').map((name) => placeOf(name.trim(), half)));
+    const links = line.split('->').map((link) => link.split(',').map((name) => resolveModulePath(name.trim(), layer)));
     for (const [index, link] of links.entries()) {
-      for (const room of link) arrows.set(room, new Set([...(arrows.get(room) ?? []), ...(links[index + 1] ?? [])]));
+      for (const moduleName of link)
+        arrows.set(moduleName, new Set([...(arrows.get(moduleName) ?? []), ...(links[index + 1] ?? [])]));
     }
   }
   return arrows;
 }
 
-/** @param {string} name @param {string} half */
-function placeOf(name, half) {
-  const place = name.startsWith('src/') ? name : `${half}/${name}`;
-  if (!files.some((file) => file === `${place}.ts` || dirname(file) === place)) {
-    throw new Error(`the diagram in ARCHITECTURE.md lists ${place}, which is neither a file nor a folder with files`);
+/** @param {string} name @param {string} layer */
+function resolveModulePath(name, layer) {
+  const modulePath = name.startsWith('src/') ? name : `${layer}/${name}`;
+  if (!files.some((file) => file === `${modulePath}.ts` || dirname(file) === modulePath)) {
+    throw new Error(
+      `the diagram in ARCHITECTURE.md lists ${modulePath}, which is neither a file nor a folder with files`,
+    );
   }
-  return place;
+  return modulePath;
 }
 
 /**
  * Returns a module and all modules that are reachable from it along the arrows.
- * @param {string} room
+ * @param {string} moduleName
  * @returns {Set<string>}
  */
-function reachedFrom(room) {
-  const reached = new Set([room]);
+function findReachableModules(moduleName) {
+  const reached = new Set([moduleName]);
   for (const each of reached) for (const next of arrows.get(each) ?? []) reached.add(next);
   return reached;
 }
 
-const arrows = readDrawing();
+const arrows = readDiagram();
 /**
  * Returns the module of a file: the file itself if the diagram names it, otherwise its directory.
  * @param {string} file
  */
-const roomOf = (file) => (arrows.has(file.slice(0, -3)) ? file.slice(0, -3) : dirname(file));
-/** @param {Set<string>} rooms */
-const filesIn = (rooms) =>
-  files.filter((file) => rooms.has(roomOf(file))).map((file) => `^${file.replace('.', '\\.')}$`);
+const moduleOf = (file) => (arrows.has(file.slice(0, -3)) ? file.slice(0, -3) : dirname(file));
+/** @param {Set<string>} moduleNames */
+const filesIn = (moduleNames) =>
+  files.filter((file) => moduleNames.has(moduleOf(file))).map((file) => `^${file.replace('.', '\\.')}$`);
 
-const notDrawn = new Set(files.map(roomOf).filter((room) => !arrows.has(room)));
+const missingFromDiagram = new Set(files.map(moduleOf).filter((moduleName) => !arrows.has(moduleName)));
 const { output, exitCode } = await cruise(['src'], {
   baseDir: root,
   validate: true,
   ruleSet: {
     forbidden: [
       { name: 'circular import', severity: 'error', from: {}, to: { circular: true } },
-      ...[...arrows.keys()].map((room) => ({
+      ...[...arrows.keys()].map((moduleName) => ({
         name: 'import not allowed by the diagram',
         severity: /** @type {const} */ ('error'),
-        from: { path: filesIn(new Set([room])) },
-        to: { path: '^src/', pathNot: filesIn(reachedFrom(room)) },
+        from: { path: filesIn(new Set([moduleName])) },
+        to: { path: '^src/', pathNot: filesIn(findReachableModules(moduleName)) },
       })),
     ],
   },
@@ -85,6 +88,7 @@ const { output, exitCode } = await cruise(['src'], {
   doNotFollow: { path: 'node_modules' },
   outputType: 'err',
 });
-for (const room of notDrawn) console.log(`  error ${room} is missing from the diagram in ARCHITECTURE.md`);
+for (const moduleName of missingFromDiagram)
+  console.log(`  error ${moduleName} is missing from the diagram in ARCHITECTURE.md`);
 console.log(String(output).trim());
-process.exitCode = exitCode > 0 || notDrawn.size > 0 ? 1 : 0;
+process.exitCode = exitCode > 0 || missingFromDiagram.size > 0 ? 1 : 0;

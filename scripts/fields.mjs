@@ -7,7 +7,7 @@ import { build } from 'esbuild';
 import { format, resolveConfig } from 'prettier';
 import { mergeVersions } from './fields/merge.mjs';
 import { reflectServers } from './fields/reflect.mjs';
-import { messageOf, say } from './tools/say.mjs';
+import { messageOf, logStatus } from './tools/say.mjs';
 import versions from './versions.json' with { type: 'json' };
 
 const root = join(import.meta.dirname, '..');
@@ -59,7 +59,7 @@ async function writeSchemas() {
  */
 async function write(file, text) {
   writeFileSync(file, await format(text, { ...(await resolveConfig(file)), filepath: file }));
-  say(file, 'written');
+  logStatus(file, 'written');
 }
 
 try {

@@ -23,7 +23,7 @@ export async function launch(script) {
     requireNode20();
     installPackages();
     requireNode24();
-    process.exitCode = await runToEnd(join(root, 'scripts', script), process.argv.slice(2));
+    process.exitCode = await runToCompletion(join(root, 'scripts', script), process.argv.slice(2));
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     process.exitCode = 1;
@@ -52,9 +52,9 @@ function installPackages() {
     shell: windows,
   });
   if (result.status === 0) return;
-  const why = result.error?.message ?? `exit code ${result.status}`;
+  const failureReason = result.error?.message ?? `exit code ${result.status}`;
   throw new Error(
-    `"npm ci" failed (${why}). See the output above. It needs npm and its registry (or a mirror set in .npmrc).`,
+    `"npm ci" failed (${failureReason}). See the output above. It needs npm and its registry (or a mirror set in .npmrc).`,
   );
 }
 
@@ -65,9 +65,9 @@ function installPackages() {
 function isInstalled(modules) {
   /** @typedef {{ packages: Record<string, { version?: string, optional?: boolean, devOptional?: boolean }> }} Lock */
   try {
-    const wanted = /** @type {Lock} */ (JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')));
+    const lockfile = /** @type {Lock} */ (JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')));
     const found = /** @type {Lock} */ (JSON.parse(readFileSync(join(modules, '.package-lock.json'), 'utf8')));
-    return Object.entries(wanted.packages).every(([path, entry]) => {
+    return Object.entries(lockfile.packages).every(([path, entry]) => {
       if (path === '' || entry.optional || entry.devOptional) return true;
       return found.packages[path]?.version === entry.version;
     });
@@ -83,9 +83,9 @@ function isInstalled(modules) {
 function requireNode24() {
   const result = existsSync(node24) ? spawnSync(node24, ['--version'], { encoding: 'utf8' }) : undefined;
   if (result?.stdout?.startsWith('v24.')) return;
-  const is = result === undefined ? 'is missing' : `is ${result.stdout?.trim() || result.error?.message}`;
+  const statusText = result === undefined ? 'is missing' : `is ${result.stdout?.trim() || result.error?.message}`;
   throw new Error(
-    `Node 24 (${node24}) ${is}. It comes with the install script of the npm package "node": allow install scripts\n` +
+    `Node 24 (${node24}) ${statusText}. It comes with the install script of the npm package "node": allow install scripts\n` +
       '(npm config get ignore-scripts must print false) and run "npm ci" again.',
   );
 }
@@ -95,7 +95,7 @@ function requireNode24() {
  * @param {string[]} args
  * @returns {Promise<number>} the exit code
  */
-function runToEnd(script, args) {
+function runToCompletion(script, args) {
   // Make programs that the script starts by name (npx, npm, node) resolve to the repository's own copies first.
   const path = [dirname(node24), join(root, 'node_modules', '.bin'), process.env['PATH']].join(delimiter);
   const env = { ...process.env, PATH: path, ...proxySwitch() };

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import { root } from './launch.mjs';
 import { runProgramOk } from './tools/runProgram.mjs';
-import { messageOf, say } from './tools/say.mjs';
+import { messageOf, logStatus } from './tools/say.mjs';
 import { sourceHash } from './tools/wasmSource.mjs';
 
 const compiler = 'assemblyscript@0.28.20';
@@ -29,7 +29,7 @@ try {
     /** The module, in base64. */
     export const wasmCode = '${readFileSync(file).toString('base64')}';`;
   writeFileSync(target, await format(text, { ...(await resolveConfig(target)), filepath: target }));
-  say(target, 'written');
+  logStatus(target, 'written');
 } catch (error) {
   console.error(messageOf(error));
   process.exitCode = 1;

@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
 import { peakMemory, resetPeak, watchPeak } from './memory.mjs';
-import { processorSeconds } from './processor.mjs';
+import { readCpuSeconds } from './processor.mjs';
 
 /**
  * Resources that one operation used.
@@ -29,18 +29,18 @@ import { processorSeconds } from './processor.mjs';
  * Code. A backup is verified while it is written. A restore verifies the backup first and reads the result back
  * afterward.
  * @param {number} parallel
- * @param {boolean} anew Whether to start a new process for each operation. A reused process would hide memory use in
+ * @param {boolean} shouldRestartProcess Whether to start a new process for each operation. A reused process would hide memory use in
  * the memory that the previous operation has not released.
  * @returns {Contestant}
  */
-export function ourselves(parallel, anew) {
+export function createEngineContestant(parallel, shouldRestartProcess) {
   /** @type {import('node:child_process').ChildProcess | undefined} */
   let engine;
   /** @type {number | undefined} */
   let idle;
   let directory = '';
   const run = async (/** @type {import('./engine.mjs').Order} */ order) => {
-    if (anew || engine === undefined) {
+    if (shouldRestartProcess || engine === undefined) {
       engine?.kill();
       engine = fork(join(root, 'scripts', 'bench', 'engine.mjs'), { stdio: 'inherit', execArgv: [] });
       await once(engine, 'message');
@@ -48,7 +48,7 @@ export function ourselves(parallel, anew) {
     }
     const now = resetPeak(engine.pid);
     idle ??= now;
-    const worked = processorSeconds([engine.pid]);
+    const cpuSecondsBefore = readCpuSeconds([engine.pid]);
     if (order.what !== 'verify') {
       // As in VS Code, the first thread starts while the user answers the prompt. Its memory and CPU time are counted.
       engine.send({ what: 'prepare', kind: order.what });
@@ -58,7 +58,7 @@ export function ourselves(parallel, anew) {
     engine.send(order);
     const [answer] = /** @type {[import('./engine.mjs').Answer]} */ (await once(engine, 'message'));
     const seconds = (performance.now() - begin) / 1000;
-    const processor = processorSeconds([engine.pid]) - worked;
+    const processor = readCpuSeconds([engine.pid]) - cpuSecondsBefore;
     const peak = peakMemory(engine.pid);
     if (answer.error !== undefined) throw new Error(`${order.what}: ${answer.error}`);
     directory = answer.directory ?? directory;
@@ -80,9 +80,9 @@ export function ourselves(parallel, anew) {
  * @param {boolean} verifies
  * @returns {Contestant}
  */
-export function commandLine(program, verifies) {
+export function createNatsCliContestant(program, verifies) {
   const run = async (/** @type {string[]} */ ...args) => {
-    const [begin, worked, own] = [performance.now(), processorSeconds([process.pid]), process.cpuUsage()];
+    const [begin, cpuSecondsBefore, own] = [performance.now(), readCpuSeconds([process.pid]), process.cpuUsage()];
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     const endWatch = watchPeak(child.pid);
     /** @type {Buffer[]} */
@@ -93,7 +93,7 @@ export function commandLine(program, verifies) {
     const memory = endWatch();
     if (code !== 0) throw new Error(`nats ${args.join(' ')}: ${Buffer.concat(output).toString().slice(-1000)}`);
     const { user, system } = process.cpuUsage(own);
-    return { seconds, processor: processorSeconds([process.pid]) - worked - (user + system) / 1e6, memory };
+    return { seconds, processor: readCpuSeconds([process.pid]) - cpuSecondsBefore - (user + system) / 1e6, memory };
   };
   return {
     name: 'nats',

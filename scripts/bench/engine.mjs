@@ -19,12 +19,12 @@ const engine = /** @type {typeof import('../../src/engine/index.js')} */ (
 // In VS Code, the command has already loaded the client to list the server's streams.
 require(join(root, 'out', 'src', 'engine', 'nats', 'connection', 'dial.js'));
 const workerFile = join(root, 'dist', 'worker.js');
-const never = new AbortController().signal;
+const neverAbortedSignal = new AbortController().signal;
 /** Time that a fast user needs to answer a prompt. */
 const answerMs = 500;
 
 process.on('message', (/** @type {Order} */ order) => {
-  carryOut(order).then(
+  executeOrder(order).then(
     (answer) => process.send?.(answer),
     (error) => process.send?.({ error: String(error) }),
   );
@@ -36,7 +36,7 @@ process.send?.('ready');
  * @param {Order} order
  * @returns {Promise<Answer>}
  */
-async function carryOut(order) {
+async function executeOrder(order) {
   if (order.what === 'prepare') {
     engine.prepareThread(workerFile, order.kind);
     return await delay(answerMs, {});
@@ -44,14 +44,18 @@ async function carryOut(order) {
   const { parallel } = order;
   if (order.what === 'verify') {
     const { source } = order;
-    const { whole, archives } = await resultOf(engine.verifyBackup({ source, parallel, workerFile }, never));
+    const { whole, archives } = await resultOf(
+      engine.verifyBackup({ source, parallel, workerFile }, neverAbortedSignal),
+    );
     return whole ? {} : { error: archives.flatMap(({ problems }) => problems).join('\n') };
   }
   const settings = { context: 'bench', servers: [new URL(order.url).host], credentials: {}, apiPrefix: '$JS.API' };
   const shared = { settings, parallel, workerFile };
   if (order.what === 'backup') {
     const options = { data: true, consumers: true, checkMessages: false, keepPartial: false, toolVersion: '0.0.0' };
-    const result = await resultOf(engine.backup({ ...shared, ...options, backupFolder: order.folder }, never));
+    const result = await resultOf(
+      engine.backup({ ...shared, ...options, backupFolder: order.folder }, neverAbortedSignal),
+    );
     return { ...failureIn(result, 'backedUp'), directory: result.directory ?? '' };
   }
   const request = {
@@ -61,9 +65,11 @@ async function carryOut(order) {
     overrides: {},
     cleanUp: [],
   };
-  const plan = await resultOf(engine.planRestore(request, never));
+  const plan = await resultOf(engine.planRestore(request, neverAbortedSignal));
   return failureIn(
-    await resultOf(engine.restore({ ...request, safetyFolder: request.source, toolVersion: '0.0.0' }, plan, never)),
+    await resultOf(
+      engine.restore({ ...request, safetyFolder: request.source, toolVersion: '0.0.0' }, plan, neverAbortedSignal),
+    ),
     'restored',
   );
 }

@@ -5,7 +5,7 @@ import { connect, StorageType } from 'nats';
 import { getNatsServer } from '../tools/nats.mjs';
 import { timed } from '../tools/say.mjs';
 import { runInside } from '../vscode/inside.mjs';
-import { eachAtOnce, makeStreams } from './streams.mjs';
+import { forEachConcurrently, createStreams } from './streams.mjs';
 import { startTarget } from './target.mjs';
 
 /**
@@ -42,9 +42,11 @@ export async function benchInVscode(version, { streams, big }) {
   );
   const result = join(folder, 'result.json');
   try {
-    await timed(`in VS Code, nats-server ${version}`, `creating ${streams} streams`, () => make(account?.url, streams));
+    await timed(`in VS Code, nats-server ${version}`, `creating ${streams} streams`, () =>
+      createTestStreams(account?.url, streams),
+    );
     const nc = await connect({ servers: other?.url ?? '' });
-    await makeStreams(nc, big).finally(() => nc.close());
+    await createStreams(nc, big).finally(() => nc.close());
     const env = {
       JETSTREAM_BENCH_URL: account?.url,
       JETSTREAM_BENCH_OTHER: other?.url,
@@ -64,12 +66,12 @@ export async function benchInVscode(version, { streams, big }) {
  * @param {string | undefined} url
  * @param {number} streams
  */
-async function make(url, streams) {
+async function createTestStreams(url, streams) {
   const nc = await connect({ servers: url ?? '' });
   try {
     const jsm = await nc.jetstreamManager({ timeout: 60_000 });
     const names = Array.from({ length: streams }, (_, index) => `STREAM_${index}`);
-    await eachAtOnce(names, (name) => jsm.streams.add({ name, subjects: [name], storage: StorageType.File }));
+    await forEachConcurrently(names, (name) => jsm.streams.add({ name, subjects: [name], storage: StorageType.File }));
   } finally {
     await nc.close();
   }
@@ -82,11 +84,11 @@ async function make(url, streams) {
  */
 function print(version, streams, measured) {
   console.log(`\n${streams} streams in VS Code, nats-server ${version}`);
-  const line = (/** @type {string} */ what, /** @type {string[]} */ cells) =>
-    console.log(`${what.padEnd(26)}${cells.map((cell) => cell.padStart(18)).join('')}`);
+  const line = (/** @type {string} */ rowLabel, /** @type {string[]} */ cells) =>
+    console.log(`${rowLabel.padEnd(26)}${cells.map((cell) => cell.padStart(18)).join('')}`);
   line('', ['s', 'longest stall ms', 'peak MB', 'young gen MB', 'retained MB', 'slowness']);
-  for (const { what, seconds, longestBlock, memory, young, kept, slowness } of measured) {
+  for (const { what: rowLabel, seconds, longestBlock, memory, young, kept, slowness } of measured) {
     const megabytes = [memory, young, kept].map((bytes) => (bytes / 1e6).toFixed(0));
-    line(what, [seconds.toFixed(2), longestBlock.toFixed(0), ...megabytes, slowness.toFixed(1)]);
+    line(rowLabel, [seconds.toFixed(2), longestBlock.toFixed(0), ...megabytes, slowness.toFixed(1)]);
   }
 }

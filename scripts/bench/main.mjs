@@ -6,13 +6,13 @@ import { connect } from 'nats';
 import { root } from '../launch.mjs';
 import { getNatsCli, getNatsServer } from '../tools/nats.mjs';
 import { runProgramOk } from '../tools/runProgram.mjs';
-import { messageOf, say, timed } from '../tools/say.mjs';
-import { commandLine, ourselves } from './contestants.mjs';
+import { messageOf, logStatus, timed } from '../tools/say.mjs';
+import { createNatsCliContestant, createEngineContestant } from './contestants.mjs';
 import { benchInVscode } from './inVscode.mjs';
 import { startRelay } from './link.mjs';
 import { benchOptions } from './options.mjs';
-import { processorSeconds } from './processor.mjs';
-import { countMessages, makeStreams, removeStreams } from './streams.mjs';
+import { readCpuSeconds } from './processor.mjs';
+import { countMessages, createStreams, removeStreams } from './streams.mjs';
 import { printTable, summarize } from './table.mjs';
 import { startTarget } from './target.mjs';
 
@@ -54,11 +54,14 @@ async function benchWorkload(workload, version, { runs, parallel }) {
   const link = await startRelay(target.url, workload.roundTripMs);
   const nc = await connect({ servers: target.url });
   const validates = workload.streams === 1 && Number(version.split('.')[1]) >= 15;
-  const contestants = [ourselves(parallel, workload.streams === 1), commandLine(cli, validates)];
+  const contestants = [
+    createEngineContestant(parallel, workload.streams === 1),
+    createNatsCliContestant(cli, validates),
+  ];
   try {
-    const bytes = await timed(topic, `creating ${workload.title}`, () => makeStreams(nc, workload));
+    const bytes = await timed(topic, `creating ${workload.title}`, () => createStreams(nc, workload));
     for (let run = 1; run <= runs; run++) {
-      say(topic, `run ${run} of ${runs}, load ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} CPUs`);
+      logStatus(topic, `run ${run} of ${runs}, load ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} CPUs`);
       // Alternate the order, because the second contestant benefits from warm caches.
       for (const contestant of run % 2 === 1 ? contestants : contestants.toReversed()) {
         const own = join(folder, `${contestant.name} ${run}`);
@@ -90,8 +93,8 @@ async function measure(nc, { name, backup, verify, restore }, url, folder, serve
   const costOf = async (/** @type {() => Promise<import('./contestants.mjs').Cost>} */ work) => {
     // Flush earlier writes and deletions now, or the next operation that flushes would pay for them.
     spawnSync('sync');
-    const worked = processorSeconds(servers);
-    return { ...(await work()), serverProcessor: processorSeconds(servers) - worked };
+    const cpuSecondsBefore = readCpuSeconds(servers);
+    return { ...(await work()), serverProcessor: readCpuSeconds(servers) - cpuSecondsBefore };
   };
   const costs = new Map([['backup', await costOf(() => backup(url, folder))]]);
   if (verify !== undefined) costs.set('verify', await costOf(() => verify(folder)));

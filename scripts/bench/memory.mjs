@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 
-const lookMs = 20;
+const sampleIntervalMs = 20;
 
 /**
  * Returns the peak memory of a process so far in bytes, or undefined if it is unavailable. Only Linux reports it.
@@ -31,8 +31,8 @@ export function resetPeak(pid) {
 export function watchPeak(pid) {
   /** @type {number | undefined} */
   let peak;
-  const look = () => (peak = peakMemory(pid) ?? peak);
-  const timer = setInterval(look, lookMs);
+  const samplePeak = () => (peak = peakMemory(pid) ?? peak);
+  const timer = setInterval(samplePeak, sampleIntervalMs);
   return () => {
     clearInterval(timer);
     return peak;

@@ -46,11 +46,11 @@ export function benchOptions(args) {
   };
 }
 
-/** @param {string} wanted */
-function workloadOf(wanted) {
-  const found = workloads.find(({ id }) => id === wanted);
+/** @param {string} requested */
+function workloadOf(requested) {
+  const found = workloads.find(({ id }) => id === requested);
   if (found !== undefined) return found;
-  throw new Error(`--only ${wanted}: expected one of ${[...workloads.map(({ id }) => id), vscodeId].join(', ')}`);
+  throw new Error(`--only ${requested}: expected one of ${[...workloads.map(({ id }) => id), vscodeId].join(', ')}`);
 }
 
 /**

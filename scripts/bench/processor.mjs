@@ -8,7 +8,7 @@ const ticksPerSecond = 100;
  * it is unavailable. Only Linux reports it.
  * @param {readonly (number | undefined)[]} pids
  */
-export function processorSeconds(pids) {
+export function readCpuSeconds(pids) {
   try {
     const ticks = pids.flatMap((pid) => {
       const line = readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -5,10 +5,10 @@ import { createConnection, createServer } from 'node:net';
 const [port = '', roundTripMs = ''] = process.argv.slice(2);
 const delayMs = Number(roundTripMs) / 2;
 
-const server = createServer({ noDelay: true }, (near) => {
-  const far = createConnection({ host: '127.0.0.1', port: Number(port), noDelay: true });
-  passOn(near, far);
-  passOn(far, near);
+const server = createServer({ noDelay: true }, (downstream) => {
+  const upstream = createConnection({ host: '127.0.0.1', port: Number(port), noDelay: true });
+  forward(downstream, upstream);
+  forward(upstream, downstream);
 });
 server.listen(0, '127.0.0.1', () => process.send?.(server.address()));
 process.on('disconnect', () => process.exit());
@@ -17,7 +17,7 @@ process.on('disconnect', () => process.exit());
  * @param {import('node:net').Socket} from
  * @param {import('node:net').Socket} to
  */
-function passOn(from, to) {
+function forward(from, to) {
   from.on('data', (bytes) => setTimeout(() => to.write(bytes), delayMs));
   from.on('close', () => setTimeout(() => to.destroy(), delayMs));
   from.on('error', () => undefined);

@@ -7,7 +7,7 @@ import { StorageType } from 'nats';
 const poolBytes = 64 * 1024 * 1024;
 /** Number of bytes to publish before waiting for the server to catch up. */
 const batchBytes = 8 * 1024 * 1024;
-const madeAtOnce = 16;
+const maxConcurrentStreams = 16;
 
 /**
  * Creates and fills the streams of a workload.
@@ -15,14 +15,14 @@ const madeAtOnce = 16;
  * @param {import('./workloads.mjs').Workload} workload
  * @returns {Promise<number>} Total size of the streams in bytes, as the server reports it.
  */
-export async function makeStreams(nc, { streams, messages, messageSize }) {
+export async function createStreams(nc, { streams, messages, messageSize }) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
   const random = randomBytes(Math.min(poolBytes, messages * messageSize + messageSize));
   const text = Buffer.alloc(messageSize, 'one order of many, ');
   const perBatch = Math.max(1, Math.floor(batchBytes / messageSize));
   const names = Array.from({ length: streams }, (_, index) => `BENCH-${String(index).padStart(4, '0')}`);
   let bytes = 0;
-  await eachAtOnce(names, async (name) => {
+  await forEachConcurrently(names, async (name) => {
     await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File });
     await publishFirst(nc, `${name}.0`, text);
     for (let at = 1; at < messages; at++) {
@@ -41,7 +41,7 @@ export async function makeStreams(nc, { streams, messages, messageSize }) {
  */
 export async function removeStreams(nc) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
-  await eachAtOnce(await jsm.streams.names().next(), (name) => jsm.streams.delete(name));
+  await forEachConcurrently(await jsm.streams.names().next(), (name) => jsm.streams.delete(name));
   if ((await jsm.streams.names().next()).length > 0) await removeStreams(nc);
 }
 
@@ -63,12 +63,12 @@ export async function countMessages(nc) {
  * @param {string[]} names
  * @param {(name: string) => Promise<unknown>} work
  */
-export async function eachAtOnce(names, work) {
+export async function forEachConcurrently(names, work) {
   const left = names.toReversed();
-  const lane = async () => {
+  const worker = async () => {
     for (let name = left.pop(); name !== undefined; name = left.pop()) await work(name);
   };
-  await Promise.all(Array.from({ length: madeAtOnce }, lane));
+  await Promise.all(Array.from({ length: maxConcurrentStreams }, worker));
 }
 
 /**

@@ -31,10 +31,10 @@ const widths = [10, 9, 9, 14, 9, 14, 13, 11, 19, 19, 14];
  * @param {readonly Measurement[]} measurements
  */
 export function printTable(measurements) {
-  for (const ofWorkload of groupsOf(measurements, ({ workload }) => workload)) {
-    console.log(`\n${ofWorkload[0]?.workload}`);
+  for (const workloadMeasurements of groupsOf(measurements, ({ workload }) => workload)) {
+    console.log(`\n${workloadMeasurements[0]?.workload}`);
     printLine(header);
-    for (const row of summarize(ofWorkload)) printLine(cellsOf(row));
+    for (const row of summarize(workloadMeasurements)) printLine(cellsOf(row));
   }
 }
 
@@ -94,11 +94,11 @@ function cellsOf({ operation, server, bytes, ours, nats, ratio }) {
 
 /**
  * @param {number} one
- * @param {string} sign
+ * @param {string} separator
  * @param {number} other
  */
-function pair(one, sign, other) {
-  return Number.isFinite(one) ? `${fixed(one)}${sign}${fixed(other)}` : '–';
+function pair(one, separator, other) {
+  return Number.isFinite(one) ? `${fixed(one)}${separator}${fixed(other)}` : '–';
 }
 
 /** @param {readonly number[]} values */

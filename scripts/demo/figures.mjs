@@ -6,7 +6,7 @@
  * @typedef {import('../../src/engine/results/runResults.js').StreamRestoreResult} StreamRestoreResult
  */
 
-const figure = new Intl.NumberFormat('en');
+const numberFormat = new Intl.NumberFormat('en');
 
 /** @param {StreamBackupResult} stream */
 export function backupLine({ name, outcome, error, ...stream }) {
@@ -18,14 +18,14 @@ export function backupLine({ name, outcome, error, ...stream }) {
 
 /** @param {VerifiedArchive} archive */
 export function archiveLine({ stream, messages, firstSeq, lastSeq, consumers, problems }) {
-  const holds = `${count(messages, 'message')}, sequences ${firstSeq} to ${lastSeq}, ${count(consumers, 'consumer')}`;
-  return `${stream}: ${holds}: ${problems.map((problem) => problem.message).join('; ') || 'intact'}`;
+  const contentSummary = `${count(messages, 'message')}, sequences ${firstSeq} to ${lastSeq}, ${count(consumers, 'consumer')}`;
+  return `${stream}: ${contentSummary}: ${problems.map((problem) => problem.message).join('; ') || 'intact'}`;
 }
 
 /** @param {StreamRestoreResult} stream */
 export function restoreLine({ name, outcome, expected, actual, differences, error }) {
   if (error !== undefined) return `${name}: ${outcome}: ${error.message}`;
-  const messages = `${figure.format(actual?.messages ?? 0)} of ${count(expected.messages, 'message')}`;
+  const messages = `${numberFormat.format(actual?.messages ?? 0)} of ${count(expected.messages, 'message')}`;
   const different = differences.map(({ what, expected: was, actual: is }) => `${what} is ${is}, not ${was}`);
   return `${name}: ${outcome}, ${messages}, ${different.join('; ') || 'no differences'}`;
 }
@@ -41,5 +41,5 @@ export function fingerprintLine({ messages, bytes, firstSeq, lastSeq, sha256 }) 
  * @param {string} noun
  */
 function count(number, noun) {
-  return `${figure.format(number)} ${noun}${number === 1 ? '' : 's'}`;
+  return `${numberFormat.format(number)} ${noun}${number === 1 ? '' : 's'}`;
 }

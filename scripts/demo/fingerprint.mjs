@@ -31,8 +31,8 @@ export async function fingerprintOf(nc, stream) {
   const consumers = [];
   for await (const info of manager.consumers.list(stream)) {
     const { ack_floor: floor, num_ack_pending: unacknowledged, num_pending: pending } = info;
-    const figures = `ack floor ${floor.stream_seq}, ${unacknowledged} unacknowledged, ${pending} pending`;
-    consumers.push(`${info.name}: ${figures}`);
+    const statistics = `ack floor ${floor.stream_seq}, ${unacknowledged} unacknowledged, ${pending} pending`;
+    consumers.push(`${info.name}: ${statistics}`);
   }
   return {
     messages: state.messages,

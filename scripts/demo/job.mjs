@@ -15,7 +15,7 @@ import { fingerprintOf } from './fingerprint.mjs';
  * @param {string} context Name of the NATS context.
  * @returns {Promise<boolean>} Whether the restored stream is identical to the original.
  */
-export async function doMainJob(vscode, nc, context) {
+export async function runDemoScenario(vscode, nc, context) {
   const before = await fingerprintOf(nc, 'ORDERS');
 
   step(1, `Back up the account of the context "${context}" with its data (jetstream.backupAccount)`);

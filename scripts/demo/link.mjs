@@ -26,7 +26,7 @@ export async function openLink() {
       const lines = createInterface({ input: socket });
       lines.once('line', (line) => {
         if (JSON.parse(line).token !== token) return void socket.destroy();
-        resolve(talk(socket, lines));
+        resolve(createRpcClient(socket, lines));
       });
     });
   });
@@ -41,7 +41,7 @@ export async function openLink() {
  * @param {import('node:readline').Interface} lines
  * @returns {Vscode}
  */
-function talk(socket, lines) {
+function createRpcClient(socket, lines) {
   /** @type {Map<number, { resolve: (result: unknown) => void, reject: (error: Error) => void }>} */
   const waiting = new Map();
   let next = 0;

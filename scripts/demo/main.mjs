@@ -7,7 +7,7 @@ import { root } from '../launch.mjs';
 import { getNatsServer } from '../tools/nats.mjs';
 import { runProgramOk } from '../tools/runProgram.mjs';
 import { messageOf, timed } from '../tools/say.mjs';
-import { doMainJob } from './job.mjs';
+import { runDemoScenario } from './job.mjs';
 import { openLink } from './link.mjs';
 import { startNatsServer } from './natsServer.mjs';
 import { makeSampleData } from './sampleData.mjs';
@@ -18,10 +18,10 @@ const context = 'demo';
  * Timeout in milliseconds for VS Code's first start on a slow machine. It does not apply if the user may have to open
  * the URL.
  */
-const connectWithin = 120_000;
-const jobWithin = 180_000;
+const connectTimeoutMs = 120_000;
+const jobTimeoutMs = 180_000;
 
-const stays = !process.argv.includes('--once') && process.stdin.isTTY && process.stdout.isTTY;
+const shouldStayOpen = !process.argv.includes('--once') && process.stdin.isTTY && process.stdout.isTTY;
 /** @type {(() => Promise<unknown> | unknown)[]} */
 const ends = [];
 const interrupted = new Promise((resolve) => {
@@ -29,14 +29,14 @@ const interrupted = new Promise((resolve) => {
 });
 
 /** Whether the demo finished and restored all data. */
-let whole = false;
+let isComplete = false;
 try {
   await Promise.race([runDemo(), interrupted]);
 } catch (error) {
   console.error(`\nThe demo failed: ${messageOf(error)}`);
 }
 for (const end of ends.reverse()) await end();
-process.exit(whole ? 0 : 1);
+process.exit(isComplete ? 0 : 1);
 
 async function runDemo() {
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-demo-'));
@@ -49,21 +49,21 @@ async function runDemo() {
   ends.push(link.close);
   const opened = await openVscode({
     folder,
-    workspace: makeWorkspace(folder),
-    env: { XDG_CONFIG_HOME: makeContext(folder, url), JETSTREAM_DEMO_LINK: link.address },
+    workspace: createWorkspace(folder),
+    env: { XDG_CONFIG_HOME: createContext(folder, url), JETSTREAM_DEMO_LINK: link.address },
   });
   ends.push(opened.close);
-  const mayWait = opened.address !== undefined && stays;
-  const vscode = await within(mayWait ? undefined : connectWithin, link.connected, 'VS Code did not start');
+  const canWait = opened.address !== undefined && shouldStayOpen;
+  const vscode = await within(canWait ? undefined : connectTimeoutMs, link.connected, 'VS Code did not start');
   /** @type {Promise<never>} */
   const closed = opened.ended.then(() => {
     throw new Error('VS Code was closed');
   });
   closed.catch(() => {});
-  const job = within(jobWithin, doMainJob(vscode, nc, context), 'the demo did not finish');
-  whole = await Promise.race([job, closed]);
-  console.log(whole ? '\nAll data was restored.' : '\nNot all data was restored. See the output above.');
-  if (!stays) return;
+  const job = within(jobTimeoutMs, runDemoScenario(vscode, nc, context), 'the demo did not finish');
+  isComplete = await Promise.race([job, closed]);
+  console.log(isComplete ? '\nAll data was restored.' : '\nNot all data was restored. See the output above.');
+  if (!shouldStayOpen) return;
   await opened.jobDone();
   console.log(
     opened.address === undefined
@@ -110,7 +110,7 @@ async function getAnyNatsServer() {
  * @param {string} url
  * @returns {string} The value for XDG_CONFIG_HOME.
  */
-function makeContext(folder, url) {
+function createContext(folder, url) {
   const configHome = join(folder, 'config');
   mkdirSync(join(configHome, 'nats', 'context'), { recursive: true, mode: 0o700 });
   const file = join(configHome, 'nats', 'context', `${context}.json`);
@@ -120,7 +120,7 @@ function makeContext(folder, url) {
 }
 
 /** @param {string} folder */
-function makeWorkspace(folder) {
+function createWorkspace(folder) {
   const workspace = join(folder, 'workspace');
   mkdirSync(workspace);
   const text = [
@@ -146,11 +146,11 @@ async function within(milliseconds, work, problem) {
   if (milliseconds === undefined) return await work;
   /** @type {NodeJS.Timeout | undefined} */
   let timer;
-  const late = new Promise((_, reject) => {
+  const timeoutPromise = new Promise((_, reject) => {
     timer = setTimeout(() => reject(new Error(`${problem} within ${milliseconds / 1000} s`)), milliseconds);
   });
   try {
-    return await /** @type {Promise<T>} */ (Promise.race([work, late]));
+    return await /** @type {Promise<T>} */ (Promise.race([work, timeoutPromise]));
   } finally {
     clearTimeout(timer);
   }

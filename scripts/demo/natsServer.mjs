@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { killGroup } from '../tools/processTree.mjs';
-import { endWithThisProcess } from '../tools/runProgram.mjs';
+import { killOnExit } from '../tools/runProgram.mjs';
 
 /**
  * Starts a nats-server with JetStream on 127.0.0.1, on a port that the operating system assigns.
@@ -24,8 +24,8 @@ export async function startNatsServer(program, folder, more = '') {
     stdio: 'ignore',
     detached: process.platform !== 'win32',
   });
-  const forget = endWithThisProcess(child.pid);
-  const ended = once(child, 'exit').then(forget, forget);
+  const cancelKillOnExit = killOnExit(child.pid);
+  const ended = once(child, 'exit').then(cancelKillOnExit, cancelKillOnExit);
   const portsFile = join(folder, `nats-server_${child.pid}.ports`);
   for (let attempt = 0; attempt < 200; attempt++) {
     const url = urlIn(portsFile);

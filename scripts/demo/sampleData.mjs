@@ -9,8 +9,8 @@ const audits = 300;
  * @param {import('nats').NatsConnection} nc
  */
 export async function makeSampleData(nc) {
-  await makeOrders(nc);
-  await makeAudit(nc);
+  await createOrdersStream(nc);
+  await createAuditStream(nc);
   const bucket = await nc.jetstream().views.kv('settings', { history: 5, storage: StorageType.File });
   await bucket.put('theme', 'dark');
   await bucket.put('theme', 'light');
@@ -20,7 +20,7 @@ export async function makeSampleData(nc) {
 }
 
 /** @param {import('nats').NatsConnection} nc */
-async function makeOrders(nc) {
+async function createOrdersStream(nc) {
   const manager = await nc.jetstreamManager();
   await manager.streams.add({
     name: 'ORDERS',
@@ -63,7 +63,7 @@ async function work(js, name, done, open) {
 }
 
 /** @param {import('nats').NatsConnection} nc */
-async function makeAudit(nc) {
+async function createAuditStream(nc) {
   const manager = await nc.jetstreamManager();
   await manager.streams.add({ name: 'AUDIT', subjects: ['audit.*'], storage: StorageType.File });
   const js = nc.jetstream();
@@ -79,11 +79,11 @@ async function makeAudit(nc) {
 
 /**
  * @param {number} count
- * @param {(number: number) => Promise<unknown>} make
+ * @param {(number: number) => Promise<unknown>} createItem
  */
-async function inBatches(count, make) {
+async function inBatches(count, createItem) {
   for (let first = 1; first <= count; first += 100) {
     const numbers = Array.from({ length: Math.min(100, count - first + 1) }, (_, index) => first + index);
-    await Promise.all(numbers.map(make));
+    await Promise.all(numbers.map(createItem));
   }
 }

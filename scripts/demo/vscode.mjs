@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { killGroup } from '../tools/processTree.mjs';
-import { endWithThisProcess } from '../tools/runProgram.mjs';
-import { messageOf, say } from '../tools/say.mjs';
+import { killOnExit } from '../tools/runProgram.mjs';
+import { messageOf, logStatus } from '../tools/say.mjs';
 import { getDesktopVscode } from '../tools/vscodeDesktop.mjs';
 import { getVscodeServer } from '../tools/vscodeServer.mjs';
 import { startBrowser } from '../vscode/browser.mjs';
@@ -34,7 +34,7 @@ export async function openVscode(opening) {
   linkExtension(extensionsDir, join(import.meta.dirname, 'driver'), 'jetstream-backup.demo-driver-0.0.0');
   const desktop = await getDesktopVscode();
   if (desktop.path !== undefined) return openWindow(desktop.path, { ...opening, userDataDir, extensionsDir });
-  say('VS Code', `using VS Code Server, because ${desktop.why}`);
+  logStatus('VS Code', `using VS Code Server, because ${desktop.why}`);
   return await openServed({ ...opening, userDataDir, extensionsDir });
 }
 
@@ -57,8 +57,8 @@ function openWindow(program, { workspace, env, userDataDir, extensionsDir }) {
     stdio: 'ignore',
     detached: process.platform !== 'win32',
   });
-  const forget = endWithThisProcess(child.pid);
-  const ended = once(child, 'exit').finally(forget);
+  const cancelKillOnExit = killOnExit(child.pid);
+  const ended = once(child, 'exit').finally(cancelKillOnExit);
   const close = async () => {
     killGroup(child.pid, 'SIGTERM');
     await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, 3_000))]);
@@ -109,7 +109,7 @@ async function openPage(address) {
     return browser;
   } catch (error) {
     if (!process.stdout.isTTY) throw error;
-    say('VS Code', `${messageOf(error)}. Open ${address} in your browser to start the demo.`);
+    logStatus('VS Code', `${messageOf(error)}. Open ${address} in your browser to start the demo.`);
     return undefined;
   }
 }

@@ -48,7 +48,7 @@ function mergeField(name, declared) {
   const [oldest, newest] = [known[0], known.at(-1)];
   if (oldest === undefined || newest === undefined) throw new Error(`no version has ${name}`);
   for (const { minor, field } of known) {
-    if (isDeepStrictEqual(withoutWords(field), withoutWords(newest.field))) continue;
+    if (isDeepStrictEqual(withoutEnumValues(field), withoutEnumValues(newest.field))) continue;
     const [then, now] = [field, newest.field].map((each) => JSON.stringify(each));
     throw new Error(
       `a field must have the same type in all versions, but 2.${minor} has ${then} and 2.${newest.minor} has ${now}`,
@@ -77,6 +77,6 @@ function mergeField(name, declared) {
  * values are used. For example, 2.9 accepts `any` as a storage type but does not implement it.
  * @param {import('./reflect.mjs').ReflectedField} field
  */
-function withoutWords(field) {
+function withoutEnumValues(field) {
   return typeof field.type === 'string' ? field : { ...field, type: { alias: field.type.alias } };
 }

@@ -29,7 +29,7 @@ export function readTexts(path, source) {
   const readMessage = (message, values) => {
     if (ts.isStringLiteralLike(message)) {
       texts.messages.push(message.text);
-      if (!hasPlacesFor(message.text, values)) report(message, 'placeholders and values differ');
+      if (!hasPlaceholdersFor(message.text, values)) report(message, 'placeholders and values differ');
     } else if (path !== counting) {
       report(message, 'the message passed to t is not a string literal');
     }
@@ -44,18 +44,19 @@ export function readTexts(path, source) {
 
   /** @type {(node: ts.Node) => void} */
   const visit = (node) => {
-    const called = ts.isCallExpression(node) && ts.isIdentifier(node.expression) ? node.expression.text : undefined;
+    const calleeName = ts.isCallExpression(node) && ts.isIdentifier(node.expression) ? node.expression.text : undefined;
     const [first, ...others] = ts.isCallExpression(node) ? node.arguments : [];
-    if (called === 't' && first !== undefined) {
+    if (calleeName === 't' && first !== undefined) {
       readMessage(first, others.length);
       others.forEach(visit);
-    } else if (called === 'countOf' && first !== undefined) {
+    } else if (calleeName === 'countOf' && first !== undefined) {
       visit(first);
       others.forEach(readNoun);
     } else if (isEnglishHelper(node) && path !== counting) {
       report(node, `import ${node.getText()} from ui/format`);
     } else {
-      if (isProse(node) && !ts.findAncestor(node, staysEnglish)) report(node, `${node.getText()} is outside of t`);
+      if (isProse(node) && !ts.findAncestor(node, isExemptFromTranslation))
+        report(node, `${node.getText()} is outside of t`);
       ts.forEachChild(node, visit);
     }
   };
@@ -65,9 +66,9 @@ export function readTexts(path, source) {
 }
 
 /** @type {(message: string, values: number) => boolean} */
-function hasPlacesFor(message, values) {
-  const places = new Set([...message.matchAll(/\{(\d+)\}/g)].map(([, index]) => Number(index)));
-  return places.size === values && [...places].every((index) => index < values);
+function hasPlaceholdersFor(message, values) {
+  const placeholders = new Set([...message.matchAll(/\{(\d+)\}/g)].map(([, index]) => Number(index)));
+  return placeholders.size === values && [...placeholders].every((index) => index < values);
 }
 
 /** @param {string} noun */
@@ -93,8 +94,11 @@ function isProse(node) {
     ? [node.head, ...node.templateSpans.map(({ literal }) => literal)]
     : [node];
   const text = parts.map((part) => part.text).join('{}');
-  const words = text.replace(/\$\([^)]*\)/g, '');
-  return (/[a-z]{2}/i.test(words) && words.includes(' ')) || /^[A-Z][a-z-]+[.…:?]?$/.test(words);
+  const textWithoutIcons = text.replace(/\$\([^)]*\)/g, '');
+  return (
+    (/[a-z]{2}/i.test(textWithoutIcons) && textWithoutIcons.includes(' ')) ||
+    /^[A-Z][a-z-]+[.…:?]?$/.test(textWithoutIcons)
+  );
 }
 
 /**
@@ -102,7 +106,7 @@ function isProse(node) {
  * comment that gives the reason.
  * @param {ts.Node} node
  */
-function staysEnglish(node) {
+function isExemptFromTranslation(node) {
   if (ts.isSourceFile(node)) return false;
   if (ts.isTypeNode(node) || (ts.isNewExpression(node) && node.expression.getText() === 'Error')) return true;
   const isNamed = ts.isPropertyAssignment(node) || ts.isVariableDeclaration(node) || ts.isFunctionDeclaration(node);

@@ -7,7 +7,7 @@
  */
 
 /** Maximum number of failures to report in full. A single bug can fail many tests. */
-const inFull = 12;
+const maxDetailedFailures = 12;
 const errorLines = 25;
 const evidenceLines = 80;
 
@@ -19,7 +19,7 @@ const evidenceLines = 80;
 export function describeFailures(failures) {
   return failures.map(({ file, title, error, evidence }, index) => {
     const name = `${title} (${file})`;
-    if (index >= inFull) return `${name}: ${first(error, 1)}`;
+    if (index >= maxDetailedFailures) return `${name}: ${first(error, 1)}`;
     return [name, first(error, errorLines), first(evidence, evidenceLines)].filter(Boolean).join('\n');
   });
 }

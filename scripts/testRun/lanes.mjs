@@ -2,7 +2,7 @@ import { availableParallelism, cpus } from 'node:os';
 import { setImmediate } from 'node:timers';
 
 /** Minimum idle CPU fraction since the last poll that allows another job to start. */
-const idleEnough = 0.2;
+const minIdleFraction = 0.2;
 
 /**
  * @typedef {object} LanesOptions
@@ -24,7 +24,7 @@ export class Lanes {
   timer;
 
   /** @param {LanesOptions} [options] */
-  constructor({ least = availableParallelism() + 1, idle = idleShare(), lookEvery = 1000 } = {}) {
+  constructor({ least = availableParallelism() + 1, idle = createIdleSampler(), lookEvery = 1000 } = {}) {
     this.least = least;
     this.idle = idle;
     this.lookEvery = lookEvery;
@@ -39,37 +39,37 @@ export class Lanes {
   async run(seconds, work) {
     await new Promise((/** @type {(value?: unknown) => void} */ begin) => {
       this.waiting.push({ seconds, begin });
-      this.fill();
+      this.startQueuedJobs();
     });
     try {
       return await work();
     } finally {
       this.running -= 1;
-      this.fill();
+      this.startQueuedJobs();
     }
   }
 
   /** Starts queued jobs. This is deferred so that all jobs queued in the same tick are ranked together. */
-  fill() {
+  startQueuedJobs() {
     setImmediate(() => {
-      while (this.waiting.length > 0 && this.running < this.least) this.begin();
-      if (this.waiting.length > 0) this.timer ??= setInterval(() => this.look(), this.lookEvery);
-      else this.rest();
+      while (this.waiting.length > 0 && this.running < this.least) this.startNextJob();
+      if (this.waiting.length > 0) this.timer ??= setInterval(() => this.poll(), this.lookEvery);
+      else this.stopPolling();
     });
   }
 
   /** Starts at most one job if the CPUs are idle enough, because its load shows only at the next poll. */
-  look() {
-    if (this.idle() >= idleEnough) this.begin();
-    if (this.waiting.length === 0) this.rest();
+  poll() {
+    if (this.idle() >= minIdleFraction) this.startNextJob();
+    if (this.waiting.length === 0) this.stopPolling();
   }
 
-  rest() {
+  stopPolling() {
     clearInterval(this.timer);
     this.timer = undefined;
   }
 
-  begin() {
+  startNextJob() {
     this.waiting.sort((a, b) => b.seconds - a.seconds);
     const next = this.waiting.shift();
     if (next === undefined) return;
@@ -79,17 +79,17 @@ export class Lanes {
 }
 
 /** @returns {() => number} */
-function idleShare() {
-  let before = processorTimes();
+function createIdleSampler() {
+  let before = readCpuTimes();
   return () => {
-    const now = processorTimes();
+    const now = readCpuTimes();
     const [idle, total] = [now.idle - before.idle, now.total - before.total];
     before = now;
     return total === 0 ? 0 : idle / total;
   };
 }
 
-function processorTimes() {
+function readCpuTimes() {
   const times = cpus().map((each) => each.times);
   const idle = times.reduce((sum, each) => sum + each.idle, 0);
   return {

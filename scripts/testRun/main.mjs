@@ -19,7 +19,7 @@ const hostSeconds = 500;
 
 useScratchFolder();
 const tally = new Tally();
-const lanes = new Lanes();
+const scheduler = new Lanes();
 try {
   await runTests(testOptions(process.argv.slice(2)));
 } catch (error) {
@@ -39,7 +39,7 @@ async function runTests(options) {
   const { grep } = options;
   const plain = (/** @type {string} */ name, env = {}) =>
     tally.add(`${name.replace(/s$/, '')} tests`, (tallyEnv) =>
-      runMocha(name, { lanes, grep, env: { ...env, ...tallyEnv } }),
+      runMocha(name, { lanes: scheduler, grep, env: { ...env, ...tallyEnv } }),
     );
   const unit = options.unit ? plain('unit') : undefined;
   const [found, served] = await Promise.all([programs, vscode]);
@@ -84,7 +84,7 @@ async function runInVscode({ vsix, grep }, programs, served) {
   const args = [join(root, 'scripts', 'testRun', 'hostTests.mjs'), ...(vsix === undefined ? [] : [vsix])];
   const only = grep === undefined ? {} : { JETSTREAM_TEST_GREP: grep };
   await tally.add('host tests', (env) =>
-    lanes.run(hostSeconds, () => runTestProcess({ title: 'host', args, env: { ...programs, ...only, ...env } })),
+    scheduler.run(hostSeconds, () => runTestProcess({ title: 'host', args, env: { ...programs, ...only, ...env } })),
   );
 }
 

@@ -31,12 +31,12 @@ export async function runMocha(name, { lanes, grep, env }) {
     .sort((a, b) => secondsOf(b.title) - secondsOf(a.title));
   /** @type {string[]} */
   const problems = [];
-  const lane = async () => {
+  const worker = async () => {
     for (let next = files.shift(); next !== undefined; next = files.shift()) {
       problems.push(...(await run(next.title, join(folder, next.file))));
     }
   };
-  await Promise.all(Array.from({ length: jobs }, lane));
+  await Promise.all(Array.from({ length: jobs }, worker));
   return problems;
 }
 
@@ -56,8 +56,8 @@ async function testFiles(name, grep, env) {
     if (files.length === 0) throw new Error(`there are no tests in ${folder}`);
     return files;
   }
-  const wanted = (await listTests(name, env)).filter(({ fullTitle }) => new RegExp(grep).test(fullTitle));
-  return [...new Set(wanted.map(({ file }) => relative(folder, file)))];
+  const matchingTests = (await listTests(name, env)).filter(({ fullTitle }) => new RegExp(grep).test(fullTitle));
+  return [...new Set(matchingTests.map(({ file }) => relative(folder, file)))];
 }
 
 /** @param {string} title */

@@ -32,8 +32,8 @@ try {
     const result = await runCampaign({ version, seed: Number(values.seed), count: Number(values.count) });
     for (const fault of result.faults) console.log(fault);
     const { archives, whole, longest, faults } = result;
-    const took = `the longest verification took ${Math.round(longest)} ms`;
-    console.log(`${version}: ${archives} archives, ${whole} intact, ${faults.length} faults; ${took}`);
+    const durationText = `the longest verification took ${Math.round(longest)} ms`;
+    console.log(`${version}: ${archives} archives, ${whole} intact, ${faults.length} faults; ${durationText}`);
     if (faults.length > 0) process.exitCode = 1;
   }
 } catch (error) {

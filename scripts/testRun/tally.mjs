@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { say } from '../tools/say.mjs';
+import { logStatus } from '../tools/say.mjs';
 import { describeFailures } from './failures.mjs';
 
 /**
@@ -50,7 +50,7 @@ export class Tally {
       this.failures.push(...readPartial(folder));
       for (const problem of problems) this.fail(topic, problem);
       const count = tallies.reduce((sum, { passed, failed }) => sum + passed + failed, 0);
-      say(topic, `${count} tests in ${((performance.now() - start) / 1000).toFixed(1)} s`);
+      logStatus(topic, `${count} tests in ${((performance.now() - start) / 1000).toFixed(1)} s`);
     } finally {
       rmSync(folder, { recursive: true, force: true });
     }
@@ -67,12 +67,12 @@ export class Tally {
 
   /**
    * Records tests that cannot run on this machine. In CI, this counts as a failure.
-   * @param {string} what
-   * @param {string} why
+   * @param {string} description
+   * @param {string} reason
    */
-  leaveOut(what, why) {
-    this.notRun.push(`${what} (${why})`);
-    if (process.env['CI'] === 'true') this.fail(what, 'all tests must run in CI');
+  leaveOut(description, reason) {
+    this.notRun.push(`${description} (${reason})`);
+    if (process.env['CI'] === 'true') this.fail(description, 'all tests must run in CI');
   }
 
   /**
@@ -80,9 +80,9 @@ export class Tally {
    * @returns {number} The exit code.
    */
   close() {
-    for (const each of this.notRun) say('not run', each);
-    for (const each of describeFailures(this.failures)) say('FAILED', each);
-    for (const each of this.problems) say('FAILED', each);
+    for (const each of this.notRun) logStatus('not run', each);
+    for (const each of describeFailures(this.failures)) logStatus('FAILED', each);
+    for (const each of this.problems) logStatus('FAILED', each);
     console.log(`${this.passed} passed, ${this.failed} failed, ${this.skipped} skipped`);
     return this.failed === 0 && this.passed > 0 ? 0 : 1;
   }

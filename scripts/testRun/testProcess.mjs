@@ -2,13 +2,13 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
 import { runProgram } from '../tools/runProgram.mjs';
-import { say } from '../tools/say.mjs';
+import { logStatus } from '../tools/say.mjs';
 
 /**
  * Timeout in milliseconds after which a test process and its descendants are killed. The slowest takes two minutes on
  * two idle cores.
  */
-const hangsAfter = 30 * 60_000;
+const hangTimeoutMs = 30 * 60_000;
 
 /**
  * @typedef {object} TestProcess
@@ -28,15 +28,17 @@ export async function runTestProcess({ title, args, env }) {
   const tally = join(env['JETSTREAM_TEST_TALLY'] ?? '', title.replaceAll('/', '-'));
   mkdirSync(tally);
   const start = performance.now();
-  const options = { cwd: root, env: { ...env, JETSTREAM_TEST_TALLY: tally }, timeout: hangsAfter };
+  const options = { cwd: root, env: { ...env, JETSTREAM_TEST_TALLY: tally }, timeout: hangTimeoutMs };
   const { code, output } = await runProgram(process.execPath, args, options);
-  const took = performance.now() - start;
+  const elapsedMs = performance.now() - start;
   if (/\b[1-9]\d* (passing|failing)/.test(output)) {
     console.log(output.trimEnd());
-    say(title, `${(took / 1000).toFixed(1)} s`);
+    logStatus(title, `${(elapsedMs / 1000).toFixed(1)} s`);
   }
   if (readdirSync(tally).some((file) => file.endsWith('.json'))) return [];
-  const why =
-    took >= hangsAfter ? `hung and was killed after ${hangsAfter / 60_000} min` : `exited early with code ${code}`;
-  return [`${title} ${why}. Its last lines:\n${output.trimEnd().split('\n').slice(-30).join('\n')}`];
+  const failureReason =
+    elapsedMs >= hangTimeoutMs
+      ? `hung and was killed after ${hangTimeoutMs / 60_000} min`
+      : `exited early with code ${code}`;
+  return [`${title} ${failureReason}. Its last lines:\n${output.trimEnd().split('\n').slice(-30).join('\n')}`];
 }

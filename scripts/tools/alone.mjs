@@ -14,7 +14,7 @@ import { cacheFolder } from './cache.mjs';
 export async function alone(name, work) {
   mkdirSync(cacheFolder(), { recursive: true });
   const lock = join(cacheFolder(), `${name}.lock`);
-  while (!take(lock)) await delay(200);
+  while (!tryAcquireLock(lock)) await delay(200);
   try {
     return await work();
   } finally {
@@ -23,18 +23,18 @@ export async function alone(name, work) {
 }
 
 /** @param {string} lock */
-function take(lock) {
-  const mine = `${lock}.${process.pid}`;
-  writeFileSync(mine, String(process.pid));
+function tryAcquireLock(lock) {
+  const ownLockPath = `${lock}.${process.pid}`;
+  writeFileSync(ownLockPath, String(process.pid));
   try {
     // A hard link appears atomically with its content, unlike a file that is created and then written.
-    linkSync(mine, lock);
+    linkSync(ownLockPath, lock);
     return true;
   } catch {
     if (!isHeld(lock)) rmSync(lock, { force: true });
     return false;
   } finally {
-    rmSync(mine, { force: true });
+    rmSync(ownLockPath, { force: true });
   }
 }
 

@@ -19,7 +19,7 @@ import { cacheFolder, fillCacheFolder } from './cache.mjs';
 import { downloadProgram } from './download.mjs';
 import { onPath } from './onPath.mjs';
 import { runProgram, runProgramOk } from './runProgram.mjs';
-import { messageOf, say, timed } from './say.mjs';
+import { messageOf, logStatus, timed } from './say.mjs';
 
 /**
  * @typedef {object} Binary
@@ -80,7 +80,7 @@ async function install(binary, folder) {
       );
       return;
     } catch (error) {
-      say(topic(binary), `failed: ${messageOf(error)}`);
+      logStatus(topic(binary), `failed: ${messageOf(error)}`);
     }
   }
 }
@@ -126,8 +126,8 @@ async function fromDebian(binary, folder) {
     await runProgramOk('apt-get', ['download', name], { cwd: temporary });
     const file = readdirSync(temporary).find((each) => each.endsWith('.deb')) ?? '';
     await runProgramOk('dpkg', ['-x', join(temporary, file), join(temporary, 'files')]);
-    const places = ['usr/bin', 'usr/sbin'].map((each) => join(temporary, 'files', each, binary.name));
-    const program = places.find((each) => existsSync(each));
+    const candidatePaths = ['usr/bin', 'usr/sbin'].map((each) => join(temporary, 'files', each, binary.name));
+    const program = candidatePaths.find((each) => existsSync(each));
     if (program === undefined) throw new Error(`${file} does not contain ${binary.name}`);
     copyFileSync(program, join(folder, fileName(binary)));
   } finally {
@@ -150,8 +150,8 @@ async function debianVersion(name) {
 async function checked(binary, path, where) {
   const version = await versionOf(path);
   if (version === binary.version) return path;
-  const is = version === undefined ? 'does not run' : `is version ${version}`;
-  throw new UnavailableError(`${path} (${where}) ${is}; ${binary.name} ${binary.version} is needed`);
+  const statusText = version === undefined ? 'does not run' : `is version ${version}`;
+  throw new UnavailableError(`${path} (${where}) ${statusText}; ${binary.name} ${binary.version} is needed`);
 }
 
 /**

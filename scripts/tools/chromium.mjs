@@ -5,10 +5,10 @@ import { alone } from './alone.mjs';
 import { answers } from './download.mjs';
 import { onPath } from './onPath.mjs';
 import { runProgram } from './runProgram.mjs';
-import { say, timed } from './say.mjs';
+import { logStatus, timed } from './say.mjs';
 
 const names = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable', 'microsoft-edge'];
-const places = {
+const candidatePaths = {
   darwin: [
     '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome',
     '/Applications/Chromium.app/Contents/MacOS/Chromium',
@@ -48,7 +48,7 @@ async function chooseChromium() {
 async function findChromium() {
   const given = process.env['CHROMIUM'];
   if (given) return given;
-  const known = process.platform === 'darwin' || process.platform === 'win32' ? places[process.platform] : [];
+  const known = process.platform === 'darwin' || process.platform === 'win32' ? candidatePaths[process.platform] : [];
   for (const path of [...names.flatMap(onPath), ...known, chromium.executablePath()]) {
     // On Windows, --version opens a window instead of printing the version.
     if (!existsSync(path)) continue;
@@ -77,7 +77,7 @@ async function fromDebian() {
     await runProgram('apt-get', ['update']);
     const chromium = ['install', '--fix-broken', '-y', '--no-install-recommends', 'chromium', 'fonts-dejavu-core'];
     const { code, output } = await runProgram('apt-get', chromium, { env });
-    if (code !== 0) say('Chromium', output.trim().split('\n').slice(-5).join('\n'));
+    if (code !== 0) logStatus('Chromium', output.trim().split('\n').slice(-5).join('\n'));
   };
   await timed('Chromium', 'apt-get install chromium', () => alone('apt-get', install));
 }

@@ -10,8 +10,8 @@ import { fileInZip } from './unzip.mjs';
  */
 
 /** Response timeout in milliseconds. It is short so that an unreachable host does not delay the fallback methods. */
-const answerWithin = 6_000;
-const bodyWithin = 300_000;
+const responseTimeoutMs = 6_000;
+const bodyTimeoutMs = 300_000;
 
 /**
  * Downloads a URL into memory. Throws if the host does not respond within six seconds, or if the body takes more than
@@ -21,12 +21,12 @@ const bodyWithin = 300_000;
  */
 export async function download(url) {
   const abort = new AbortController();
-  const giveUp = (/** @type {string} */ why) => () => abort.abort(new Error(why));
-  let timer = setTimeout(giveUp(`no response within ${answerWithin / 1000} s`), answerWithin);
+  const abortWith = (/** @type {string} */ reason) => () => abort.abort(new Error(reason));
+  let timer = setTimeout(abortWith(`no response within ${responseTimeoutMs / 1000} s`), responseTimeoutMs);
   try {
     const response = await fetch(url, { signal: abort.signal });
     clearTimeout(timer);
-    timer = setTimeout(giveUp(`not complete within ${bodyWithin / 1000} s`), bodyWithin);
+    timer = setTimeout(abortWith(`not complete within ${bodyTimeoutMs / 1000} s`), bodyTimeoutMs);
     if (!response.ok) throw new Error(`status ${response.status}`);
     return Buffer.from(await response.arrayBuffer());
   } catch (error) {
@@ -57,11 +57,12 @@ async function downloadChecked(url, sumsUrl) {
   const name = url.slice(url.lastIndexOf('/') + 1);
   const sums = (await download(sumsUrl)).toString();
   const line = sums.split('\n').find((each) => each.trim().endsWith(name));
-  const wanted = line?.trim().split(/\s+/)[0]?.toLowerCase();
-  if (wanted === undefined) throw new Error(`${sumsUrl} does not list ${name}`);
+  const expectedChecksum = line?.trim().split(/\s+/)[0]?.toLowerCase();
+  if (expectedChecksum === undefined) throw new Error(`${sumsUrl} does not list ${name}`);
   const bytes = await download(url);
   const found = createHash('sha256').update(bytes).digest('hex');
-  if (found !== wanted) throw new Error(`the SHA-256 of ${url} is ${found}, but ${sumsUrl} lists ${wanted}`);
+  if (found !== expectedChecksum)
+    throw new Error(`the SHA-256 of ${url} is ${found}, but ${sumsUrl} lists ${expectedChecksum}`);
   return bytes;
 }
 
@@ -71,7 +72,7 @@ async function downloadChecked(url, sumsUrl) {
  */
 export async function answers(url) {
   try {
-    const response = await fetch(url, { method: 'HEAD', signal: AbortSignal.timeout(answerWithin) });
+    const response = await fetch(url, { method: 'HEAD', signal: AbortSignal.timeout(responseTimeoutMs) });
     await response.body?.cancel();
     return response.status < 500;
   } catch {

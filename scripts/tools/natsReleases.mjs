@@ -8,7 +8,7 @@
  */
 
 /** @type {ReleaseTarget} */
-const thisMachine = { origin: 'https://github.com', platform: process.platform, arch: process.arch };
+const hostDefaults = { origin: 'https://github.com', platform: process.platform, arch: process.arch };
 
 /** Architectures that releases name differently than Node does. */
 const architectureNames = new Map([
@@ -23,7 +23,7 @@ const architectureNames = new Map([
  * @param {string} version
  * @returns {import('./download.mjs').Release}
  */
-export function natsServerRelease(version, target = thisMachine) {
+export function natsServerRelease(version, target = hostDefaults) {
   const format = target.platform === 'win32' ? 'zip' : 'tar.gz';
   const folder = `${target.origin}/nats-io/nats-server/releases/download/v${version}`;
   return { url: `${folder}/nats-server-v${version}-${platformName(target)}.${format}`, sums: `${folder}/SHA256SUMS` };
@@ -34,7 +34,7 @@ export function natsServerRelease(version, target = thisMachine) {
  * @param {string} version
  * @returns {import('./download.mjs').Release}
  */
-export function natsCliRelease(version, target = thisMachine) {
+export function natsCliRelease(version, target = hostDefaults) {
   const folder = `${target.origin}/nats-io/natscli/releases/download/v${version}`;
   return { url: `${folder}/nats-${version}-${platformName(target)}.zip`, sums: `${folder}/SHA256SUMS` };
 }

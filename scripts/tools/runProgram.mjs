@@ -4,7 +4,7 @@ import { killGroup, killTree } from './processTree.mjs';
 /**
  * Default timeout in milliseconds. It is generous because a one-minute build can take ten minutes on a busy machine.
  */
-const hangsAfter = 40 * 60_000;
+const hangTimeoutMs = 40 * 60_000;
 
 /**
  * @typedef {object} RunOptions
@@ -40,11 +40,11 @@ export function runProgram(program, args, options = {}) {
     child.stdout?.on('data', (chunk) => chunks.push(chunk));
     child.stderr?.on('data', (chunk) => chunks.push(chunk));
     const end = () => killTree(child.pid);
-    const timer = setTimeout(end, options.timeout ?? hangsAfter);
-    const forget = endWithThisProcess(child.pid);
+    const timer = setTimeout(end, options.timeout ?? hangTimeoutMs);
+    const cancelKillOnExit = killOnExit(child.pid);
     const finish = (/** @type {number} */ code, /** @type {string} */ note) => {
       clearTimeout(timer);
-      forget();
+      cancelKillOnExit();
       resolve({ code, output: Buffer.concat(chunks).toString() + note });
     };
     child.on('error', (error) => finish('code' in error && error.code === 'ENOENT' ? 127 : 1, error.message));
@@ -79,7 +79,7 @@ const started = new Set();
  * @param {number | undefined} pid
  * @returns {() => void} A function to call when the process has exited.
  */
-export function endWithThisProcess(pid) {
+export function killOnExit(pid) {
   if (pid === undefined) return () => {};
   if (process.listenerCount('exit', killStartedPrograms) === 0) {
     process.on('exit', killStartedPrograms);
@@ -91,7 +91,7 @@ export function endWithThisProcess(pid) {
   return () => started.delete(pid);
 }
 
-/** Kills every process that was passed to {@link endWithThisProcess} and is still running, with its descendants. */
+/** Kills every process that was passed to {@link killOnExit} and is still running, with its descendants. */
 export function killStartedPrograms() {
   for (const pid of started) killTree(pid);
   started.clear();

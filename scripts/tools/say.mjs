@@ -3,7 +3,7 @@
  * @param {string} topic
  * @param {string} text
  */
-export function say(topic, text) {
+export function logStatus(topic, text) {
   console.log(`${topic}: ${text}`);
 }
 
@@ -24,9 +24,9 @@ export function messageOf(error) {
  * @returns {Promise<T>}
  */
 export async function timed(topic, text, work) {
-  say(topic, text);
+  logStatus(topic, text);
   const start = performance.now();
   const result = await work();
-  say(topic, `done in ${((performance.now() - start) / 1000).toFixed(1)} s`);
+  logStatus(topic, `done in ${((performance.now() - start) / 1000).toFixed(1)} s`);
   return result;
 }

@@ -4,11 +4,11 @@ import { crc32, inflateRawSync } from 'node:zlib';
  * Returns the content of one file in a zip archive, without relying on an installed `unzip`. Throws if the file is
  * missing or its checksum is wrong.
  * @param {Buffer} zip
- * @param {(name: string) => boolean} wanted
+ * @param {(name: string) => boolean} matchesName
  * @returns {Buffer}
  */
-export function fileInZip(zip, wanted) {
-  for (const { name, at } of entriesOf(zip)) if (wanted(name)) return contentAt(zip, at, name);
+export function fileInZip(zip, matchesName) {
+  for (const { name, at } of entriesOf(zip)) if (matchesName(name)) return contentAt(zip, at, name);
   throw new Error('the file is not in the zip archive');
 }
 

@@ -5,7 +5,7 @@ import versions from '../versions.json' with { type: 'json' };
 import { root } from '../launch.mjs';
 import { cacheFolder } from './cache.mjs';
 import { answers } from './download.mjs';
-import { messageOf, say, timed } from './say.mjs';
+import { messageOf, logStatus, timed } from './say.mjs';
 
 const topic = `VS Code ${versions.vscode}`;
 const cachePath = join(cacheFolder(), 'vscode');
@@ -29,7 +29,7 @@ export async function getDesktopVscode() {
   try {
     return { path: await download(versions.vscode) };
   } catch (error) {
-    say(topic, messageOf(error));
+    logStatus(topic, messageOf(error));
     return { why: `the download failed: ${messageOf(error)}` };
   }
 }

@@ -8,7 +8,7 @@ import versions from '../versions.json' with { type: 'json' };
 import { alone } from './alone.mjs';
 import { cacheFolder, fillCacheFolder } from './cache.mjs';
 import { runProgram, runProgramOk } from './runProgram.mjs';
-import { say, timed } from './say.mjs';
+import { logStatus, timed } from './say.mjs';
 
 const topic = `VS Code server (code-server ${versions.codeServer})`;
 
@@ -19,12 +19,12 @@ const topic = `VS Code server (code-server ${versions.codeServer})`;
 export async function getVscodeServer() {
   const folder = join(cacheFolder(), 'code-server', versions.codeServer);
   const server = join(folder, 'lib', 'vscode');
-  const isThere = () => existsSync(join(server, 'out', 'server-main.js'));
+  const serverExists = () => existsSync(join(server, 'out', 'server-main.js'));
   const get = async () => {
     // Another clone may have installed it while this process waited for the lock.
-    if (!isThere()) await fillCacheFolder(folder, install);
+    if (!serverExists()) await fillCacheFolder(folder, install);
   };
-  if (!isThere()) await timed(topic, 'downloading from the npm registry', () => alone('code-server', get));
+  if (!serverExists()) await timed(topic, 'downloading from the npm registry', () => alone('code-server', get));
   return server;
 }
 
@@ -72,8 +72,8 @@ async function compileLogger(server) {
   const { code } = await runProgram('npm', ['rebuild', '@vscode/spdlog'], { cwd: server, env });
   const native = join(server, 'node_modules', '@vscode', 'spdlog', 'build', 'Release', 'spdlog.node');
   if (code === 0 && existsSync(native)) return;
-  const needs = 'this requires a C++ compiler, make, Python and the Node.js headers';
-  say(topic, `could not compile its file logger (${needs}), so output channels will be blank`);
+  const requirementsHint = 'this requires a C++ compiler, make, Python and the Node.js headers';
+  logStatus(topic, `could not compile its file logger (${requirementsHint}), so output channels will be blank`);
 }
 
 /**

@@ -24,7 +24,7 @@ export async function startBrowser() {
  * Script that disables progress animations. Without a GPU, a progress bar or spinner keeps a CPU busy while it is
  * visible.
  */
-const standStill = `{
+const disableAnimationsScript = `{
   const sheet = new CSSStyleSheet();
   sheet.replaceSync('.progress-bit, .codicon, .codicon::before { animation: none !important }');
   document.adoptedStyleSheets.push(sheet);
@@ -36,6 +36,6 @@ const standStill = `{
  */
 export async function openPage(browser) {
   const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
-  await page.addInitScript(standStill);
+  await page.addInitScript(disableAnimationsScript);
   return page;
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { resolveCliArgsFromVSCodeExecutablePath, runTests } from '@vscode/test-electron';
 import { root } from '../launch.mjs';
 import { runProgramOk } from '../tools/runProgram.mjs';
-import { messageOf, say } from '../tools/say.mjs';
+import { messageOf, logStatus } from '../tools/say.mjs';
 import { getDesktopVscode } from '../tools/vscodeDesktop.mjs';
 import { getVscodeServer } from '../tools/vscodeServer.mjs';
 import { installVsix } from './server.mjs';
@@ -29,8 +29,8 @@ export async function runInside(entry, { vsix, env = {}, inactive = false } = {}
     writeUserSettings(userDataDir);
     mkdirSync(extensionsDir);
     const desktop = await getDesktopVscode();
-    if (desktop.path === undefined) say('VS Code', `using VS Code Server, because ${desktop.why}`);
-    else say('VS Code', desktop.path);
+    if (desktop.path === undefined) logStatus('VS Code', `using VS Code Server, because ${desktop.why}`);
+    else logStatus('VS Code', desktop.path);
     if (vsix !== undefined) await install(vsix, desktop.path, { userDataDir, extensionsDir });
     rmSync(logFile, { force: true });
     const unpacked = inactive ? inactiveCopy(folder) : root;
@@ -56,7 +56,7 @@ export async function runInside(entry, { vsix, env = {}, inactive = false } = {}
  * @param {{ userDataDir: string, extensionsDir: string }} folders
  */
 async function install(vsix, desktop, folders) {
-  say('VS Code', `installing ${vsix}`);
+  logStatus('VS Code', `installing ${vsix}`);
   if (desktop === undefined) return await installVsix({ server: await getVscodeServer(), ...folders }, vsix);
   const [program = '', ...args] = resolveCliArgsFromVSCodeExecutablePath(desktop, { reuseMachineInstall: true });
   const where = [`--user-data-dir=${folders.userDataDir}`, `--extensions-dir=${folders.extensionsDir}`];

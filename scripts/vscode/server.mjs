@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { node24 } from '../launch.mjs';
 import { killGroup } from '../tools/processTree.mjs';
-import { endWithThisProcess, runProgramOk } from '../tools/runProgram.mjs';
+import { killOnExit, runProgramOk } from '../tools/runProgram.mjs';
 
 /**
  * @typedef {object} VscodeServerOptions
@@ -24,8 +24,8 @@ import { endWithThisProcess, runProgramOk } from '../tools/runProgram.mjs';
  */
 
 /** Timeout in milliseconds for VS Code Server to start listening. */
-const startWithin = 10 * 60_000;
-const endWithin = 3_000;
+const startTimeoutMs = 10 * 60_000;
+const stopTimeoutMs = 3_000;
 
 /**
  * Starts VS Code Server on 127.0.0.1, on a port that the operating system assigns. Access requires the token in the
@@ -43,18 +43,18 @@ export async function startVscodeServer(options) {
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: process.platform !== 'win32',
   });
-  const forget = endWithThisProcess(child.pid);
+  const cancelKillOnExit = killOnExit(child.pid);
   /** @type {Promise<void>} */
   const ended = new Promise((resolve) => child.once('close', () => resolve()));
   let log = '';
   const stop = async () => {
     killGroup(child.pid, 'SIGTERM');
-    const timer = setTimeout(() => killGroup(child.pid, 'SIGKILL'), endWithin);
+    const timer = setTimeout(() => killGroup(child.pid, 'SIGKILL'), stopTimeoutMs);
     await ended;
     clearTimeout(timer);
     // Kill any extension hosts that outlived the server.
     killGroup(child.pid, 'SIGKILL');
-    forget();
+    cancelKillOnExit();
   };
   try {
     const port = await listeningPort(child, (text) => (log += text));
@@ -110,11 +110,11 @@ function pageOf(authority, token) {
  */
 function listeningPort(child, addToLog) {
   return new Promise((resolve, reject) => {
-    const fail = (/** @type {string} */ why) => {
+    const fail = (/** @type {string} */ reason) => {
       clearTimeout(timer);
-      reject(new Error(why));
+      reject(new Error(reason));
     };
-    const timer = setTimeout(() => fail(`not ready after ${startWithin / 1000} s`), startWithin);
+    const timer = setTimeout(() => fail(`not ready after ${startTimeoutMs / 1000} s`), startTimeoutMs);
     const read = (/** @type {Buffer} */ chunk) => {
       const port = /agent listening on (\d+)/.exec(addToLog(chunk.toString()))?.[1];
       if (port === undefined) return;

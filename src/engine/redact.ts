@@ -93,13 +93,14 @@ function encodingsOf(value: string): string[] {
  */
 function patternOf(value: string): ((form: string) => RegExp) | undefined {
   const anywhere = (form: string) => new RegExp(escapeRegExp(form), 'g');
-  const alone = (form: string) => new RegExp(`(?<![\\p{L}\\p{N}])${escapeRegExp(form)}(?![\\p{L}\\p{N}])`, 'gu');
+  const wholeWordPattern = (form: string) =>
+    new RegExp(`(?<![\\p{L}\\p{N}])${escapeRegExp(form)}(?![\\p{L}\\p{N}])`, 'gu');
   if (isPlain(value)) {
     const minLength = /^\d/.test(value) ? 6 : 4;
-    return value.length < minLength || commonWords.has(value.toLowerCase()) ? undefined : alone;
+    return value.length < minLength || commonWords.has(value.toLowerCase()) ? undefined : wholeWordPattern;
   }
   if (value.length < 3) return undefined;
-  return value.length < 6 ? alone : anywhere;
+  return value.length < 6 ? wholeWordPattern : anywhere;
 }
 
 /** Returns whether the value consists of only letters or only digits, like ordinary words and numbers. */

@@ -82,12 +82,12 @@ export function createServices(context: ExtensionContext): Services {
   const live = new LiveUpdates(contexts, connections, settings, log);
   const access = new ContextAccess(contexts, connections);
 
-  const undoPlaces = new UndoFolders(settings, context.globalStorageUri.fsPath);
+  const undoFolders = new UndoFolders(settings, context.globalStorageUri.fsPath);
   const failedRestores = new FailedRestores(context.globalState);
-  const transfers = new Transfers(settings, runner, requests, settingsOf, installation, undoPlaces, failedRestores);
-  const removals = new Removals(settings, runner, requests, settingsOf, installation, undoPlaces, connections);
-  const operations = new Operations(settings, runner, requests, settingsOf, installation, undoPlaces);
-  const copies = new Copies(transfers, undoPlaces);
+  const transfers = new Transfers(settings, runner, requests, settingsOf, installation, undoFolders, failedRestores);
+  const removals = new Removals(settings, runner, requests, settingsOf, installation, undoFolders, connections);
+  const operations = new Operations(settings, runner, requests, settingsOf, installation, undoFolders);
+  const copies = new Copies(transfers, undoFolders);
   const promotions = new Promotions(runner, transfers, copies, requests, settingsOf, context.globalState);
   // The workspace state of a window without a folder is lost when the window closes.
   const isEmptyWindow = workspace.workspaceFolders === undefined;
@@ -117,7 +117,7 @@ export function createServices(context: ExtensionContext): Services {
     settingsOf,
     () => transfers.backupFolder(),
     workerFile,
-    undoPlaces,
+    undoFolders,
     settings,
   );
   // Windows without a folder share one storage location.

@@ -1,34 +1,34 @@
 /** Name of an API method and of its command. This file holds the identifiers that `package.json` and the code share. */
 import type { JetStreamVerbs } from './api';
 
-export type Verb = keyof JetStreamVerbs;
+export type ApiCommandName = keyof JetStreamVerbs;
 
 /** The options object of a command. */
-export type OptionsOf<V extends Verb> = Parameters<JetStreamVerbs[V]>[0];
-export type ResultOf<V extends Verb> = Awaited<ReturnType<JetStreamVerbs[V]>>;
+export type OptionsOf<V extends ApiCommandName> = Parameters<JetStreamVerbs[V]>[0];
+export type ResultOf<V extends ApiCommandName> = Awaited<ReturnType<JetStreamVerbs[V]>>;
 
 /** Commands that act on a row of a view. They are not part of the API. */
-export type RowVerb =
+export type RowCommandName =
   | 'allowProgram'
   | 'connectContext'
   | 'planChange'
   | 'retry'
-  | PlanVerb
-  | MessagesVerb
-  | BackupRowVerb
-  | RecoveryRowVerb;
+  | PlanCommandName
+  | MessagesCommandName
+  | BackupRowCommandName
+  | RecoveryRowCommandName;
 
 /** The command for interrupted operations. It is available on a row of the Recovery view and in the Command Palette. */
-export type OperationVerb = 'resolveOperation';
+export type OperationCommandName = 'resolveOperation';
 
 /** Commands of a plan document. */
-export type PlanVerb =
+export type PlanCommandName =
   'applyPlan' | 'applyPlanCreations' | 'cancelPlan' | 'showPlanDifferences' | 'togglePlanUpdates' | 'undoPlan';
 
 /**
  * Commands of a messages document. They appear above the messages, and in the Command Palette for the active document.
  */
-export const messagesVerbs = [
+export const messagesCommandNames = [
   'filterMessages',
   'goToMessage',
   'showNewerMessages',
@@ -36,23 +36,23 @@ export const messagesVerbs = [
   'showOlderMessages',
   'toggleMessageBytes',
 ] as const;
-export type MessagesVerb = (typeof messagesVerbs)[number];
+export type MessagesCommandName = (typeof messagesCommandNames)[number];
 
 /**
  * Commands of the account row in the Recovery view. There is at most one such row, so they are also in the Command
  * Palette.
  */
-export const recoveryRowVerbs = [
+export const recoveryRowCommandNames = [
   'chooseSystemContext',
   'endSupposition',
   'openRecoveryReport',
   'sortRecovery',
   'supposeLoss',
 ] as const;
-export type RecoveryRowVerb = (typeof recoveryRowVerbs)[number];
+export type RecoveryRowCommandName = (typeof recoveryRowCommandNames)[number];
 
 /** Commands of the rows in the Backups view. */
-export type BackupRowVerb =
+export type BackupRowCommandName =
   | 'closeBackupFolder'
   | 'copyBackupPath'
   | 'openBackupConfiguration'
@@ -67,7 +67,7 @@ export type BackupRowVerb =
  */
 export type Effect = 'reads' | 'writes' | 'destroys' | 'local';
 
-export const commandEffects: Readonly<Record<Verb | RowVerb | OperationVerb, Effect>> = {
+export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | OperationCommandName, Effect>> = {
   acceptReset: 'reads',
   addContext: 'local',
   allowProgram: 'reads',
@@ -139,28 +139,28 @@ export const commandEffects: Readonly<Record<Verb | RowVerb | OperationVerb, Eff
   verifyBackup: 'local',
 };
 
-export type CommandId = `jetstream.${Verb | RowVerb | OperationVerb}`;
+export type CommandId = `jetstream.${ApiCommandName | RowCommandName | OperationCommandName}`;
 
-export function commandId(verb: Verb | RowVerb | OperationVerb): CommandId {
-  return `jetstream.${verb}`;
+export function commandId(commandName: ApiCommandName | RowCommandName | OperationCommandName): CommandId {
+  return `jetstream.${commandName}`;
 }
 
 /** The commands that have a button in a view's title bar. */
-export const titleVerbs = [
+export const titleCommandNames = [
   'addContext',
   'assessRecovery',
   'openBackupFolder',
   'pruneBackups',
   'refresh',
   'showLog',
-] as const satisfies readonly Verb[];
+] as const satisfies readonly ApiCommandName[];
 
 /**
  * Returns the command ID for a title bar button. The button needs a separate command because VS Code passes it the
  * focused row just as it passes the clicked row to a context menu command, so the two cannot be distinguished.
  */
-export function titleCommandId(verb: (typeof titleVerbs)[number]): `${CommandId}.inTitle` {
-  return `${commandId(verb)}.inTitle`;
+export function titleCommandId(commandName: (typeof titleCommandNames)[number]): `${CommandId}.inTitle` {
+  return `${commandId(commandName)}.inTitle`;
 }
 
 /**

@@ -27,8 +27,8 @@ describe('Recovery view in the workbench', () => {
     withClient(cluster.url, async (nc, jsm) => {
       const placement = { cluster: cluster.name, tags: ['n3'] };
       const { config } = await jsm.streams.add({ name, subjects: [name], placement });
-      const anywhere: object = { placement: undefined };
-      await jsm.streams.update(name, { ...config, ...anywhere });
+      const noPlacement: object = { placement: undefined };
+      await jsm.streams.update(name, { ...config, ...noPlacement });
       await eventually(() => nc.jetstream().publish(name, 'one', { msgID: 'one' }));
     });
 

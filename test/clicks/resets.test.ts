@@ -88,7 +88,7 @@ describe('The catalog in the workbench', () => {
     await create('ORDERS', 500);
     const [oldest, intact] = [backdateSet(await backUp(), '2026-01-01'), backdateSet(await backUp(), '2026-01-02')];
     const damaged = backdateSet(await backUp(), '2026-01-03');
-    const lesser = await writeSet(
+    const lessComplete = await writeSet(
       location(),
       Date.now(),
       { ORDERS: { first: 1, last: 500 } },
@@ -113,6 +113,6 @@ describe('The catalog in the workbench', () => {
     await vscode.pickMany([]);
     await vscode.typeInput('delete');
     await vscode.notification(/Deleted 1 backup/);
-    assert.deepEqual([oldest, intact, damaged, lesser, future].map(existsSync), [false, true, true, true, true]);
+    assert.deepEqual([oldest, intact, damaged, lessComplete, future].map(existsSync), [false, true, true, true, true]);
   });
 });

@@ -21,8 +21,8 @@ describe('Warnings before a restore in the workbench', () => {
     await withClient(url, async (nc, jsm) => {
       const config = { name: 'JOBS', subjects: ['jobs'] };
       await jsm.streams.add({ ...config, placement: { cluster: 'east', tags: ['n3'] } });
-      const anywhere: object = { placement: undefined };
-      await jsm.streams.update('JOBS', { ...config, ...anywhere });
+      const noPlacement: object = { placement: undefined };
+      await jsm.streams.update('JOBS', { ...config, ...noPlacement });
       await jsm.consumers.add('JOBS', { durable_name: 'WORKER', deliver_subject: 'work', ack_policy: AckPolicy.All });
       await eventually(() => nc.jetstream().publish('jobs', 'job', { msgID: '1' }));
     });

@@ -26,7 +26,7 @@ describe('Replace operations whose process was killed', () => {
       await publish(name, 'new');
       const folders = { source, safetyFolder: temp('workspace', 'jetstream-backups') };
       const planned = await planReplace(url, name, folders, { settings: plainSettings(relay.url, 'shop') });
-      const hasNoIntake = () =>
+      const assertNotListed = () =>
         withClient(url, async (_, jsm) => {
           const names = await jsm.streams.names(request === 'UPDATE' ? name : undefined).next();
           assert.ok(!names.includes(name));
@@ -34,7 +34,7 @@ describe('Replace operations whose process was killed', () => {
       const held = relay.dropRepliesAfter(`STREAM.${request}.${name}`);
       await killDuring(
         planned,
-        held.then(() => eventually(hasNoIntake)),
+        held.then(() => eventually(assertNotListed)),
       );
     };
     await killReplace('ORDERS', 'DELETE');

@@ -19,7 +19,8 @@ import { deleteStream, createSampleStreams, readStream } from '../support/stream
 import { writeContext } from '../support/vscode/hostContext';
 import { readLensTitles } from '../support/vscode/scriptedPrompts';
 
-const run = async <T>(verb: string, options: object) => await commands.executeCommand<T>(`jetstream.${verb}`, options);
+const run = async <T>(command: string, options: object) =>
+  await commands.executeCommand<T>(`jetstream.${command}`, options);
 
 describe('the backup set commands', () => {
   const backups = join(realpathSync(workspace.workspaceFolders?.[0]?.uri.fsPath ?? ''), 'jetstream-backups');
@@ -128,9 +129,9 @@ describe('the backup set commands', () => {
     ['a copy without a target', 'copyBackup', { source: '/tmp' }, 'invalidOption', 'target'],
     ['a deletion without confirmation', 'deleteBackup', { source: '/tmp' }, 'confirmationRequired', 'confirm'],
   ];
-  for (const [name, verb, options, code, option] of invalidCalls) {
+  for (const [name, command, options, code, option] of invalidCalls) {
     it(`reject invalid input: ${name}`, async () => {
-      await assert.rejects(run(verb, options), (error: Error & { code?: string; option?: string }) => {
+      await assert.rejects(run(command, options), (error: Error & { code?: string; option?: string }) => {
         assert.deepEqual([error.code, error.option], [code, option], error.message);
         return true;
       });

@@ -153,9 +153,9 @@ describe('the rows of the Backups view', () => {
       await writeData(set, stream);
     }
     const path = await set.finish(content(['ORDERS', 'EVENTS']));
-    const readLabels = async (...of: RegExp[]) => {
+    const readLabels = async (...patterns: RegExp[]) => {
       let rows = await tree.getChildren();
-      for (const pattern of of) rows = await tree.getChildren(row(rows, pattern));
+      for (const pattern of patterns) rows = await tree.getChildren(row(rows, pattern));
       return rows.map((each) => withoutAge(accessibleLabelOf(each)));
     };
     const show = async (setLabel: string, ...streams: string[]) =>
@@ -206,14 +206,14 @@ describe('the rows of the Backups view', () => {
 
   it('reuse the cached contents of a set until one of its files is modified', async () => {
     const path = await setOfOrders();
-    const again = async () => {
+    const reload = async () => {
       sets.refresh();
       await sets.listAll();
       return (await sets.open(path)).source;
     };
-    await eventually(async () => assert.ok((await again()) === (await again())));
+    await eventually(async () => assert.ok((await reload()) === (await reload())));
     alterBackupJson(path);
-    await eventually(async () => assert.match((await again()).streams[0]?.problem?.message ?? '', /SHA-256 differs/));
+    await eventually(async () => assert.match((await reload()).streams[0]?.problem?.message ?? '', /SHA-256 differs/));
   });
 
   it('do not load the children of a collapsed set, but keep reporting its damage', async () => {
@@ -289,8 +289,8 @@ describe('the rows of the Backups view', () => {
     for (const name of ['stream.tar.s2', 'stream_ORDERS.tgz']) writeFileSync(join(flat, name), archiveBytes);
     writeFileSync(join(flat, 'backup.json'), '{"config":{"name":"ORDERS"},"state":{"messages":3,"bytes":120}}');
     writeFileSync(join(flat, 'stream_ORDERS.json'), '{"name":"ORDERS"}');
-    const around = join(backupFolder, '..');
-    for (const folder of [path, join(backupFolder, 'local'), around]) await opened.add(folder);
+    const parentFolder = join(backupFolder, '..');
+    for (const folder of [path, join(backupFolder, 'local'), parentFolder]) await opened.add(folder);
     const all: Row[] = [];
     const collect = async (rows: Row[]) => {
       all.push(...rows);

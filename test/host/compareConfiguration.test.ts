@@ -47,10 +47,10 @@ describe('the configuration comparison commands', () => {
   const backups = (left: string, right: string) =>
     commands.executeCommand<CompareBackupsResult>('jetstream.compareBackups', { left, right });
   const file = (name: string) => join(folder, name);
-  const edit = (name: string, what: string, by: string) => {
+  const edit = (name: string, search: string, by: string) => {
     const text = readFileSync(file(name), 'utf8');
-    assert.ok(text.includes(what));
-    writeFileSync(file(name), text.replace(what, by));
+    assert.ok(text.includes(search));
+    writeFileSync(file(name), text.replace(search, by));
   };
   const tabs = (): Tab[] => window.tabGroups.all.flatMap((group) => group.tabs);
   /** Waits until the only tab is a diff, and returns its label and its two sides. */

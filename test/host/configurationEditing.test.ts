@@ -125,9 +125,9 @@ describe('the editor for configuration files', () => {
       /\*\*1\.0 GiB \\?\(1,073,741,824 bytes\\?\)\*\*/,
     );
     assert.match((await hoverTexts(document, '300000000000')).join('\n'), /\*\*5 min\*\*/);
-    const ofConsumer = await open('stream_HOVER_consumer_NEW.json', consumer);
-    assert.match((await hoverTexts(ofConsumer, '"backoff"')).join('\n'), /\*\*1 s, 5 s\*\*/);
-    assert.match((await hoverTexts(ofConsumer, '5000000000')).join('\n'), /\*\*5 s\*\*/);
+    const consumerDocument = await open('stream_HOVER_consumer_NEW.json', consumer);
+    assert.match((await hoverTexts(consumerDocument, '"backoff"')).join('\n'), /\*\*1 s, 5 s\*\*/);
+    assert.match((await hoverTexts(consumerDocument, '5000000000')).join('\n'), /\*\*5 s\*\*/);
   });
 
   it('shows hovers in a document from a backup, regardless of its name', async () => {

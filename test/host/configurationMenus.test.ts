@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { commands, extensions } from 'vscode';
-import { commandId, viewIds, type RowVerb, type Verb } from '../../src/extension/ids';
+import { commandId, viewIds, type RowCommandName, type ApiCommandName } from '../../src/extension/ids';
 import { Disposables } from '../../src/extension/services/disposables';
 import type { Row } from '../../src/extension/views/row';
 import type { BackupResult } from '../../src/extension/api';
@@ -27,13 +27,13 @@ function isMatch(when: string, keys: Record<string, string>): boolean {
 }
 
 /** Asserts that the context menu of a row contains each of the commands. */
-function assertOffers(view: string, row: Row | undefined, verbs: (Verb | RowVerb)[]): void {
+function assertOffers(view: string, row: Row | undefined, commandNames: (ApiCommandName | RowCommandName)[]): void {
   const manifest = extensions.getExtension('jetstream-backup.jetstream-backup')?.packageJSON as Manifest;
   const entries = manifest.contributes.menus['view/item/context'].filter(({ group }) => !group.startsWith('inline'));
   const viewItem = row?.item().contextValue ?? assert.fail('the row does not exist');
-  const isOffered = (verb: Verb | RowVerb) =>
+  const isOffered = (verb: ApiCommandName | RowCommandName) =>
     entries.some(({ command, when }) => command === commandId(verb) && isMatch(when, { view, viewItem }));
-  assert.deepEqual(verbs.filter(isOffered), verbs);
+  assert.deepEqual(commandNames.filter(isOffered), commandNames);
 }
 
 describe('context menus', () => {

@@ -17,8 +17,8 @@ describe('interactive configuration commands', () => {
 
   const tabLabels = () => window.tabGroups.all.flatMap(({ tabs }) => tabs.map(({ label }) => label));
   const writeFiles = () => commands.executeCommand('jetstream.backupConfiguration', { context });
-  const backUp = async (verb: 'backupAccount' | 'backupStream', options: object = {}) => {
-    const { directory } = await commands.executeCommand<BackupResult>(`jetstream.${verb}`, { context, ...options });
+  const backUp = async (command: 'backupAccount' | 'backupStream', options: object = {}) => {
+    const { directory } = await commands.executeCommand<BackupResult>(`jetstream.${command}`, { context, ...options });
     return directory ?? assert.fail('no backup set was written');
   };
   /** Waits until the active editor is a diff, and returns its label and the text of its right side. */
@@ -59,10 +59,10 @@ describe('interactive configuration commands', () => {
         /Found 1 file for streams or consumers that no longer exist on the server: stream_EVENTS\.json\./,
         'Remove Obsolete Files…',
       );
-      const question = /^Remove 1 file for streams or consumers that no longer exist in prompted\?/;
-      await prompts.waitFor('dialog', question);
+      const prompt = /^Remove 1 file for streams or consumers that no longer exist in prompted\?/;
+      await prompts.waitFor('dialog', prompt);
       assert.ok(existsSync(file));
-      await prompts.answerDialog(question, 'Remove');
+      await prompts.answerDialog(prompt, 'Remove');
       await prompts.notification(/Removed 1 file for deleted streams or consumers/);
       assert.ok(!existsSync(file));
     });

@@ -133,8 +133,8 @@ describe('configuration drift in the Contexts tree', () => {
       'ORDERS differs',
     ]);
     assert.match((await tree.row('EVENTS')).tooltip()?.value ?? '', /Not in the configuration files/);
-    const ofOrders = ['DISPATCH withoutFile', 'NEW differs', 'LOST onlyInFiles'];
-    await eventually(async () => assert.deepEqual(await tree.marks('ORDERS'), ofOrders));
+    const ordersDrift = ['DISPATCH withoutFile', 'NEW differs', 'LOST onlyInFiles'];
+    await eventually(async () => assert.deepEqual(await tree.marks('ORDERS'), ordersDrift));
     assert.deepEqual(await tree.marks('Configuration files'), [
       'ORDERS differs',
       'NEW differs',

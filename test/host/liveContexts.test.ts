@@ -115,9 +115,9 @@ describe('live updates of the Contexts tree @full', () => {
     await late.stop();
     writeContext('late', { url: late.url });
     await eventually(async () => assert.match((await open(shown, 'late')).map(textOf).join(), /^Connection refused/));
-    const again = await startNatsServer({ version, port: late.port });
+    const restarted = await startNatsServer({ version, port: late.port });
     await eventually(async () => assert.match((await open(shown, 'late')).map(textOf).join(), /^Account.*No streams/));
-    await again.stop();
+    await restarted.stop();
     rmSync(join(contextFolder(), 'late.json'));
   });
 

@@ -162,8 +162,8 @@ describe('a live document @full', () => {
   });
 
   it('shows why it cannot be read', async () => {
-    const nowhere = await workspace.openTextDocument(liveUri({ context: 'nowhere', stream: 'EVENTS' }));
-    assert.match(nowhere.getText(), /cannot be read\.\n\/\/ .*nowhere/);
+    const unknownContextDocument = await workspace.openTextDocument(liveUri({ context: 'nowhere', stream: 'EVENTS' }));
+    assert.match(unknownContextDocument.getText(), /cannot be read\.\n\/\/ .*nowhere/);
   });
 
   it('recovers when the server is back, even if a context change closed its connection', async () => {
@@ -176,12 +176,12 @@ describe('a live document @full', () => {
     await eventually(() => assert.match(document.getText(), /^\/\/ The configuration of stream EVENTS/));
     writeContext('comes-and-goes', { url: other.url, description: 'changed' });
     await eventually(() => assert.match(document.getText(), /connection refused/));
-    const back = await startNatsServer({ version, port: other.port });
+    const restarted = await startNatsServer({ version, port: other.port });
     try {
-      await withClient(back.url, (_, jsm) => jsm.streams.add({ name: 'EVENTS', subjects: ['events'] }));
+      await withClient(restarted.url, (_, jsm) => jsm.streams.add({ name: 'EVENTS', subjects: ['events'] }));
       await eventually(() => assert.match(document.getText(), /"name": "EVENTS"/));
     } finally {
-      await back.stop();
+      await restarted.stop();
     }
   });
 });

@@ -10,7 +10,8 @@ import { withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 
 const [context, stream] = ['messages-host', 'LOG'];
-const run = async <T>(verb: string, options?: object) => await commands.executeCommand<T>(`jetstream.${verb}`, options);
+const run = async <T>(command: string, options?: object) =>
+  await commands.executeCommand<T>(`jetstream.${command}`, options);
 
 describe('the message and deletion commands', () => {
   const backups = join(realpathSync(workspace.workspaceFolders?.[0]?.uri.fsPath ?? ''), 'jetstream-backups');
@@ -35,13 +36,13 @@ describe('the message and deletion commands', () => {
   });
 
   const state = () => withClient(server.url, async (_, jsm) => (await jsm.streams.info(stream)).state);
-  const expectSequences = async (sequences: number[], verb: string, options?: object) => {
-    await run(verb, options);
+  const expectSequences = async (sequences: number[], command: string, options?: object) => {
+    await run(command, options);
     const shown = () => window.activeTextEditor?.document.getText().match(/^\d+/gm) ?? [];
     await eventually(() => assert.deepEqual(shown().map(Number), sequences));
   };
-  const remove = async (verb: string, options: object) => {
-    const [result] = (await run<RemoveResult>(verb, { context, confirm: stream, ...options })).streams;
+  const remove = async (command: string, options: object) => {
+    const [result] = (await run<RemoveResult>(command, { context, confirm: stream, ...options })).streams;
     assert.equal(result?.outcome, 'removed', result?.error?.message);
     return result;
   };
@@ -100,7 +101,8 @@ describe('the message and deletion commands', () => {
       ['deleteMessage', 'confirm', { stream, seq: '1' }],
       ['deleteMessage', 'seq', { ...one, seq: 1 }],
     ];
-    for (const [verb, option, options] of wrong) await assert.rejects(run(verb, { context, ...options }), { option });
+    for (const [command, option, options] of wrong)
+      await assert.rejects(run(command, { context, ...options }), { option });
     assert.deepEqual(await state(), before);
   });
 });

@@ -24,8 +24,8 @@ describe('the cluster commands', () => {
   });
 
   const context = 'app';
-  const run = async <T>(verb: string, options: object) =>
-    await commands.executeCommand<T>(`jetstream.${verb}`, { context, ...options });
+  const run = async <T>(command: string, options: object) =>
+    await commands.executeCommand<T>(`jetstream.${command}`, { context, ...options });
   const isRejection = (code: string, option: string) => (error: unknown) => {
     const { code: found, option: named } = error as { code: string; option?: string };
     assert.deepEqual([found, named], [code, option], String(error));

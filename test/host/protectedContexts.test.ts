@@ -6,9 +6,9 @@ import {
   commandEffects,
   commandId,
   type Effect,
-  type OperationVerb,
-  type RowVerb,
-  type Verb,
+  type OperationCommandName,
+  type RowCommandName,
+  type ApiCommandName,
 } from '../../src/extension/ids';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { deleteStream, createSampleStreams, readStream } from '../support/streams/sampleStreams';
@@ -19,7 +19,7 @@ import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 const settings = () => workspace.getConfiguration('jetstream');
 
 /** The minimal options that each writing command needs to reach the permission check. */
-const writing: Partial<Record<Verb, object>> = {
+const writing: Partial<Record<ApiCommandName, object>> = {
   restoreStream: { source: join('jetstream-backups', 'none') },
   cleanUpRestore: { streams: 'ORDERS', confirm: 'ORDERS' },
   deleteStream: { streams: 'ORDERS', confirm: 'ORDERS' },
@@ -36,7 +36,7 @@ const writing: Partial<Record<Verb, object>> = {
 };
 
 /** Row and document commands that write. They call the same services, which require the same permit. */
-const onPages: (RowVerb | OperationVerb)[] = [
+const documentCommands: (RowCommandName | OperationCommandName)[] = [
   'applyPlan',
   'applyPlanCreations',
   'planChange',
@@ -62,29 +62,29 @@ describe('protected contexts', () => {
 
   it('are covered by an effect classification for every registered command', async () => {
     const ours = (await commands.getCommands(true)).filter((id) => /^jetstream\.[a-zA-Z]+$/.test(id)).sort();
-    const classed = Object.keys(commandEffects).map((verb) => commandId(verb as Verb));
-    assert.deepEqual(ours, classed.sort());
-    const writes = (Object.entries(commandEffects) as [Verb | RowVerb, Effect][])
+    const classified = Object.keys(commandEffects).map((command) => commandId(command as ApiCommandName));
+    assert.deepEqual(ours, classified.sort());
+    const writes = (Object.entries(commandEffects) as [ApiCommandName | RowCommandName, Effect][])
       .filter(([, effect]) => effect === 'writes' || effect === 'destroys')
-      .map(([verb]) => verb);
+      .map(([command]) => command);
     assert.deepEqual(
       writes.sort(),
-      [...Object.keys(writing), ...onPages].sort(),
+      [...Object.keys(writing), ...documentCommands].sort(),
       'a command that writes is not covered by this suite',
     );
   });
 
-  for (const [verb, options] of Object.entries(writing)) {
+  for (const [command, options] of Object.entries(writing)) {
     const call = ({ context, ...more }: { context: string; confirmContext?: string }) => {
-      const written = verb === 'copyStream' ? { to: context } : { context };
-      return Promise.resolve(commands.executeCommand(`jetstream.${verb}`, { ...options, ...written, ...more }));
+      const written = command === 'copyStream' ? { to: context } : { context };
+      return Promise.resolve(commands.executeCommand(`jetstream.${command}`, { ...options, ...written, ...more }));
     };
     const hasCode = (code: string) => (error: Error & { code?: string }) => (
       assert.equal(error.code, code, error.message),
       true
     );
 
-    it(`reject ${verb} without their name as confirmation, and always if they are read-only`, async () => {
+    it(`reject ${command} without their name as confirmation, and always if they are read-only`, async () => {
       await assert.rejects(call({ context: 'prod-eu' }), { code: 'confirmationRequired', option: 'confirmContext' });
       await assert.rejects(call({ context: 'prod-eu', confirmContext: 'prod' }), hasCode('confirmationRequired'));
       await assert.rejects(call({ context: 'archive', confirmContext: 'archive' }), hasCode('readOnlyContext'));

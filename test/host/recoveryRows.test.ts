@@ -7,9 +7,9 @@ import type { Row } from '../../src/extension/views/row';
 describe('the rows of the Recovery view', () => {
   it('provide the restore target and source of a stream that exists only in backups', async () => {
     const lastVerifiedBackup = { directory: '/backups/local', takenAt: '2026-11-23T12:00:00Z', messages: 3 };
-    const nothing = { servers: [], streams: [], notKnown: [], clustered: false, allServers: false };
+    const emptyReport = { servers: [], streams: [], notKnown: [], clustered: false, allServers: false };
     const onlyInBackups = [{ name: 'ORDERS', lastVerifiedBackup } as SavedStream];
-    const report: RecoveryReport = { context: 'local', at: '', serverVersion: '2.15.2', ...nothing, onlyInBackups };
+    const report: RecoveryReport = { context: 'local', at: '', serverVersion: '2.15.2', ...emptyReport, onlyInBackups };
     const [account] = recoveryRows({ context: 'local', report, supposed: [] }, 'verdict');
     assert.equal(account?.item().description, 'no streams · 1 only in backups');
     const last = async (row: Row | undefined) => (await row?.children())?.at(-1);

@@ -22,8 +22,8 @@ describe('resets in the API', () => {
     rmSync(join(backupFolder, context), { recursive: true, force: true });
   });
 
-  const run = async <T>(verb: string, options: object = {}) =>
-    await commands.executeCommand<T>(`jetstream.${verb}`, { context, ...options });
+  const run = async <T>(command: string, options: object = {}) =>
+    await commands.executeCommand<T>(`jetstream.${command}`, { context, ...options });
   const recreate = (messages: number) =>
     withClient(server.url, async (nc, jsm) => {
       for (const name of ['A', 'B', 'C']) {

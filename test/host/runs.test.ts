@@ -10,7 +10,7 @@ describe('sequential operations', () => {
   after(() => runner.dispose());
 
   /** Simulates an operation that is canceled just as it finishes. */
-  async function* cancelledAtItsEnd(): AsyncGenerator<RunEvent<'whole'>, void> {
+  async function* cancelAtEnd(): AsyncGenerator<RunEvent<'whole'>, void> {
     await Promise.resolve();
     for (const run of runner.runs) run.cancel();
     yield { kind: 'finished', result: 'whole' };
@@ -19,18 +19,18 @@ describe('sequential operations', () => {
   it('all stop if one is canceled, even if that one had already finished its work', async () => {
     const results: string[] = [];
     await runSequentially(['first', 'second'], async (name, token) => {
-      results.push(`${name}: ${await runner.run(name, cancelledAtItsEnd, token)}`);
+      results.push(`${name}: ${await runner.run(name, cancelAtEnd, token)}`);
     });
     assert.deepEqual(results, ['first: whole']);
   });
 
   it('continue after a failure and report all failures at the end', async () => {
-    const begun: string[] = [];
+    const started: string[] = [];
     const all = runSequentially(['first', 'second', 'third'], (name) => {
-      begun.push(name);
+      started.push(name);
       return name === 'third' ? Promise.resolve() : Promise.reject(new BackupError('fileAccess', `No ${name}.`));
     });
     await assert.rejects(all, { code: 'fileAccess', message: 'No first. No second.' });
-    assert.deepEqual(begun, ['first', 'second', 'third']);
+    assert.deepEqual(started, ['first', 'second', 'third']);
   });
 });

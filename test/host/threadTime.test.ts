@@ -101,8 +101,8 @@ describe('the extension host thread @full', () => {
       assert.equal((await tree.getChildren(context)).length, rows.length, 'rows disappeared during a refresh');
       return { tree, rows };
     });
-    const manyMore = Array.from({ length: 20 }, () => rows).flat();
-    await assertNonBlocking('rendering', () => Promise.all(manyMore.map((row) => tree.getTreeItem(row))));
+    const repeatedRows = Array.from({ length: 20 }, () => rows).flat();
+    await assertNonBlocking('rendering', () => Promise.all(repeatedRows.map((row) => tree.getTreeItem(row))));
   });
 
   it('stays responsive while a backup of 10,000 streams is found, expanded and refreshed', async () => {

@@ -47,12 +47,12 @@ function compareSequences({ before, after }: BackupObservation, restored: Observ
 function compareMessages({ before, after }: BackupObservation, restored: ObservedStream): string[] {
   const differences: string[] = [];
   for (const [seq, message] of restored.messages) {
-    const was = before.messages.get(seq) ?? after.messages.get(seq);
-    if (was === undefined) {
+    const original = before.messages.get(seq) ?? after.messages.get(seq);
+    if (original === undefined) {
       // An unknown message is acceptable only if it was published and removed during the backup.
       if (seq <= before.lastSeq || seq > after.lastSeq) differences.push(`message ${seq} did not exist`);
-    } else if (!isDeepStrictEqual(was, message)) {
-      differences.push(`message ${seq} is ${describeMessage(message)}, was ${describeMessage(was)}`);
+    } else if (!isDeepStrictEqual(original, message)) {
+      differences.push(`message ${seq} is ${describeMessage(message)}, was ${describeMessage(original)}`);
     }
   }
   for (const [seq, message] of before.messages) {
@@ -67,13 +67,17 @@ function compareConsumers({ before, after, inUse, result }: BackupObservation, r
   // Messages can expire between two requests.
   const isAging = [...before.messages.values()].some((message) => mayHaveExpired(message, restored));
   return [...names].flatMap((name) => {
-    const [was, then, is] = [before, after, restored].map(({ consumers }) => consumers.get(name));
-    if (is === undefined) return then === undefined ? [] : [`consumer ${name} is missing`];
-    if (was === undefined) return inUse ? [] : [`consumer ${name} did not exist`];
-    if (then === undefined || !isDeepStrictEqual(was, then)) return [];
-    if (result.missingConsumers.includes(name)) return checkRecreatedPosition(was, is, restored);
-    if (isMovedToFirst(was, is, restored)) return [];
-    const changed = describeChanges(normalizePositions(was, restored), normalizePositions(is, restored), isAging);
+    const [original, then, actual] = [before, after, restored].map(({ consumers }) => consumers.get(name));
+    if (actual === undefined) return then === undefined ? [] : [`consumer ${name} is missing`];
+    if (original === undefined) return inUse ? [] : [`consumer ${name} did not exist`];
+    if (then === undefined || !isDeepStrictEqual(original, then)) return [];
+    if (result.missingConsumers.includes(name)) return checkRecreatedPosition(original, actual, restored);
+    if (isMovedToFirst(original, actual, restored)) return [];
+    const changed = describeChanges(
+      normalizePositions(original, restored),
+      normalizePositions(actual, restored),
+      isAging,
+    );
     return changed === '' ? [] : [`consumer ${name}: ${changed}`];
   });
 }
@@ -82,15 +86,17 @@ function compareConsumers({ before, after, inUse, result }: BackupObservation, r
  * Checks the position of a consumer that the server omitted from its snapshot. It is recreated so that it receives its
  * unacknowledged messages. 2.9.10 does not report the start position of a consumer that has acknowledged nothing.
  */
-function checkRecreatedPosition(was: ObservedConsumer, is: ObservedConsumer, restored: ObservedStream): string[] {
-  const unused = was.delivered.consumer_seq === 0;
-  const isPositionKnown = unused || was.ack_floor.stream_seq > 0;
+function checkRecreatedPosition(original: ObservedConsumer, is: ObservedConsumer, restored: ObservedStream): string[] {
+  const unused = original.delivered.consumer_seq === 0;
+  const isPositionKnown = unused || original.ack_floor.stream_seq > 0;
   if (!isPositionKnown || restored.config['retention'] === 'workqueue') return [];
-  const begins = was.config['deliver_policy'] === 'all' ? 0 : was.delivered.stream_seq;
-  const done = unused ? begins : was.ack_floor.stream_seq;
+  const startSeq = original.config['deliver_policy'] === 'all' ? 0 : original.delivered.stream_seq;
+  const done = unused ? startSeq : original.ack_floor.stream_seq;
   const expected = Math.max(done, restored.firstSeq - 1);
   const actual = Math.max(is.delivered.stream_seq, restored.firstSeq - 1);
-  return expected === actual ? [] : [`consumer ${was.name} was recreated to resume after ${actual}, not ${expected}`];
+  return expected === actual
+    ? []
+    : [`consumer ${original.name} was recreated to resume after ${actual}, not ${expected}`];
 }
 
 /**
@@ -115,25 +121,25 @@ function normalizePositions(consumer: ObservedConsumer, { messages, lastSeq }: O
  * first message up to that message, and restarts its delivery count.
  */
 function isMovedToFirst(
-  was: ObservedConsumer,
+  original: ObservedConsumer,
   { delivered, ack_floor }: ObservedConsumer,
   { firstSeq }: ObservedStream,
 ): boolean {
   const first = { consumer_seq: 0, stream_seq: firstSeq - 1 };
-  return was.ack_floor.stream_seq < firstSeq && isDeepStrictEqual([delivered, ack_floor], [first, first]);
+  return original.ack_floor.stream_seq < firstSeq && isDeepStrictEqual([delivered, ack_floor], [first, first]);
 }
 
-function describeChanges(was: ObservedConsumer, is: ObservedConsumer, isAging: boolean): string {
+function describeChanges(original: ObservedConsumer, actual: ObservedConsumer, isAging: boolean): string {
   const fields = ['delivered', 'ack_floor', 'num_ack_pending', 'num_redelivered', 'num_pending', 'config'] as const;
   // After startup, a server counts one pending message per subject for such a consumer, although it delivers more.
-  const miscounts = was.config['deliver_policy'] === 'last_per_subject';
+  const miscounts = original.config['deliver_policy'] === 'last_per_subject';
   return (
     fields
       .filter((field) => !(miscounts || isAging) || field !== 'num_pending')
       // The redelivery count matters only while messages are awaiting acknowledgment.
-      .filter((field) => field !== 'num_redelivered' || was.num_ack_pending > 0)
-      .filter((field) => !isDeepStrictEqual(was[field], is[field]))
-      .map((field) => `${field} is ${JSON.stringify(is[field])}, was ${JSON.stringify(was[field])}`)
+      .filter((field) => field !== 'num_redelivered' || original.num_ack_pending > 0)
+      .filter((field) => !isDeepStrictEqual(original[field], actual[field]))
+      .map((field) => `${field} is ${JSON.stringify(actual[field])}, was ${JSON.stringify(original[field])}`)
       .join('; ')
   );
 }

@@ -40,15 +40,15 @@ interface ClusterStream extends OperationTarget {
  * consumer.
  */
 export async function runOfflineConsumer(run: ClusterRun): Promise<ModelReport> {
-  return await withClusterStream(run, async ({ stream, place, client, random, history }) => {
-    const server = await addSoloConsumer(place.url, stream);
+  return await withClusterStream(run, async ({ stream, place: deployment, client, random, history }) => {
+    const server = await addSoloConsumer(deployment.url, stream);
     const before = await readObservedStream(client, stream);
     const [isGraceful, data] = [random.percent(50), random.percent(70)];
     history.push(`${isGraceful ? 'stop' : 'kill'} the server of ${soloConsumer}`, `back up with data: ${data}`);
-    await place.takeDown(server, isGraceful);
-    await findLeader(place.url, stream);
+    await deployment.takeDown(server, isGraceful);
+    await findLeader(deployment.url, stream);
     await eventually(() => client.get('INFO', undefined, 2000));
-    const { result } = await runBackup(backupRequest(plainSettings(place.url), run.folder, { data }));
+    const { result } = await runBackup(backupRequest(plainSettings(deployment.url), run.folder, { data }));
     const { outcome, error } = result.streams[0] ?? {};
     const isKept = !data || hasMessagesOf(before, await restoreAndRead(run.target, result.directory, stream));
     return [
@@ -61,8 +61,8 @@ export async function runOfflineConsumer(run: ClusterRun): Promise<ModelReport> 
 /** Replaces a stream just after its leader was killed. Its messages must remain on the server or be in the safety backup. */
 export async function runElection(run: ClusterRun): Promise<ModelReport> {
   return await withClusterStream(run, async (subject) => {
-    const { stream, place, client, history } = subject;
-    const settings = plainSettings(place.url);
+    const { stream, place: deployment, client, history } = subject;
+    const settings = plainSettings(deployment.url);
     const backedUp = await readObservedStream(client, stream);
     const { directory = '' } = (await runBackup(backupRequest(settings, run.folder))).result;
     history.push('back up');
@@ -70,7 +70,7 @@ export async function runElection(run: ClusterRun): Promise<ModelReport> {
     const before = await readObservedStream(client, stream);
 
     history.push('kill the leader', 'replace');
-    await killStreamLeader(place, stream);
+    await killStreamLeader(deployment, stream);
     const request = {
       ...restoreRequest(settings, directory, { existing: 'replace', cleanUp: [stream] }),
       ...{ safetyFolder: join(run.folder, 'safety'), toolVersion: '0.0.0' },
@@ -82,8 +82,8 @@ export async function runElection(run: ClusterRun): Promise<ModelReport> {
       .catch((error: unknown) => void history.push(String(error)));
     history.push(`${result?.outcome}: ${result?.error?.message ?? 'no error'}`);
 
-    await place.recover();
-    if (result?.replaced?.now !== 'onlyInBackup') await findLeader(place.url, stream);
+    await deployment.recover();
+    if (result?.replaced?.now !== 'onlyInBackup') await findLeader(deployment.url, stream);
     const live = await readObservedStream(client, stream);
     const saved = await restoreAndRead(run.target, result?.replaced?.savedIn, stream);
     const isKept = hasMessagesOf(before, live) || hasMessagesOf(before, saved);
@@ -99,23 +99,33 @@ async function withClusterStream(
   check: (stream: ClusterStream) => Promise<string[]>,
 ): Promise<ModelReport> {
   const [random, stream] = [new Random(seed), `C${seed}`];
-  const place = await Deployment.start({ version, clustered: true });
+  const deployment = await Deployment.start({ version, clustered: true });
   let client: PlainClient | undefined;
   try {
-    client = await PlainClient.connect(place.url);
+    client = await PlainClient.connect(deployment.url);
     // Without an age limit, only the operations of the model remove messages.
     const limits = { ...randomLimits(random), max_age: 0 };
     const config = { name: stream, subjects: [`${stream}.>`], num_replicas: 3, allow_rollup_hdrs: true, ...limits };
     await client.get(`STREAM.CREATE.${stream}`, config);
     const history = [`create ${JSON.stringify(config)}`];
-    const subject = { stream, client, random, minor: minorOf(version), ttl: false, consumers: [], place, history };
+    const subject = {
+      stream,
+      client,
+      random,
+      minor: minorOf(version),
+      ttl: false,
+      consumers: [],
+      place: deployment,
+      history,
+    };
     await change(subject);
-    const what = await check(subject);
-    const faults = what.length === 0 ? [] : [{ where: `${stream} on a cluster of ${version}`, what, history }];
+    const differences = await check(subject);
+    const faults =
+      differences.length === 0 ? [] : [{ where: `${stream} on a cluster of ${version}`, what: differences, history }];
     return { steps: history.length, backups: 1, live: 0, restores: 1, refused: 0, faults };
   } finally {
     await client?.close();
-    await place.stop();
+    await deployment.stop();
   }
 }
 
@@ -136,9 +146,9 @@ async function restoreAndRead(
   await runRestore(restoreRequest(plainSettings(target.url), set, { overrides: { replicas: 1 } }));
   const client = await PlainClient.connect(target.url);
   try {
-    const truth = await readObservedStream(client, stream);
+    const expected = await readObservedStream(client, stream);
     await client.sendRequest(`STREAM.DELETE.${stream}`);
-    return truth;
+    return expected;
   } finally {
     await client.close();
   }

@@ -17,41 +17,42 @@ export interface DifferenceContext {
 
 interface Limitation {
   name: string;
-  matches: (what: string, context: DifferenceContext) => boolean;
+  matches: (difference: string, context: DifferenceContext) => boolean;
 }
 
 /** Known server limitations, each matched as narrowly as possible. */
 const limitations: readonly Limitation[] = [
   {
     name: 'backing up memory streams requires 2.15',
-    matches: (what, { origin, backedUp }) =>
-      /^backup configurationOnly/.test(what) &&
+    matches: (difference, { origin, backedUp }) =>
+      /^backup configurationOnly/.test(difference) &&
       backedUp.before.config['storage'] === 'memory' &&
       !hasArchiveV2(origin.version),
   },
   {
     name: 'reading V2 archives requires 2.15',
-    matches: (what, { origin, target }) =>
-      /^refused: .* cannot read the archive, which was created by version 2\.15 or later/.test(what) &&
+    matches: (difference, { origin, target }) =>
+      /^refused: .* cannot read the archive, which was created by version 2\.15 or later/.test(difference) &&
       hasArchiveV2(origin.version) &&
       target !== undefined &&
       !hasArchiveV2(target.version),
   },
   {
     name: 'reading tombstones requires 2.10',
-    matches: (what, { target }) => /^refused: .* contains deletion markers/.test(what) && target?.version === '2.9.10',
+    matches: (difference, { target }) =>
+      /^refused: .* contains deletion markers/.test(difference) && target?.version === '2.9.10',
   },
   {
     name: 'a stream whose messages are all older than its max_age would be emptied immediately',
-    matches: (what, { backedUp: { before, inUse } }) =>
-      /^refused: .* the server would delete all messages immediately, because max_age/.test(what) &&
+    matches: (difference, { backedUp: { before, inUse } }) =>
+      /^refused: .* the server would delete all messages immediately, because max_age/.test(difference) &&
       (inUse ||
         [...before.messages.values()].every((message) => mayHaveExpired(message, { ...before, at: Date.now() }))),
   },
   {
     name: '2.9 does not save sequences of messages without consumer interest, which is reported',
-    matches: (what, { origin, backedUp: { before, result }, reported }) =>
-      /^(last sequence |backup is |consumer \S+: delivered|restore is reported as equal)/.test(what) &&
+    matches: (difference, { origin, backedUp: { before, result }, reported }) =>
+      /^(last sequence |backup is |consumer \S+: delivered|restore is reported as equal)/.test(difference) &&
       isServer29(origin) &&
       before.messages.size === 0 &&
       /^the server saved \d+ as the last sequence/.test(result.differsBecause ?? '') &&
@@ -59,25 +60,27 @@ const limitations: readonly Limitation[] = [
   },
   {
     name: '2.9 miscounts deletes after some purges, so removed messages reappear, which is reported',
-    matches: (what, { origin, backedUp: { result } }) =>
-      /^(backup is |message \d+ did not exist|consumer \S+: num_pending|restore is reported as equal)/.test(what) &&
+    matches: (difference, { origin, backedUp: { result } }) =>
+      /^(backup is |message \d+ did not exist|consumer \S+: num_pending|restore is reported as equal)/.test(
+        difference,
+      ) &&
       isServer29(origin) &&
       result.differsBecause?.endsWith('the server did not record which') === true,
   },
   {
     name: 'a limit that was added later can remove more messages during a restore, as the plan warns',
-    matches: (what, { backedUp: { before }, planned, restored }) => {
-      const spared = [...before.messages.keys()].filter((seq) => isOverLimit(seq, before));
-      const wasTrimmed = spared.some((seq) => restored?.messages.has(seq) === false);
+    matches: (difference, { backedUp: { before }, planned, restored }) => {
+      const overLimit = [...before.messages.keys()].filter((seq) => isOverLimit(seq, before));
+      const wasTrimmed = overLimit.some((seq) => restored?.messages.has(seq) === false);
       // Trimming also reduces the pending and ack-pending counts of consumers.
-      const isConsumer = /^consumer \S+: /.test(what) && !what.includes('config is') && wasTrimmed;
-      return planned?.trimmed === true && (spared.includes(parseMissingSequence(what)) || isConsumer);
+      const isConsumer = /^consumer \S+: /.test(difference) && !difference.includes('config is') && wasTrimmed;
+      return planned?.trimmed === true && (overLimit.includes(parseMissingSequence(difference)) || isConsumer);
     },
   },
   {
     name: 'an interest stream may hold messages that no consumer needs until it is restored or its server restarts',
-    matches: (what, { backedUp: { before }, reported }) => {
-      const message = before.messages.get(parseMissingSequence(what));
+    matches: (difference, { backedUp: { before }, reported }) => {
+      const message = before.messages.get(parseMissingSequence(difference));
       const isReported =
         reported?.explained.some(({ because }) => because.includes('no consumer needs the removed messages')) === true;
       return (
@@ -87,8 +90,8 @@ const limitations: readonly Limitation[] = [
   },
   {
     name: 'consumers can have pending acknowledgments for deleted messages until they are restored',
-    matches: (what, { reported }) => {
-      const [, name = '', changed = ''] = /^consumer (\S+): (.*)$/.exec(what) ?? [];
+    matches: (difference, { reported }) => {
+      const [, name = '', changed = ''] = /^consumer (\S+): (.*)$/.exec(difference) ?? [];
       const fields = changed.split('; ').map((each) => each.split(' ')[0]);
       const isReported = ({ what: named, because }: { what: string; because: string }) =>
         named === `consumer ${name}: ack pending` &&
@@ -108,8 +111,8 @@ function isServer29({ version }: NatsServer): boolean {
 }
 
 /** Extracts the sequence from a "message N is missing" difference, or returns NaN. */
-function parseMissingSequence(what: string): number {
-  return Number(/^message (\d+) is missing/.exec(what)?.[1] ?? NaN);
+function parseMissingSequence(difference: string): number {
+  return Number(/^message (\d+) is missing/.exec(difference)?.[1] ?? NaN);
 }
 
 function isDone({ ack_floor, config }: ObservedConsumer, { seq, subject }: ObservedMessage): boolean {
@@ -123,11 +126,11 @@ function isOverLimit(seq: number, { config, messages }: ObservedStream): boolean
   const subject = messages.get(seq)?.subject;
   const newer = [...messages.values()].filter((message) => message.seq > seq);
   const isOver = (limit: unknown, count: number) => Number(limit) > 0 && count >= Number(limit);
-  const ofSubject = newer.filter((message) => message.subject === subject);
-  return isOver(config['max_msgs'], newer.length) || isOver(config['max_msgs_per_subject'], ofSubject.length);
+  const sameSubject = newer.filter((message) => message.subject === subject);
+  return isOver(config['max_msgs'], newer.length) || isOver(config['max_msgs_per_subject'], sameSubject.length);
 }
 
 /** Returns the name of the known limitation that explains a difference, or undefined if the difference is a bug. */
-export function findKnownLimitation(what: string, context: DifferenceContext): string | undefined {
-  return limitations.find(({ matches }) => matches(what, context))?.name;
+export function findKnownLimitation(difference: string, context: DifferenceContext): string | undefined {
+  return limitations.find(({ matches }) => matches(difference, context))?.name;
 }

@@ -171,7 +171,7 @@ async function restoreTo(
       }
       report.restores += 1;
       const all = restored === undefined ? ['the stream does not exist'] : differencesOf(observation, restored);
-      const unknown = all.filter((what) => findKnownLimitation(what, context) === undefined);
+      const unknown = all.filter((difference) => findKnownLimitation(difference, context) === undefined);
       recordFaults(report, where, [...unknown, ...checkModelRestore(reported, { all, unknown })], history, context);
       await client.sendRequest(`STREAM.DELETE.${reported.name}`);
     }
@@ -187,7 +187,7 @@ function recordFaults(
   history: readonly string[],
   context: Parameters<typeof findKnownLimitation>[1],
 ): void {
-  const faults = found.filter((what) => findKnownLimitation(what, context) === undefined);
+  const faults = found.filter((difference) => findKnownLimitation(difference, context) === undefined);
   if (faults.length > 0) report.faults.push({ where, what: faults, history: [...history] });
 }
 

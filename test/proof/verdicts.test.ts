@@ -4,7 +4,7 @@ import { startCluster } from '../support/servers/cluster';
 import { startHubAndLeaf } from '../support/servers/hubAndLeaf';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServersBetween, natsServerVersions } from '../support/servers/tools';
-import { itProvesVerdicts } from '../support/verdicts/itProvesVerdicts';
+import { itChecksPredictions } from '../support/verdicts/itChecksPredictions';
 
 const [, archiveV1 = '', archiveV2 = ''] = natsServerVersions;
 
@@ -23,7 +23,7 @@ function describeSetup(setupName: string, start: () => Promise<Running>): void {
     after(async () => {
       await running?.stop();
     });
-    itProvesVerdicts(() => {
+    itChecksPredictions(() => {
       if (running === undefined) throw new Error(`${setupName} is not running`);
       return running.settings;
     });

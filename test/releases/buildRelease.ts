@@ -7,13 +7,13 @@ import { extract } from 'tar';
 import type * as Engine from '../../src/engine';
 import { repositoryRoot } from '../support/servers/tools';
 
-type InEveryRelease = 'backup' | 'backupConfiguration' | 'planConfiguration' | 'applyConfiguration';
+type CommonOperation = 'backup' | 'backupConfiguration' | 'planConfiguration' | 'applyConfiguration';
 
 /** The engine of one commit, typed as the current engine. */
 export interface Release {
   /** Abbreviated commit hash. */
   commit: string;
-  engine: Pick<typeof Engine, InEveryRelease> & Partial<typeof Engine>;
+  engine: Pick<typeof Engine, CommonOperation> & Partial<typeof Engine>;
   workerFile: string;
   toolVersion: string;
 }

@@ -10,7 +10,7 @@ import type { PlannedFault, Scenario } from './scenario';
 /** The components that a fault can affect. */
 export interface FaultTargets {
   scenario: Scenario;
-  place: Deployment;
+  deployment: Deployment;
   relay: Relay;
   engine: EngineProcess;
   others: OtherClient;
@@ -22,10 +22,10 @@ export interface FaultTargets {
 
 /** Injects a fault and resolves when the injection is complete. Killed and paused servers recover in the background. */
 export async function applyFault(
-  { what, lastsMs, server, stream }: PlannedFault,
+  { what, durationMs, server, stream }: PlannedFault,
   targets: FaultTargets,
 ): Promise<void> {
-  const { scenario, place, relay, engine, others, disk } = targets;
+  const { scenario, deployment, relay, engine, others, disk } = targets;
   const [name = ''] = scenario.streams.slice(Math.floor(stream * scenario.streams.length)).map(streamNameOnServer);
   switch (what) {
     case 'nothing':
@@ -38,9 +38,9 @@ export async function applyFault(
     case 'second run':
       return targets.startSecond();
     case 'server killed':
-      return place.kill(server, lastsMs);
+      return deployment.kill(server, durationMs);
     case 'server stopped':
-      return place.suspend(server, lastsMs);
+      return deployment.suspend(server, durationMs);
     case 'link dropped':
       return relay.drop();
     case 'link cut':
@@ -49,17 +49,17 @@ export async function applyFault(
       return relay.freeze();
     case 'disk frozen':
       await disk?.freeze();
-      await delay(lastsMs);
+      await delay(durationMs);
       return await disk?.thaw();
     case 'stream deleted':
       return await others.delete(name);
     case 'name taken':
       return void (await others.tryCreateStream(name));
     case 'other client':
-      return await others.generateLoad(lastsMs, `${name}.0`);
+      return await others.generateLoad(durationMs, `${name}.0`);
     case 'leader killed':
       // Between the delete and the restore the stream has no leader, so any server will do.
-      return place.kill((await others.findLeader(name)) ?? server, lastsMs);
+      return deployment.kill((await others.findLeader(name)) ?? server, durationMs);
     case 'leader moved':
       return await others.moveLeader(name);
   }

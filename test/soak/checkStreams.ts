@@ -129,7 +129,7 @@ export function compareStreamCopy(
   copy: Contents | undefined,
   { before, after, serverKilled }: AccountObservation,
   name: string,
-  mayLack: readonly string[],
+  mayBeMissing: readonly string[],
 ): string | undefined {
   const old = before.get(name);
   if (old === undefined) return 'no client created this stream';
@@ -142,7 +142,7 @@ export function compareStreamCopy(
   if (unexpected.length > 0) return `${unexpected.length} deleted messages reappeared`;
   for (const [consumer, floor] of old.consumers) {
     const copied = copy.consumers.get(consumer);
-    if (copied === undefined && !mayLack.includes(consumer)) return `consumer ${consumer} is missing`;
+    if (copied === undefined && !mayBeMissing.includes(consumer)) return `consumer ${consumer} is missing`;
     if (copied !== undefined && copied !== floor && !serverKilled) {
       return `consumer ${consumer} is at ${copied} instead of ${floor}`;
     }

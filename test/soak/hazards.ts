@@ -18,7 +18,7 @@ export class HazardDriver {
 
   constructor(
     private readonly scenario: Scenario,
-    private readonly place: Deployment,
+    private readonly deployment: Deployment,
   ) {
     this.stream = scenario.streams.map(streamNameOnServer)[0] ?? '';
   }
@@ -26,12 +26,12 @@ export class HazardDriver {
   /** Creates what the hazard needs. Call it before reading the account's initial state. */
   async prepare(): Promise<void> {
     if (this.scenario.hazard?.kind !== 'offline-consumer') return;
-    this.consumerServer = await addSoloConsumer(this.place.url, this.stream);
+    this.consumerServer = await addSoloConsumer(this.deployment.url, this.stream);
   }
 
   /** Starts the hazard. Call it immediately before the run. */
   async start(): Promise<void> {
-    const { place, stream } = this;
+    const { deployment, stream } = this;
     const { hazard } = this.scenario;
     switch (hazard?.kind) {
       case undefined:
@@ -41,10 +41,10 @@ export class HazardDriver {
         this.writing = this.rewriteKeys(hazard.writeIntervalMs);
         return;
       case 'offline-consumer':
-        await place.takeDown(this.consumerServer, hazard.isGraceful);
-        return void (await findLeader(place.url, stream));
+        await deployment.takeDown(this.consumerServer, hazard.isGraceful);
+        return void (await findLeader(deployment.url, stream));
       case 'election':
-        if (hazard.isBeforePlan) await killStreamLeader(place, stream);
+        if (hazard.isBeforePlan) await killStreamLeader(deployment, stream);
     }
   }
 
@@ -56,7 +56,7 @@ export class HazardDriver {
 
   private async rewriteKeys(intervalMs: number): Promise<void> {
     // Faults also hit this client, so failed connections and writes are expected.
-    const nc = await connect({ servers: this.place.url, maxReconnectAttempts: -1 }).catch(() => undefined);
+    const nc = await connect({ servers: this.deployment.url, maxReconnectAttempts: -1 }).catch(() => undefined);
     if (nc === undefined) return;
     const bucket = this.scenario.streams[0]?.name ?? '';
     for (let count = 0; this.isWriting; count += 1) {

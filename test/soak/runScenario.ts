@@ -51,22 +51,29 @@ export interface Outcome {
  */
 export async function runScenario(scenario: Scenario): Promise<Outcome> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'soak-')));
-  const place = await Deployment.start(scenario);
+  const deployment = await Deployment.start(scenario);
   try {
-    await fillStreams(place.url, scenario.streams);
+    await fillStreams(deployment.url, scenario.streams);
     return await withDestination(scenario, folder, async (backupFolder, disk) => {
       const relay = await startRelay({
-        target: new URL(place.url).host,
+        target: new URL(deployment.url).host,
         bytesPerSecond: scenario.bytesPerSecond,
       });
       try {
-        return await new ScenarioRunner(scenario, place, relay, backupFolder, join(folder, 'safety'), disk).perform();
+        return await new ScenarioRunner(
+          scenario,
+          deployment,
+          relay,
+          backupFolder,
+          join(folder, 'safety'),
+          disk,
+        ).perform();
       } finally {
         await relay.cut();
       }
     });
   } finally {
-    await place.stop();
+    await deployment.stop();
     rmSync(folder, { recursive: true, force: true });
   }
 }
@@ -81,23 +88,23 @@ class ScenarioRunner {
 
   constructor(
     private readonly scenario: Scenario,
-    private readonly place: Deployment,
+    private readonly deployment: Deployment,
     private readonly relay: Relay,
     private readonly backupFolder: string,
     private readonly safetyFolder: string,
     private readonly disk: SlowDisk | undefined,
   ) {
-    this.others = new OtherClient(() => place.url);
-    this.hazard = new HazardDriver(scenario, place);
+    this.others = new OtherClient(() => deployment.url);
+    this.hazard = new HazardDriver(scenario, deployment);
   }
 
   async perform(): Promise<Outcome> {
     try {
       await this.others.tryCreateStream('BYSTANDER');
       await this.hazard.prepare();
-      const backedUp = await readAccount(this.place.url);
+      const backedUp = await readAccount(this.deployment.url);
       const source = await this.createEarlierSet();
-      const before = this.scenario.verb === 'replace' ? await readAccount(this.place.url) : backedUp;
+      const before = this.scenario.verb === 'replace' ? await readAccount(this.deployment.url) : backedUp;
       const earlier = new Map(this.sets().map((path) => [path, hashFiles(path)]));
       await this.hazard.start();
       await this.runWithFaults(source).finally(() => this.hazard.stop());
@@ -109,7 +116,7 @@ class ScenarioRunner {
         findings,
         endSeconds: this.firstAt === undefined ? 0 : ((this.runs[0]?.endedAt ?? 0) - this.firstAt) / 1000,
         messages: this.runs.flatMap(({ engine }) => engine.messages),
-        crash: this.place.crash,
+        crash: this.deployment.crash,
       };
     } finally {
       for (const engine of [this.engine, ...this.runs.map((run) => run.engine)]) await engine.end();
@@ -120,23 +127,26 @@ class ScenarioRunner {
   private async createEarlierSet(): Promise<string | undefined> {
     const data = this.scenario.verb !== 'backup';
     const names = this.scenario.streams.map(streamNameOnServer);
-    const request = backupRequest(plainSettings(this.place.url, context), this.backupFolder, { data, streams: names });
+    const request = backupRequest(plainSettings(this.deployment.url, context), this.backupFolder, {
+      data,
+      streams: names,
+    });
     const { directory, streams } = await this.engine.backup(request);
     const failed = streams.find(({ error }) => error !== undefined);
     if (failed !== undefined) throw new Error(`the set before the run failed: ${failed.error?.message}`);
     if (!data) return undefined;
     if (this.scenario.verb === 'replace') {
-      await publishMore(this.place.url, this.scenario.streams);
+      await publishMore(this.deployment.url, this.scenario.streams);
       return directory;
     }
-    await withClient(this.place.url, async (_, jsm) => {
+    await withClient(this.deployment.url, async (_, jsm) => {
       for (const name of names) await jsm.streams.delete(name);
     });
     return directory;
   }
 
   private async runWithFaults(source: string | undefined): Promise<void> {
-    const { scenario, place, relay, backupFolder, safetyFolder, disk, others } = this;
+    const { scenario, deployment, relay, backupFolder, safetyFolder, disk, others } = this;
     const request = { scenario, url: relay.url, backupFolder, safetyFolder, source };
     const run = new Run(request, this.engine);
     this.runs.push(run);
@@ -146,14 +156,14 @@ class ScenarioRunner {
       this.happened.push(fault);
       this.firstAt ??= performance.now();
       const startSecond = () => void this.runs.push(new Run(request));
-      await applyFault(fault, { scenario, place, relay, engine: run.engine, others, disk, startSecond });
+      await applyFault(fault, { scenario, deployment, relay, engine: run.engine, others, disk, startSecond });
     });
     await Promise.all(faults);
     for (const each of this.runs) await each.ended;
   }
 
   private async collectFindings(before: Account, backedUp: Account): Promise<Finding[]> {
-    const { place, others, scenario } = this;
+    const { deployment, others, scenario } = this;
     const findings = this.runs.flatMap((run, index) =>
       run.checkCompletion(index === 0 && this.wasInjected('engine killed')),
     );
@@ -162,11 +172,11 @@ class ScenarioRunner {
     findings.push(...(await checkAbandonedSetsOffered(this.backupFolder, this.contextFolder)));
     findings.push(...checkFinishedSets(this.contextFolder));
 
-    await place.recover();
+    await deployment.recover();
     // Streams can still be electing leaders after the meta group has one.
-    const after = await eventually(() => readAccount(place.url));
+    const after = await eventually(() => readAccount(deployment.url));
     const busyBucket = scenario.streams.filter(({ kind }) => kind === 'busy bucket').map(streamNameOnServer)[0];
-    const observed = { before, after, serverKilled: place.wasKilled, busyBucket };
+    const observed = { before, after, serverKilled: deployment.wasKilled, busyBucket };
     for (const run of this.runs) {
       const { backup, restore } = run;
       const otherRuns = this.runs.filter((other) => other !== run);
@@ -186,8 +196,8 @@ class ScenarioRunner {
     return findings;
   }
 
-  private wasInjected(what: PlannedFault['what']): boolean {
-    return this.happened.some((fault) => fault.what === what);
+  private wasInjected(kind: PlannedFault['what']): boolean {
+    return this.happened.some((fault) => fault.what === kind);
   }
 
   private get contextFolder(): string {

@@ -55,7 +55,7 @@ export interface PlannedFault {
   /** Additional delay before the fault fires, in milliseconds. */
   delayMs: number;
   /** Duration of a temporary fault, in milliseconds. */
-  lastsMs: number;
+  durationMs: number;
   /** Index of the affected server in a cluster. The operation is connected to server 0. */
   server: number;
   /** Position of the affected stream as a fraction of the stream list, for faults that target a stream. */
@@ -172,7 +172,7 @@ function generatePlainScenario(seed: number, random: Random): Scenario {
     what: random.pick(faultKinds),
     at: random.fraction() * 1.1,
     delayMs: random.chance(0.5) ? 0 : random.between(0, 300),
-    lastsMs: random.pick([200, 1000, 3000, 7000, 30_000]),
+    durationMs: random.pick([200, 1000, 3000, 7000, 30_000]),
     server: clustered ? random.between(0, 2) : 0,
     stream: random.fraction(),
   });

@@ -29,10 +29,10 @@ export class Catalog {
   static async build(input: CatalogInput): Promise<Catalog> {
     const catalog = new Catalog(input);
     const { sets, log, now } = input;
-    const turns = new EventLoopYielder();
+    const yielder = new EventLoopYielder();
     const points = new Map<string, RestorePoint[]>();
     for (const set of sets.filter((each) => !catalog.isFuture(each))) {
-      await turns.yieldIfDue();
+      await yielder.yieldIfDue();
       groupBy(set.points, ({ stream }) => stream, points);
     }
     const past = log.observations.filter(({ time }) => time <= now + clockSkewMs);

@@ -24,8 +24,8 @@ export function findReset(stream: string, older: StreamSample, newer: StreamSamp
   }
   if (!hasLostNearlyAll(older, newer) || isExplainedByLimits(stream, older, newer, time)) return undefined;
   const left = countSurvivors(older, newer);
-  const had = countOf(older.messages, 'message');
-  return `it has ${left === 0 ? 'none' : `at most ${left}`} of the ${had} that it had, and no limit explains that`;
+  const previousCount = countOf(older.messages, 'message');
+  return `it has ${left === 0 ? 'none' : `at most ${left}`} of the ${previousCount} that it had, and no limit explains that`;
 }
 
 /**

@@ -69,7 +69,7 @@ export async function applyRetention(catalog: Catalog, rule: RetentionRule): Pro
       }
     }
     for (const point of history.points)
-      if (point.set.safety !== undefined) keep(point, judgeSafety(point, history, catalog));
+      if (point.set.safety !== undefined) keep(point, evaluateSafety(point, history, catalog));
     for (const { after } of history.resets) if (after !== undefined && !reasons.has(after)) keep(after, 'afterReset');
     keep(history.latest, 'newest');
     for (const { before } of history.resets) keep(before, 'beforeReset');
@@ -88,7 +88,7 @@ function groupsOf({ points, resets }: StreamHistory): RestorePoint[][] {
   return [others, ...resets.map((reset) => reset.lost)];
 }
 
-function judgeSafety(point: RestorePoint, history: StreamHistory, catalog: Catalog): Reason | undefined {
+function evaluateSafety(point: RestorePoint, history: StreamHistory, catalog: Catalog): Reason | undefined {
   const { latest, onlyCopy, resets } = history;
   if (point === onlyCopy) return 'onlyCopy';
   if (catalog.input.now - point.time < minSafetyAgeMs) return 'recentSafety';

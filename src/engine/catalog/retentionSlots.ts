@@ -24,7 +24,7 @@ type Period = keyof typeof periods;
 export type SlotReason = 'newest' | 'keepLast' | Period;
 
 /** The slots that the restore points of one kind of content have taken. */
-interface Taken {
+interface UsedSlots {
   /** The reason for keeping each point, by its start time. Copies of a set have the same one and count once. */
   reasons: Map<number, SlotReason | undefined>;
   periods: Record<Period, Set<number>>;
@@ -35,7 +35,7 @@ interface Taken {
  * its own slots. A point also takes those of lesser kinds, but never those of a kind that has something it lacks.
  */
 export class RetentionSlots {
-  private readonly byContent = new Map<number, Taken>();
+  private readonly byContent = new Map<number, UsedSlots>();
 
   constructor(private readonly rule: RetentionRule) {}
 
@@ -54,7 +54,7 @@ export class RetentionSlots {
   }
 
   private takeFor(content: number, started: number): SlotReason | undefined {
-    const taken: Taken = this.byContent.get(content) ?? {
+    const taken: UsedSlots = this.byContent.get(content) ?? {
       reasons: new Map(),
       periods: { daily: new Set(), weekly: new Set(), monthly: new Set() },
     };

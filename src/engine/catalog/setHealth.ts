@@ -23,7 +23,7 @@ export function assessSet(set: string, changes: SetChanges, verifications: reado
   for (const { stream, problem } of changes.problems) addDamage(stream, problem.message);
   const reported = new Set(changes.problems.map(({ path }) => path));
   const verifiedAt = new Map<string, number>();
-  const unverified = new Map(changes.unproved);
+  const unverified = new Map(changes.unverified);
   for (const { file, problem, time, isOutdated } of verifications) {
     const path = join(set, file);
     if (problem !== undefined) {

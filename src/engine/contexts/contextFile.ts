@@ -85,8 +85,8 @@ const knownFields = new Set(['name', ...Object.keys(emptyContextFile)]);
  * @throws BackupError `invalidContext` unless the text is a JSON object whose known fields have the correct types.
  */
 export function parseContextFile(text: string, context: string): ContextFile {
-  const damaged = (why: string) =>
-    new BackupError('invalidContext', `The file for context "${context}" ${why}.`, { context });
+  const damaged = (reason: string) =>
+    new BackupError('invalidContext', `The file for context "${context}" ${reason}.`, { context });
   let value: JsonValue;
   try {
     value = parseJson(text);

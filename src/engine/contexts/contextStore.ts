@@ -142,8 +142,10 @@ export class ContextStore {
       const info = await ifExists(stat(path));
       if (info === undefined) return undefined;
       if (!info.isFile() || info.size > maxContextFileBytes) {
-        const why = info.isFile() ? `is larger than ${maxContextFileBytes} bytes` : 'is not a regular file';
-        throw new BackupError('invalidContext', `The file for context "${name}" (${path}) ${why}.`, { context: name });
+        const reason = info.isFile() ? `is larger than ${maxContextFileBytes} bytes` : 'is not a regular file';
+        throw new BackupError('invalidContext', `The file for context "${name}" (${path}) ${reason}.`, {
+          context: name,
+        });
       }
       return ifExists(readFile(path, 'utf8'));
     });

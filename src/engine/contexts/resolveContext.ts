@@ -174,6 +174,6 @@ function apiPrefixOf(file: ContextFile): string {
   return file.jetstream_domain ? `$JS.${file.jetstream_domain.replace(/\.$/, '')}.API` : '$JS.API';
 }
 
-function invalid(context: string, why: string): BackupError {
-  return new BackupError('invalidContext', `Context "${context}": ${why}. Edit the context.`, { context });
+function invalid(context: string, reason: string): BackupError {
+  return new BackupError('invalidContext', `Context "${context}": ${reason}. Edit the context.`, { context });
 }

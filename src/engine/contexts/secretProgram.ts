@@ -88,8 +88,8 @@ function reasonOf({ code, killed, signal }: ExecFileException): string {
   return signal ? `it was terminated by ${signal}` : `it could not be started (${code ?? 'unknown cause'})`;
 }
 
-function failed(fieldRef: ContextFieldRef, program: string, why: string, commandLine: string): BackupError {
-  const message = `"${fieldRef.field}" in context "${fieldRef.context}" requires the program ${program}, but ${why}.`;
+function failed(fieldRef: ContextFieldRef, program: string, reason: string, commandLine: string): BackupError {
+  const message = `"${fieldRef.field}" in context "${fieldRef.context}" requires the program ${program}, but ${reason}.`;
   // Suggest running the command only if it is safe to paste. A shell would execute `$(…)` or `;` in a reference.
   const suggestion = /^[\w ./:?=@-]+$/.test(commandLine) ? `Run "${commandLine}"` : `Run ${program}`;
   return new BackupError('invalidContext', `${message} ${suggestion} in a terminal for details.`, {

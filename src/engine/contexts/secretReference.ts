@@ -67,7 +67,7 @@ export async function readTextFile(value: string, fieldRef: ContextFieldRef, opt
   const path = expandPath(expandPath(value, options).replace(/^file:\/\//i, ''), options);
   if (path === '') throw unusable(fieldRef, 'its path is empty');
   if (!isAbsolute(path)) throw unusable(fieldRef, 'it is not an absolute file path');
-  const fileError = (why: string) => unusable(fieldRef, `the referenced file ${why}`);
+  const fileError = (reason: string) => unusable(fieldRef, `the referenced file ${reason}`);
   try {
     const info = await stat(path);
     if (!info.isFile()) throw fileError('is not a regular file');
@@ -86,7 +86,7 @@ function hasUnsetVariable(path: string, { env }: SecretOptions): boolean {
   return [...path.matchAll(/\$(?:\{(\w+)\}|(\w+))/g)].some((match) => !env[match[1] ?? match[2] ?? '']);
 }
 
-function unusable(fieldRef: ContextFieldRef, why: string): BackupError {
-  const message = `"${fieldRef.field}" in context "${fieldRef.context}" cannot be used: ${why}.`;
+function unusable(fieldRef: ContextFieldRef, reason: string): BackupError {
+  const message = `"${fieldRef.field}" in context "${fieldRef.context}" cannot be used: ${reason}.`;
   return new BackupError('invalidContext', message, { context: fieldRef.context });
 }

@@ -41,15 +41,15 @@ export async function claimFolder(folder: string, intervalMs = heartbeatInterval
   const path = join(folder, ownerFile);
   const owner: Owner = { host: thisHost(), pid: process.pid };
   await writePrivateFile(path, `${stringifyJson(owner, 2)}\n`);
-  let beating: Promise<void> | undefined;
+  let pendingHeartbeat: Promise<void> | undefined;
   const beat = () => {
     const now = new Date();
     // Allow one write at a time: on a hung disk, each would block one of the few file I/O threads of the process. A
     // failed write only counts as a missed heartbeat.
-    beating ??= utimes(path, now, now)
+    pendingHeartbeat ??= utimes(path, now, now)
       .catch(() => undefined)
-      .finally(() => (beating = undefined));
-    return beating;
+      .finally(() => (pendingHeartbeat = undefined));
+    return pendingHeartbeat;
   };
   const timer = setInterval(() => void beat(), intervalMs).unref();
   return {

@@ -60,10 +60,10 @@ export async function statRegularFile(path: string): Promise<Stats> {
  * @throws BackupError `fileAccess`; `limitExceeded` if the file is larger than `maxBytes`.
  */
 export async function readSmallFile(path: string, maxBytes: number): Promise<Buffer> {
-  return await withFileErrors('read the file', path, () => readWhole(path, maxBytes));
+  return await withFileErrors('read the file', path, () => readEntireFile(path, maxBytes));
 }
 
-async function readWhole(path: string, maxBytes: number): Promise<Buffer> {
+async function readEntireFile(path: string, maxBytes: number): Promise<Buffer> {
   // Check the file type first, because opening a named pipe would block indefinitely.
   const { size } = await statRegularFile(path);
   if (size > maxBytes) {

@@ -27,7 +27,7 @@ export interface FolderUse {
    * Sentence that explains why a server may be using the folder anyway. A server without streams has no open files
    * there.
    */
-  doubt?: string;
+  uncertainty?: string;
 }
 
 /**
@@ -38,13 +38,13 @@ export interface FolderUse {
  * @throws BackupError `fileAccess` if the directory is in use; `confirmationRequired` if that cannot be determined.
  */
 export async function assertStopped(store: string, confirm?: string): Promise<void> {
-  const { openBy, doubt } = await findFolderUsers(store);
+  const { openBy, uncertainty } = await findFolderUsers(store);
   if (openBy.length > 0) {
     const text = `${store} is in use by ${openBy.join(', ')}. Stop every process that has files open there, then try again.`;
     throw new BackupError('fileAccess', text, { option: 'storeDirectory' });
   }
-  if (doubt === undefined || confirm === stoppedWord) return;
-  const text = `${doubt} Make sure that no server is using ${store}, then confirm with the option "confirm": "${stoppedWord}".`;
+  if (uncertainty === undefined || confirm === stoppedWord) return;
+  const text = `${uncertainty} Make sure that no server is using ${store}, then confirm with the option "confirm": "${stoppedWord}".`;
   throw new BackupError('confirmationRequired', text, { option: 'confirm' });
 }
 
@@ -55,7 +55,7 @@ export async function assertStopped(store: string, confirm?: string): Promise<vo
  */
 export async function findFolderUsers(folder: string): Promise<FolderUse> {
   if (process.platform !== 'linux')
-    return { openBy: [], doubt: 'Open files cannot be detected on this operating system.' };
+    return { openBy: [], uncertainty: 'Open files cannot be detected on this operating system.' };
   const { dev, ino } = await withFileErrors('inspect the data directory', folder, () => stat(folder));
   const isSameFolder = async (pid: string, path: string) => {
     // Resolve the path from the root of that process, which may run in a container.
@@ -73,11 +73,11 @@ export async function findFolderUsers(folder: string): Promise<FolderUse> {
   if (servers.length > 0) {
     const more = servers.length > maxNamedServers ? ` and ${servers.length - maxNamedServers} more` : '';
     const named = `${servers.slice(0, maxNamedServers).join(', ')}${more}`;
-    return { openBy, doubt: `Could not determine the data directory of these running servers: ${named}.` };
+    return { openBy, uncertainty: `Could not determine the data directory of these running servers: ${named}.` };
   }
   const namespace = await readlink('/proc/self/ns/pid').catch(() => '');
   if (namespace === initialPidNamespace) return { openBy };
-  return { openBy, doubt: 'This process runs in a container and cannot detect processes outside it.' };
+  return { openBy, uncertainty: 'This process runs in a container and cannot detect processes outside it.' };
 }
 
 async function nameOf(pid: string): Promise<string> {

@@ -35,9 +35,9 @@ export async function openArchiveStream(
 ): Promise<ArchiveStream> {
   const progress = { fileBytes: 0 };
   const isSmall = identity.size > 0 && identity.size <= maxSingleReadBytes;
-  const whole = isSmall ? await readWhole(path, identity, signal) : undefined;
-  const isGzip = (whole === undefined ? await readMagic(path) : wrappingOf(whole)) === 'gzip';
-  const read = whole === undefined ? readChunks(path, { signal, identity, ...(isGzip ? {} : memory) }) : [whole];
+  const contents = isSmall ? await readEntireFile(path, identity, signal) : undefined;
+  const isGzip = (contents === undefined ? await readMagic(path) : wrappingOf(contents)) === 'gzip';
+  const read = contents === undefined ? readChunks(path, { signal, identity, ...(isGzip ? {} : memory) }) : [contents];
   const file = counted(read, progress);
   const chunks = isGzip ? gzipToS2(file) : file;
   return {
@@ -79,7 +79,7 @@ export async function* hashed(
 }
 
 /** Reads a small file into one buffer, with the checks of {@link readChunks}. */
-async function readWhole(path: string, identity: FileIdentity, signal: AbortSignal): Promise<Buffer> {
+async function readEntireFile(path: string, identity: FileIdentity, signal: AbortSignal): Promise<Buffer> {
   const chunks = [];
   // Opening a named pipe at this path would block indefinitely.
   await withFileErrors('read the archive', path, () => statRegularFile(path));

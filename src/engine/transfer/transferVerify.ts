@@ -115,8 +115,9 @@ function checkConfiguration(
   subject: string,
   allowUnknownEnumValues: boolean,
 ): void {
-  const misspelt = findMisspelling(kind, config);
-  if (misspelt !== undefined) throw new BackupError('archiveDamaged', `The archive's ${subject} ${misspelt.what}`);
+  const misspelling = findMisspelling(kind, config);
+  if (misspelling !== undefined)
+    throw new BackupError('archiveDamaged', `The archive's ${subject} ${misspelling.what}`);
   const field = findUnreadableValue(kind, config, allowUnknownEnumValues);
   if (field === undefined) return;
   const text = `The archive's ${subject} has a value for "${field}" that no server can read. Use another backup.`;

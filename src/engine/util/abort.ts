@@ -61,7 +61,7 @@ export async function endSoonAfterAbort<T>(
 ): Promise<T> {
   let isFinished = false;
   let stopListening: () => void = () => undefined;
-  const hangs = new Promise<'hangs'>((resolve) => {
+  const graceElapsed = new Promise<'hangs'>((resolve) => {
     stopListening = onAbort(signal, () => {
       void (async () => {
         do await delay(probeIntervalMs, undefined, { ref: false });
@@ -71,7 +71,7 @@ export async function endSoonAfterAbort<T>(
     });
   });
   try {
-    const ended = await Promise.race([work.then((result) => ({ result })), hangs]);
+    const ended = await Promise.race([work.then((result) => ({ result })), graceElapsed]);
     return ended === 'hangs' ? fallback() : ended.result;
   } finally {
     isFinished = true;

@@ -3,5 +3,5 @@
  * ms.
  */
 export function groupDigits(value: number | bigint): string {
-  return String(value).replace(/\d+/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ','));
+  return String(value).replace(/\d+/, (digits) => digits.replace(/\B(?=(\d{3})+$)/g, ','));
 }

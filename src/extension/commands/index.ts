@@ -1,4 +1,4 @@
-import type { RowVerb } from '../ids';
+import type { RowCommandName } from '../ids';
 import type { BackupSets } from '../services/backups/backupSets';
 import type { SetKeeper } from '../services/backups/setKeeper';
 import type { Extractions } from '../services/backups/extractions';
@@ -129,7 +129,7 @@ export interface CommandServices {
  */
 export function createCommands(services: CommandServices): {
   table: CommandTable;
-  rows: Readonly<Record<RowVerb, RowCommand>>;
+  rows: Readonly<Record<RowCommandName, RowCommand>>;
 } {
   const { log, notifier, requests, runner, transfers, pages, configurations, plans, drafts, guard } = services;
   const connection = contextConnection(services);

@@ -4,13 +4,13 @@ import { toBackupError } from '../../engine';
 import type { JetStreamVerbs } from '../api';
 import {
   commandId,
-  messagesVerbs,
-  recoveryRowVerbs,
+  messagesCommandNames,
+  recoveryRowCommandNames,
   titleCommandId,
-  titleVerbs,
-  type OperationVerb,
-  type RowVerb,
-  type Verb,
+  titleCommandNames,
+  type OperationCommandName,
+  type RowCommandName,
+  type ApiCommandName,
 } from '../ids';
 import { Disposables } from '../services/disposables';
 import type { Log } from '../ui/log';
@@ -32,65 +32,71 @@ interface AnyCommand {
  */
 export function registerCommands(
   table: CommandTable,
-  rows: Readonly<Record<RowVerb | OperationVerb, RowCommand>>,
+  rows: Readonly<Record<RowCommandName | OperationCommandName, RowCommand>>,
   ui: { log: Log; notifier: Notifier },
 ): Disposable {
   const registered = new Disposables();
-  for (const [verb, command] of Object.entries(table) as [Verb, AnyCommand][]) {
+  for (const [commandName, command] of Object.entries(table) as [ApiCommandName, AnyCommand][]) {
     const handler = (...args: unknown[]) => {
       const [first] = args;
-      if (isOptions(first)) return withOptions(verb, command, first, ui.log);
-      return runInteractively(verb, ui.notifier, () => command.prompt(selectionOf(args)));
+      if (isOptions(first)) return withOptions(commandName, command, first, ui.log);
+      return runInteractively(commandName, ui.notifier, () => command.prompt(selectionOf(args)));
     };
-    registered.add(commands.registerCommand(commandId(verb), handler));
+    registered.add(commands.registerCommand(commandId(commandName), handler));
   }
-  for (const verb of titleVerbs) {
-    const handler = () => runInteractively(verb, ui.notifier, () => table[verb].prompt(nothingSelected));
-    registered.add(commands.registerCommand(titleCommandId(verb), handler));
+  for (const commandName of titleCommandNames) {
+    const handler = () => runInteractively(commandName, ui.notifier, () => table[commandName].prompt(nothingSelected));
+    registered.add(commands.registerCommand(titleCommandId(commandName), handler));
   }
-  const commandsWithoutRow: readonly (RowVerb | OperationVerb)[] = [
-    ...recoveryRowVerbs,
-    ...messagesVerbs,
+  const commandsWithoutRow: readonly (RowCommandName | OperationCommandName)[] = [
+    ...recoveryRowCommandNames,
+    ...messagesCommandNames,
     'resolveOperation',
   ];
-  for (const [verb, run] of Object.entries(rows) as [RowVerb, RowCommand][]) {
+  for (const [commandName, run] of Object.entries(rows) as [RowCommandName, RowCommand][]) {
     const handler = (...args: unknown[]) =>
-      runInteractively(verb, ui.notifier, async () => {
+      runInteractively(commandName, ui.notifier, async () => {
         const selection = selectionOf(args);
-        if (selection !== nothingSelected || commandsWithoutRow.includes(verb)) await run(selection);
+        if (selection !== nothingSelected || commandsWithoutRow.includes(commandName)) await run(selection);
       });
-    registered.add(commands.registerCommand(commandId(verb), handler));
+    registered.add(commands.registerCommand(commandId(commandName), handler));
   }
   return registered;
 }
 
 /** Exposes the commands as functions for the extension's API. */
 export function createApi(table: CommandTable, log: Log): JetStreamVerbs {
-  const verbs = (Object.entries(table) as [Verb, AnyCommand][]).map(
-    ([verb, command]) => [verb, (options: object = {}) => withOptions(verb, command, options, log)] as const,
+  const apiEntries = (Object.entries(table) as [ApiCommandName, AnyCommand][]).map(
+    ([commandName, command]) =>
+      [commandName, (options: object = {}) => withOptions(commandName, command, options, log)] as const,
   );
-  return Object.fromEntries(verbs) as unknown as JetStreamVerbs;
+  return Object.fromEntries(apiEntries) as unknown as JetStreamVerbs;
 }
 
-async function withOptions(verb: Verb, command: AnyCommand, options: object, log: Log): Promise<unknown> {
+async function withOptions(
+  commandName: ApiCommandName,
+  command: AnyCommand,
+  options: object,
+  log: Log,
+): Promise<unknown> {
   try {
     return await command.run(options);
   } catch (thrown) {
     const error = toBackupError(thrown);
-    log.error(verb, error);
+    log.error(commandName, error);
     throw error;
   }
 }
 
 async function runInteractively(
-  verb: Verb | RowVerb,
+  commandName: ApiCommandName | RowCommandName,
   notifier: Notifier,
   run: () => Promise<unknown>,
 ): Promise<unknown> {
   try {
     return await withBackNavigation(run);
   } catch (error) {
-    notifier.error(verb, error);
+    notifier.error(commandName, error);
     return undefined;
   }
 }

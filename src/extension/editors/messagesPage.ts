@@ -1,5 +1,5 @@
 import { CodeLens, EventEmitter, languages, Range, type Disposable } from 'vscode';
-import { commandId, uriSchemes, type CommandTarget, type MessagesVerb } from '../ids';
+import { commandId, uriSchemes, type CommandTarget, type MessagesCommandName } from '../ids';
 import { Disposables } from '../services/disposables';
 import type { MessagePages, ShownMessages } from '../services/documents/messagePages';
 import { provideDocuments } from '../ui/documents';
@@ -54,7 +54,7 @@ function lensesOf(page: ShownMessages | undefined, lines: number): CodeLens[] {
   if (page === undefined) return [];
   const { query, form, page: found } = page;
   const target = new MessagesTarget(page.uri.toString());
-  const lens = (line: number, title: string, commandName: MessagesVerb) =>
+  const lens = (line: number, title: string, commandName: MessagesCommandName) =>
     new CodeLens(new Range(line, 0, line, 0), {
       ...{ title: escapeIcons(sanitizeLine(title)), command: commandId(commandName), arguments: [target] },
     });

@@ -78,9 +78,9 @@ function detailLines({ part, change, error, differences }: PlanEntry): string[] 
 
 function describeDeletion(part: PlanPart, { messages, exact, reason }: MessagesAtStake): string {
   const count = countOf(messages, 'message');
-  const what = exact ? count : t('about {0}', count);
-  if (part === 'update') return t('DELETES {0}: {1}', what, reason);
-  return part === 'updated' ? t('Deleted {0}: {1}', what, reason) : t('Would delete {0}: {1}', what, reason);
+  const countText = exact ? count : t('about {0}', count);
+  if (part === 'update') return t('DELETES {0}: {1}', countText, reason);
+  return part === 'updated' ? t('Deleted {0}: {1}', countText, reason) : t('Would delete {0}: {1}', countText, reason);
 }
 
 const validationLabels = {

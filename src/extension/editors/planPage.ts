@@ -1,6 +1,6 @@
 import { CodeLens, EventEmitter, languages, Range, workspace, type Disposable } from 'vscode';
 import { withUpdates, type ConfigurationPlan, type PlanAction } from '../../engine';
-import { commandId, uriSchemes, type CommandTarget, type RowVerb } from '../ids';
+import { commandId, uriSchemes, type CommandTarget, type RowCommandName } from '../ids';
 import { Disposables } from '../services/disposables';
 import { plannedText, hasDiffs } from '../services/documents/planDiffs';
 import type { PlanPage, PlanPages } from '../services/documents/planPages';
@@ -47,7 +47,7 @@ export function registerPlanPages(pages: PlanPages): Disposable {
 function lensesOf(page: PlanPage | undefined): CodeLens[] {
   if (page === undefined) return [];
   const target = new PlanTarget(page.uri.toString());
-  const lens = (line: number, title: string, commandName: RowVerb) =>
+  const lens = (line: number, title: string, commandName: RowCommandName) =>
     new CodeLens(new Range(line, 0, line, 0), { title, command: commandId(commandName), arguments: [target] });
   const differences = hasDiffs(page) ? [lens(summaryLine, t('Show Differences'), 'showPlanDifferences')] : [];
   if (page.state === 'applied') {

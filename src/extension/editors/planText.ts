@@ -188,8 +188,8 @@ function isDeleting({ change }: PlanEntry): boolean {
 function problemLines({ plan }: PlanPage, relative: (path: string) => string): string[] {
   if (plan.problems.length === 0) return [];
   const lines = plan.problems.map(({ file, message, line }) => {
-    const place = message.includes(file) ? '' : relative(file);
-    const where = [place, line === undefined ? '' : t('line {0}', line)].filter((each) => each !== '').join(', ');
+    const location = message.includes(file) ? '' : relative(file);
+    const where = [location, line === undefined ? '' : t('line {0}', line)].filter((each) => each !== '').join(', ');
     return `  ${where === '' ? '' : `${where}: `}${message}`;
   });
   return [t('Files that could not be used ({0})', lines.length), ...lines, ''];

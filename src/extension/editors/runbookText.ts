@@ -139,26 +139,28 @@ function formatNames(names: readonly string[]): string {
 export function lensTitle({ id, targets }: RunbookCommand): string {
   const [{ server = '' }] = targets as [RunbookTarget];
   const streams = targets.flatMap(({ stream }) => stream ?? []);
-  const what = streams.length === 1 ? streams.join('') : countOf(streams.length, 'Stream');
+  const streamsLabel = streams.length === 1 ? streams.join('') : countOf(streams.length, 'Stream');
   switch (id) {
     case 'restoreStream':
-      return t('Restore {0}…', what);
+      return t('Restore {0}…', streamsLabel);
     case 'backupStream':
-      return t('Back Up {0}', what);
+      return t('Back Up {0}', streamsLabel);
     case 'promoteMirror':
-      return t('Promote Mirror of {0}…', what);
+      return t('Promote Mirror of {0}…', streamsLabel);
     case 'extractToStore':
-      return t('Extract {0}…', what);
+      return t('Extract {0}…', streamsLabel);
     case 'removePeer':
-      return streams.length === 0 ? t('Remove {0} from the Cluster…', server) : t('Remove {0} from {1}…', server, what);
+      return streams.length === 0
+        ? t('Remove {0} from the Cluster…', server)
+        : t('Remove {0} from {1}…', server, streamsLabel);
     case 'acceptReset':
-      return t('Accept Reset of {0}…', what);
+      return t('Accept Reset of {0}…', streamsLabel);
     case 'addContext':
       return t('Add Context…');
     case 'chooseSystemContext':
       return t('Choose System Context…');
     case 'cleanUpRestore':
-      return t('Clean Up {0}…', what);
+      return t('Clean Up {0}…', streamsLabel);
     case 'compareWithLive':
       return t('Compare with Server…');
     case 'openBackupFolder':

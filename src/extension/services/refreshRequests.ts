@@ -12,8 +12,8 @@ export class RefreshRequests implements Disposable {
   private readonly emitter = new EventEmitter<RefreshRequest>();
   readonly onDidRequest: Event<RefreshRequest> = this.emitter.event;
 
-  request(what: RefreshRequest = {}): void {
-    this.emitter.fire(what);
+  request(refreshRequest: RefreshRequest = {}): void {
+    this.emitter.fire(refreshRequest);
   }
 
   dispose(): void {

@@ -21,8 +21,8 @@ export class Log implements Disposable {
   }
 
   /** Logs an error with its code and cause. The stack trace is included only for internal and unexpected errors. */
-  error(what: string, error: unknown): void {
-    this.channel.error(redact(`${escapeInvisible(what)}: ${describeError(error)}`));
+  error(summary: string, error: unknown): void {
+    this.channel.error(redact(`${escapeInvisible(summary)}: ${describeError(error)}`));
   }
 
   show(): void {

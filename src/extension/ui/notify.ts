@@ -27,9 +27,9 @@ export class Notifier {
    * Logs an error and shows it with the given actions, followed by *Edit Context* if a context caused it, *Add Context*
    * if the context is missing, and *Show Log*. A cancellation is not an error and shows nothing.
    */
-  error(what: string, error: unknown, ...actions: Action[]): void {
+  error(summary: string, error: unknown, ...actions: Action[]): void {
     if (isCancelled(error)) return;
-    this.log.error(what, error);
+    this.log.error(summary, error);
     const context = isBackupError(error) ? error.context : undefined;
     const edit = context === undefined ? [] : [editContext(context)];
     const add = isBackupError(error) && error.code === 'contextNotFound' ? [addContext] : [];

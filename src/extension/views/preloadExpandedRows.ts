@@ -7,13 +7,14 @@ import type { Row } from './row';
  * @returns Whether all rows are unchanged, with the same order and text.
  */
 export async function preloadExpandedRows(rows: readonly Row[], earlier: readonly Row[]): Promise<boolean> {
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   const byId = new Map(await mapYielding(earlier, (row) => [idOf(row), row] as const));
   let isSame = rows.length === earlier.length;
   for (const [index, row] of rows.entries()) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const before = byId.get(idOf(row));
-    isSame &&= before !== undefined && before === earlier[index] && row.words() === before.words();
+    isSame &&=
+      before !== undefined && before === earlier[index] && row.serializeAppearance() === before.serializeAppearance();
     if (before?.isLoaded !== true || before.isClosed) continue;
     const isSameBelow = await preloadExpandedRows(await row.children(), await before.children());
     isSame &&= isSameBelow;

@@ -20,7 +20,7 @@ export abstract class Row implements CommandTarget {
   selectedWith?: () => readonly Row[];
   private loaded: Promise<readonly Row[]> | undefined;
   /** The appearance that was last passed to VS Code. */
-  private drawn: string | undefined;
+  private lastRendered: string | undefined;
   /** The tooltip text and when it was created. VS Code keeps showing that text until the row is rendered again. */
   private shownTooltip: { text: string; at: number } | undefined;
   /** Whether the rendered appearance is out of date, which can happen through the passage of time alone. */
@@ -34,9 +34,9 @@ export abstract class Row implements CommandTarget {
   abstract item(): TreeItem;
 
   /** Returns the tree item for VS Code, and records it as the rendered appearance. */
-  draw(): TreeItem {
+  renderItem(): TreeItem {
     const item = this.item();
-    this.drawn = this.appearance(item);
+    this.lastRendered = this.appearance(item);
     this.isOutdated = false;
     this.shownTooltip = undefined;
     return item;
@@ -91,7 +91,7 @@ export abstract class Row implements CommandTarget {
     const before = this.appearance();
     update();
     const after = this.appearance();
-    this.isOutdated = this.drawn !== undefined && this.drawn !== after;
+    this.isOutdated = this.lastRendered !== undefined && this.lastRendered !== after;
     return after !== before || this.isTooltipOutdated;
   }
 
@@ -107,7 +107,7 @@ export abstract class Row implements CommandTarget {
   }
 
   /** Serializes the visible parts of the row and its tooltip. */
-  words(): string {
+  serializeAppearance(): string {
     return `${this.appearance()}\n${this.tooltip()?.value ?? ''}`;
   }
 

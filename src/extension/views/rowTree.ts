@@ -37,12 +37,12 @@ export function createRowView(
 export class RowTree implements TreeDataProvider<Row>, Disposable {
   private readonly changes = new EventEmitter<Row | undefined>();
   readonly onDidChangeTreeData: Event<Row | undefined> = this.changes.event;
-  private readonly turns = new EventLoopYielder();
-  private lastDrawn: Promise<unknown> = Promise.resolve();
+  private readonly yielder = new EventLoopYielder();
+  private lastRender: Promise<unknown> = Promise.resolve();
   private readonly reloadRunner = new CoalescingRunner();
   private pendingReloads: Promise<unknown> = Promise.resolve();
   /** The root rows that were last passed to VS Code. */
-  private drawn: readonly Row[] = [];
+  private renderedRows: readonly Row[] = [];
   /** The root rows to pass next, if they were loaded before VS Code requested them. */
   private ready: readonly Row[] | undefined;
   /** The rows that are selected in the view. */
@@ -69,7 +69,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   async reload(): Promise<void> {
     const run = this.reloadRunner.run(async () => {
       const rows = await this.readRoots();
-      if (await preloadExpandedRows(rows, this.ready ?? this.drawn)) return;
+      if (await preloadExpandedRows(rows, this.ready ?? this.renderedRows)) return;
       this.ready = rows;
       this.changes.fire(undefined);
     });
@@ -83,20 +83,20 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
    * the requests are processed sequentially and yield to the event loop.
    */
   getTreeItem(row: Row): Promise<TreeItem> {
-    const drawn = this.lastDrawn.then(async () => {
-      await this.turns.yieldIfDue();
+    const rendered = this.lastRender.then(async () => {
+      await this.yielder.yieldIfDue();
       row.selectedWith = this.selectedNow;
       return itemOf(row);
     });
-    this.lastDrawn = drawn.catch(() => undefined);
-    return drawn;
+    this.lastRender = rendered.catch(() => undefined);
+    return rendered;
   }
 
   async getChildren(row?: Row): Promise<Row[]> {
     if (row !== undefined) return [...(await row.children())];
     const rows = this.ready ?? (await this.readRoots());
     this.ready = undefined;
-    this.drawn = rows;
+    this.renderedRows = rows;
     return [...rows];
   }
 
@@ -124,7 +124,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
 }
 
 function itemOf(row: Row): TreeItem {
-  const item = row.draw();
+  const item = row.renderItem();
   if (typeof item.label === 'string') item.label = sanitizeName(item.label);
   if (typeof item.description === 'string') item.description = sanitizeLine(withLocalTimes(item.description));
   item.accessibilityInformation ??= { label: accessibleLabelOf(row, item) };
@@ -132,7 +132,7 @@ function itemOf(row: Row): TreeItem {
 }
 
 function accessibleLabelOf(row: Row, { label, description }: TreeItem): string {
-  const words = row.accessibleDetails().map((text) => text && sanitizeLine(text));
-  const parts = [typeof label === 'string' ? label : label?.label, ...words, description];
+  const detailTexts = row.accessibleDetails().map((text) => text && sanitizeLine(text));
+  const parts = [typeof label === 'string' ? label : label?.label, ...detailTexts, description];
   return parts.filter((part) => typeof part === 'string' && part !== '').join(', ');
 }

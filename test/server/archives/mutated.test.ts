@@ -3,12 +3,12 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { runCampaign } from '../../support/mutation/campaign';
 
 /** Time limit per server, in milliseconds. `npm run mutate` runs longer. */
-const enough = 5000;
+const timeLimitMs = 5000;
 
 describe('mutated archives of real servers @full', () => {
   for (const version of natsServerVersions) {
     it(`pass verification only if nats-server ${version} restores exactly the reported content`, async () => {
-      const { faults, whole } = await runCampaign({ version, seed: 1, count: 200, enough });
+      const { faults, whole } = await runCampaign({ version, seed: 1, count: 200, enough: timeLimitMs });
       assert.deepEqual(faults, []);
       assert.ok(whole > 0, 'at least one mutated archive must be intact');
     });

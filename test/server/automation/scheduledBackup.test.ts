@@ -21,8 +21,8 @@ describe('a scheduled backup', () => {
 
   const inNewWindow = () =>
     new ScheduledBackup({ context: 'test', hours: 6, directory: folder('sets'), data: true }, folder('state'));
-  const backUp = async (more: Partial<BackupRequest> = {}) =>
-    (await runBackup(backupRequest(plainSettings(server.url), folder('sets'), more))).result;
+  const backUp = async (overrides: Partial<BackupRequest> = {}) =>
+    (await runBackup(backupRequest(plainSettings(server.url), folder('sets'), overrides))).result;
 
   it('runs in only one of the windows that find it due', async () => {
     const reports = await Promise.all([1, 2, 3].map(() => inNewWindow().runIfDue(backUp, signal)));

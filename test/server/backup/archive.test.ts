@@ -28,19 +28,19 @@ function largeBody(size: number): Buffer {
   return Buffer.from(Uint8Array.from({ length: size }, (_, i) => (i % 7 < 4 ? 97 : Math.imul(i, 2654435761) >>> 24)));
 }
 
-async function add(jsm: JetStreamManager, name: string, more: Partial<StreamConfig> = {}): Promise<void> {
-  await jsm.streams.add({ name, subjects: [`${name}.>`], ...more });
+async function add(jsm: JetStreamManager, name: string, overrides: Partial<StreamConfig> = {}): Promise<void> {
+  await jsm.streams.add({ name, subjects: [`${name}.>`], ...overrides });
 }
 
 const streams: Record<string, CreateStream> = {
   EMPTY: (_, jsm) => add(jsm, 'EMPTY'),
   async HEADERS(nc, jsm) {
     await add(jsm, 'HEADERS');
-    const given = headers();
-    given.append('Kind', 'one');
-    given.append('Kind', 'two');
+    const messageHeaders = headers();
+    messageHeaders.append('Kind', 'one');
+    messageHeaders.append('Kind', 'two');
     const js = nc.jetstream();
-    for (let i = 0; i < 300; i++) await js.publish('HEADERS.x', i % 3 === 0 ? '' : 'body', { headers: given });
+    for (let i = 0; i < 300; i++) await js.publish('HEADERS.x', i % 3 === 0 ? '' : 'body', { headers: messageHeaders });
   },
   async DELETED(nc, jsm) {
     await add(jsm, 'DELETED');
@@ -107,8 +107,8 @@ const streams: Record<string, CreateStream> = {
         else if (message.seq % 10 === 1 && message.info.redeliveryCount === 1) message.nak(3600_000);
       }
     }
-    const again = await (await js.consumers.get('CONSUMERS', 'NEW')).fetch({ max_messages: 5 });
-    for await (const message of again) message.working();
+    const redelivered = await (await js.consumers.get('CONSUMERS', 'NEW')).fetch({ max_messages: 5 });
+    for await (const message of redelivered) message.working();
     await nc.flush();
   },
 };

@@ -29,9 +29,9 @@ eachServerTiered('backup folders', (server, version) => {
 
   const text = async (stream: string) => canonicalStreamConfig((await requestApi(`STREAM.INFO.${stream}`)).config);
 
-  async function addStream(name: string, more: object = {}): Promise<void> {
+  async function addStream(name: string, overrides: object = {}): Promise<void> {
     const jsm = await nc.jetstreamManager();
-    const { config } = await jsm.streams.add({ name, subjects: [`${name}.>`], ...more });
+    const { config } = await jsm.streams.add({ name, subjects: [`${name}.>`], ...overrides });
     assert.equal(config.name, name);
     await nc.jetstream().publish(`${name}.x`, 'body');
   }
@@ -44,7 +44,7 @@ eachServerTiered('backup folders', (server, version) => {
   /** Adds a stream backup written by the NATS CLI to a backup set, as a backup run would. */
   async function addToSet(set: BackupSetWriter, stream: string, from: string): Promise<void> {
     const [found] = (await inspectSource(from)).streams;
-    const folder = await set.makeStreamFolder(stream);
+    const folder = await set.createStreamFolder(stream);
     set.addDataFile(stream, writeBackupJson(folder, readFileSync(join(from, 'backup.json'), 'utf8')));
     const archive = openArchiveFile(folder);
     for await (const chunk of readChunks(found?.archivePath ?? '')) archive.write(chunk);

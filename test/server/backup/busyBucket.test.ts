@@ -58,8 +58,8 @@ describe('a V2 snapshot during which messages are overwritten', () => {
   const folder = useTempDir();
   let server: NatsServer;
   let nc: NatsConnection;
-  const request = (more: Partial<ConnectionSettings> = {}) =>
-    backupRequest({ ...plainSettings(server.url), readOnly: true, ...more }, folder('backups'));
+  const request = (overrides: Partial<ConnectionSettings> = {}) =>
+    backupRequest({ ...plainSettings(server.url), readOnly: true, ...overrides }, folder('backups'));
 
   beforeEach(async () => {
     const users = `[{ user: all, password: all }, { user: blind, password: blind, permissions: { publish: { deny: "$JS.API.STREAM.MSG.GET.>" } } }]`;
@@ -152,13 +152,13 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     const kv = await nc.jetstream().views.kv('B', { ttl: 3_600_000 });
     for (let id = 0; id < fillerCount; id += 1) await kv.put(`key.${id}`, 'value');
     const { config, state } = await (await nc.jetstreamManager()).streams.info('KV_B');
-    const taken = (firstSeq: bigint, messages: number) =>
+    const snapshotOf = (firstSeq: bigint, messages: number) =>
       ({ config, state, summary: { firstSeq, lastSeq: BigInt(fillerCount), messages } }) as never;
     const after = (ms: number) => ({ lastTime: new Date(Date.parse(state.first_ts) + ms).toISOString() }) as never;
-    assert.equal(wereExpiredOrConsumed(taken(3n, fillerCount - 2), after(3_600_001)), true);
-    assert.equal(wereExpiredOrConsumed(taken(3n, fillerCount - 2), after(2000)), false, 'nothing has expired yet');
+    assert.equal(wereExpiredOrConsumed(snapshotOf(3n, fillerCount - 2), after(3_600_001)), true);
+    assert.equal(wereExpiredOrConsumed(snapshotOf(3n, fillerCount - 2), after(2000)), false, 'nothing has expired yet');
     assert.equal(
-      wereExpiredOrConsumed(taken(3n, fillerCount - 3), after(3_600_001)),
+      wereExpiredOrConsumed(snapshotOf(3n, fillerCount - 3), after(3_600_001)),
       false,
       'a later message is also missing',
     );

@@ -39,8 +39,8 @@ eachServerTiered('a stream that changes between the listing and its snapshot', (
   for (const [how, beforeSnapshot] of Object.entries(changes)) {
     it(`is saved with configuration files that match the snapshot if it was ${how}`, async () => {
       const { directory = '' } = (await backUpWithPauses(request(), { beforeSnapshot })).result;
-      const undisturbed = (await runBackup(request())).result.directory ?? '';
-      assert.deepEqual(filesIn(join(directory, 'config')), filesIn(join(undisturbed, 'config')));
+      const baseline = (await runBackup(request())).result.directory ?? '';
+      assert.deepEqual(filesIn(join(directory, 'config')), filesIn(join(baseline, 'config')));
       assert.deepEqual([...(await readBackups(directory)).keys()], ['S']);
     });
   }

@@ -105,9 +105,9 @@ describe('comparison of a backup with the server state', () => {
         const info = await api.streamInfo('BIG');
         const { config } = info;
         const compare = (messages: number) => {
-          const taken = { summary: { ...summary, messages }, config, state: source.state ?? {} };
+          const snapshot = { summary: { ...summary, messages }, config, state: source.state ?? {} };
           return compareWithServer(server, api, { info, result: emptyResult('BIG'), missingConsumers: [] }, true, {
-            ...taken,
+            ...snapshot,
             chunks: 1,
             seconds: 1,
             files: [],

@@ -41,8 +41,8 @@ eachServerTiered('a backup that fails', (server, version) => {
   });
   afterEach(() => relay.cut());
 
-  const request = (more: Partial<BackupRequest> = {}) =>
-    backupRequest(plainSettings(relay.url), folder('backups'), { streams: ['BIG'], ...more });
+  const request = (overrides: Partial<BackupRequest> = {}) =>
+    backupRequest(plainSettings(relay.url), folder('backups'), { streams: ['BIG'], ...overrides });
   const assertNothingKept = (result: BackupResult) => {
     assert.equal(result.directory, undefined);
     assert.deepEqual(readdirSync(folder()), []);
@@ -136,10 +136,10 @@ eachServerTiered('a backup that fails', (server, version) => {
   });
 
   itOnce('reports a lost connection if the server is killed during the transfer', async () => {
-    await withNatsServer({ version }, async (doomed) => {
-      await createBigStream(doomed.url, { name: 'BIG', megabytes });
-      const link = await startRelay({ target: new URL(doomed.url).host, bytesPerSecond: relayBytesPerSecond });
-      void link.passed(bytesBeforeFault).then(() => doomed.signal('SIGKILL'));
+    await withNatsServer({ version }, async (serverToKill) => {
+      await createBigStream(serverToKill.url, { name: 'BIG', megabytes });
+      const link = await startRelay({ target: new URL(serverToKill.url).host, bytesPerSecond: relayBytesPerSecond });
+      void link.passed(bytesBeforeFault).then(() => serverToKill.signal('SIGKILL'));
       try {
         const { result } = await runBackup({ ...request(), settings: plainSettings(link.url) });
         assertFailed(result, 'BIG', 'connectionLost', /was lost in the middle/);

@@ -8,7 +8,7 @@ import { backupRequest, plainSettings, restoreRequest, workerFile } from '../../
 import { eventually } from '../../support/eventually';
 import { withNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
-import { whyNoSlowDisk, withSlowDisk, type SlowDisk } from '../../support/disk/slowDisk';
+import { findSlowDiskSkipReason, withSlowDisk, type SlowDisk } from '../../support/disk/slowDisk';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
@@ -35,7 +35,7 @@ describe('memory usage of a transfer @full', () => {
     it(`stays flat for ${megabytes} MiB on nats-server ${version}, even if the disk cannot keep up`, async () => {
       await withNatsServer({ version }, async (server) => {
         await createBigStream(server.url, { name: 'BIG', megabytes, messageSize: 512 * 1024, mixed: true });
-        const skipReason = await whyNoSlowDisk();
+        const skipReason = await findSlowDiskSkipReason();
         if (skipReason === undefined) {
           await withSlowDisk(megabytes + 256, (disk) => runRoundTrip(server, disk.folder, disk));
           return;
@@ -78,8 +78,8 @@ async function runRoundTrip(server: NatsServer, folder: string, disk?: SlowDisk)
 async function backUp(engine: EngineProcess, request: BackupRequest, disk: SlowDisk | undefined): Promise<string> {
   const written = new AbortController();
   const backup = engine.backup(request).finally(() => written.abort());
-  const slowness = disk === undefined ? Promise.resolve() : throttleDisk(engine, disk, written.signal);
-  const [{ streams, directory }] = await Promise.all([backup, slowness]);
+  const throttling = disk === undefined ? Promise.resolve() : throttleDisk(engine, disk, written.signal);
+  const [{ streams, directory }] = await Promise.all([backup, throttling]);
   assert.deepEqual(
     streams.map(({ name, outcome, verified, error }) => [name, outcome, verified, error?.message]),
     [['BIG', 'backedUp', true, undefined]],
@@ -107,10 +107,10 @@ async function throttleDisk(engine: EngineProcess, disk: SlowDisk, written: Abor
   await disk.stutter(written);
 }
 
-function assertFlat(engine: EngineProcess, what: string): void {
-  console.log(`    (${what}: ${engine.peak.toFixed(0)} MiB)`);
+function assertFlat(engine: EngineProcess, label: string): void {
+  console.log(`    (${label}: ${engine.peak.toFixed(0)} MiB)`);
   assert.ok(engine.peak > 0, 'no memory usage was measured');
-  assert.ok(engine.peak < maxMemoryMiB, `the ${what} used ${engine.peak.toFixed(0)} MiB of memory`);
+  assert.ok(engine.peak < maxMemoryMiB, `the ${label} used ${engine.peak.toFixed(0)} MiB of memory`);
   engine.resetPeak();
 }
 

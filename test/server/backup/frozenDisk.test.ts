@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BackupResult } from '../../../src/engine/results/runResults';
-import { whyNoSlowDisk, withSlowDisk, type SlowDisk } from '../../support/disk/slowDisk';
+import { findSlowDiskSkipReason, withSlowDisk, type SlowDisk } from '../../support/disk/slowDisk';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
@@ -27,7 +27,7 @@ describe('a backup to a frozen disk @full', () => {
   const servers: NatsServer[] = [];
 
   before(async function () {
-    const skipReason = await whyNoSlowDisk();
+    const skipReason = await findSlowDiskSkipReason();
     if (skipReason !== undefined) {
       assert.notEqual(process.env['CI'], 'true', skipReason);
       console.log(`    (not tested: ${skipReason})`);

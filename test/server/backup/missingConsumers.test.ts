@@ -95,7 +95,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
    * Restores 40 messages with a consumer that was created, and possibly used, after the snapshot. Returns the first
    * sequence that the consumer delivers.
    */
-  async function restoreWithLateConsumer(name: string, more: Partial<ConsumerConfig>, used: bigint) {
+  async function restoreWithLateConsumer(name: string, overrides: Partial<ConsumerConfig>, used: bigint) {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File });
       for (let id = 1; id <= 40; id += 1) await nc.jetstream().publish(`${name}.${id}`, `body ${id}`);
@@ -107,7 +107,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     const [planned] = plan.streams;
     assert.ok(planned?.upload);
     const place = { consumer: used, stream: 40n };
-    const config = { durable_name: 'LATER', ack_policy: 'explicit', ...more };
+    const config = { durable_name: 'LATER', ack_policy: 'explicit', ...overrides };
     const position = { delivered: place, ackFloor: place, ackPending: 0, redelivered: 0 };
     planned.expected.consumers = 1;
     planned.upload.source.missingConsumers = [{ name: 'LATER', config, position }];

@@ -27,7 +27,7 @@ import { eachServerTiered } from '../../support/servers/eachServer';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('the catalog of real backups', (server, version) => {
   const temp = useTempDir();
@@ -54,14 +54,16 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   }
   async function assess() {
     const request = { settings: plainSettings(server().url), backups: await readBackups(temp()) };
-    return (await finishRun(assessRecovery(request, never))).result;
+    return (await finishRun(assessRecovery(request, neverAborted))).result;
   }
   async function status() {
     const [stream] = (await assess()).streams;
     return [stream?.verdict, stream?.lastVerifiedBackup?.directory];
   }
   const remove = (removal: Removal, backUpFirst = true) =>
-    finishRun(removeFromStreams({ ...deleteRequest(server().url, 'ORDERS', temp()), removal, backUpFirst }, never));
+    finishRun(
+      removeFromStreams({ ...deleteRequest(server().url, 'ORDERS', temp()), removal, backUpFirst }, neverAborted),
+    );
   const replaceWith = async (source: string) =>
     await runReplace(await planReplace(server().url, 'ORDERS', { source, safetyFolder: temp() }));
 
@@ -143,18 +145,18 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     assert.match((await backUp()).resets?.[0]?.reason ?? '', /none of the 20 messages/);
   });
 
-  for (const how of ['a verification', 'a restore plan']) {
-    it(`remembers damage that ${how} found`, async () => {
+  for (const operation of ['a verification', 'a restore plan']) {
+    it(`remembers damage that ${operation} found`, async () => {
       await create(500);
       const [intact, damaged] = [await backUp(), await backUp()];
       const source = damaged.directory;
       flipBit(source, 'ORDERS');
       const verify = async () =>
-        (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, never))).result.whole;
-      if (how === 'a verification') assert.equal(await verify(), false);
+        (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, neverAborted))).result.whole;
+      if (operation === 'a verification') assert.equal(await verify(), false);
       else
         await finishRun(
-          planRestore(restoreRequest(plainSettings(server().url), source, { existing: 'replace' }), never),
+          planRestore(restoreRequest(plainSettings(server().url), source, { existing: 'replace' }), neverAborted),
         );
       assert.deepEqual(await status(), ['healthy', intact.directory]);
       assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 })), []);

@@ -10,7 +10,7 @@ import { hashFolder, readFixtures, storedFolderName, type StoredItem } from '../
 import { finishRun, workerFile } from '../../support/engine/engineRun';
 import { useFixtureCopy } from './fixtureCopy';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const fixtures = readFixtures();
 
 describe('release fixtures', () => {
@@ -56,7 +56,7 @@ for (const { folder, record } of fixtures) {
 
     for (const { title, kind, path, streams } of record.items.filter(({ kind }) => kind === 'set' || kind === 'tgz')) {
       it(`pass verification: ${title}`, async () => {
-        const { result } = await finishRun(verifyBackup({ source: copy(path), parallel: 1, workerFile }, never));
+        const { result } = await finishRun(verifyBackup({ source: copy(path), parallel: 1, workerFile }, neverAborted));
         assert.deepEqual([result.problems, result.notBackedUp, result.whole], [[], [], true]);
         // Verification labels a standalone archive with the escaped name from its file name.
         const names = result.archives.map(({ stream }) => (kind === 'tgz' ? decodeURIComponent(stream) : stream));

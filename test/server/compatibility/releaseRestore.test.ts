@@ -9,7 +9,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { useFixtureCopy } from './fixtureCopy';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 for (const { folder, record } of readFixtures()) {
   const { commit, serverVersion, items } = record;
@@ -41,9 +41,10 @@ for (const { folder, record } of readFixtures()) {
             if (item.kind === 'undo') await createChangedConfigurations(url, record, item);
             const settings = plainSettings(url);
             const request = { settings, source: copy(item.path), updateStreams: true, workerFile };
-            const { result: plan } = await finishRun(planConfiguration(request, never));
+            const { result: plan } = await finishRun(planConfiguration(request, neverAborted));
             const apply = { settings, confirmed: [], undoFolder: copy('newUndo') };
-            const { problems, failed, applied } = (await finishRun(applyConfiguration(apply, plan, never))).result;
+            const { problems, failed, applied } = (await finishRun(applyConfiguration(apply, plan, neverAborted)))
+              .result;
             assert.deepEqual([problems, failed], [[], []]);
             assert.deepEqual(
               applied.map(({ action }) => action),

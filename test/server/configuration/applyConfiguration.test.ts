@@ -15,7 +15,7 @@ import { eventually } from '../../support/eventually';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('applyConfiguration', (server, version) => {
   const temp = useTempDir();
@@ -27,18 +27,19 @@ eachServerTiered('applyConfiguration', (server, version) => {
     const config = JSON.parse(readFileSync(file(name), 'utf8')) as object;
     writeFileSync(file(name), JSON.stringify({ ...config, ...change }));
   };
-  const backUp = () => finishRun(backupConfiguration({ settings: settings(), directory: temp('config') }, never));
+  const backUp = () =>
+    finishRun(backupConfiguration({ settings: settings(), directory: temp('config') }, neverAborted));
   const plan = async (updateStreams = true): Promise<ConfigurationPlan> => {
     const request = { settings: settings(), source: temp('config'), updateStreams, workerFile };
-    return (await finishRun(planConfiguration(request, never))).result;
+    return (await finishRun(planConfiguration(request, neverAborted))).result;
   };
   const apply = async (
-    what: ConfigurationPlan,
+    configurationPlan: ConfigurationPlan,
     confirmed: string[] = [],
-    signal = never,
+    signal = neverAborted,
   ): Promise<RestoreConfigurationResult> => {
     const request = { settings: settings(), confirmed, undoFolder: temp('undo') };
-    return (await finishRun(applyConfiguration(request, what, signal))).result;
+    return (await finishRun(applyConfiguration(request, configurationPlan, signal))).result;
   };
   const failures = ({ failed }: RestoreConfigurationResult) =>
     failed.map(({ stream, consumer, error }) => [consumer ?? stream, error.code]);
@@ -84,7 +85,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     ]);
     assert.equal((await jsm((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait, 60_000_000_000);
     const undo = { settings: settings(), source: done.saved ?? '', updateStreams: true, workerFile };
-    const undone = await apply((await finishRun(planConfiguration(undo, never))).result);
+    const undone = await apply((await finishRun(planConfiguration(undo, neverAborted))).result);
     assert.equal(undone.applied.length, 1);
     assert.equal((await jsm((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait, 30_000_000_000);
   });
@@ -101,7 +102,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     edit('OTHER', { subjects: ['changed'] });
     const { saved = '' } = await apply(await plan());
     const undo = { settings: settings(), source: saved, updateStreams: true, workerFile };
-    const undone = await apply((await finishRun(planConfiguration(undo, never))).result);
+    const undone = await apply((await finishRun(planConfiguration(undo, neverAborted))).result);
     assert.deepEqual(
       undone.applied.map(({ stream }) => stream),
       ['OTHER'],

@@ -21,19 +21,23 @@ import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('changes between planning and applying', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const apply = async (plan: ConfigurationPlan, to = settings(), confirmed: string[] = []) =>
-    (await finishRun(applyConfiguration({ settings: to, confirmed, undoFolder: temp('undo') }, plan, never))).result;
-  const planFrom = async (source: string) =>
-    (await finishRun(planConfiguration({ settings: settings(), source, updateStreams: true, workerFile }, never)))
+    (await finishRun(applyConfiguration({ settings: to, confirmed, undoFolder: temp('undo') }, plan, neverAborted)))
       .result;
+  const planFrom = async (source: string) =>
+    (
+      await finishRun(
+        planConfiguration({ settings: settings(), source, updateStreams: true, workerFile }, neverAborted),
+      )
+    ).result;
   const exportAll = async () => {
     const request = { settings: settings(), directory: temp('config') };
-    await finishRun(backupConfiguration(request, never));
+    await finishRun(backupConfiguration(request, neverAborted));
     return temp('config');
   };
 
@@ -49,10 +53,10 @@ eachServerTiered('changes between planning and applying', (server, version) => {
     const sets = (await runBackup(backupRequest(settings(), temp('sets')))).result.directory ?? '';
     await deleteStream(server().url, 'ORDERS');
     const plan = await planFrom(folder);
-    const data = (await finishRun(planRestore(restoreRequest(settings(), sets), never))).result;
-    const elsewhere = plainSettings(other.url);
-    await assert.rejects(apply(plan, elsewhere), { code: 'changedMeanwhile' });
-    await assert.rejects(finishRun(uploadStreams(restoreRequest(elsewhere, sets), data, never)), {
+    const data = (await finishRun(planRestore(restoreRequest(settings(), sets), neverAborted))).result;
+    const otherSettings = plainSettings(other.url);
+    await assert.rejects(apply(plan, otherSettings), { code: 'changedMeanwhile' });
+    await assert.rejects(finishRun(uploadStreams(restoreRequest(otherSettings, sets), data, neverAborted)), {
       code: 'changedMeanwhile',
     });
     await withClient(other.url, async (_, jsm) => {
@@ -64,7 +68,7 @@ eachServerTiered('changes between planning and applying', (server, version) => {
   it('requires confirmation before deleting messages that arrived after planning', async () => {
     const change = { max_msgs: 1 };
     const request = { settings: settings(), streams: ['ORDERS'], change };
-    const plan = (await finishRun(planStreamChange(request, never))).result;
+    const plan = (await finishRun(planStreamChange(request, neverAborted))).result;
     assert.equal(plan.items[0]?.change.deletes, undefined);
     await withClient(server().url, async (nc) => {
       for (let number = 0; number < 3; number += 1) await nc.jetstream().publish('orders.new', '');
@@ -84,8 +88,8 @@ eachServerTiered('changes between planning and applying', (server, version) => {
   it('does not apply a file that was edited after planning', async () => {
     const file = join(await exportAll(), 'stream_ORDERS.json');
     const text = readFileSync(file, 'utf8');
-    const setDescription = (what: string) =>
-      writeFileSync(file, text.replace('"name"', `"description": ${JSON.stringify(what)},\n  "name"`));
+    const setDescription = (description: string) =>
+      writeFileSync(file, text.replace('"name"', `"description": ${JSON.stringify(description)},\n  "name"`));
     setDescription('as planned');
     const plan = await planFrom(file);
     assert.equal(plan.items[0]?.change.action, 'update');

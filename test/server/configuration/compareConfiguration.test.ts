@@ -21,7 +21,7 @@ import { natsCliOk } from '../../support/servers/natsCli';
 import { deleteStream, createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** Formats each pair as a string such as `ORDERS/NEW differs`. */
 function statesOf({ pairs }: { pairs: { compared: ComparedConfiguration<string> }[] }): string[] {
@@ -35,20 +35,24 @@ const everything = ['EVENTS', 'KV_settings', 'ORDERS', 'ORDERS/DISPATCH', 'ORDER
 eachServerTiered('configuration comparison', (server) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
-  const withLive = async (source: string, more: Partial<CompareConfigurationRequest> = {}): Promise<LiveComparison> =>
-    (await finishRun(compareConfiguration({ settings: settings(), source, workerFile, ...more }, never))).result;
+  const withLive = async (
+    source: string,
+    overrides: Partial<CompareConfigurationRequest> = {},
+  ): Promise<LiveComparison> =>
+    (await finishRun(compareConfiguration({ settings: settings(), source, workerFile, ...overrides }, neverAborted)))
+      .result;
   const backups = async (left: ComparedBackup, right: ComparedBackup): Promise<BackupComparison> =>
-    (await finishRun(compareBackups({ left, right, workerFile }, never))).result;
+    (await finishRun(compareBackups({ left, right, workerFile }, neverAborted))).result;
   const exported = async (): Promise<string> => {
     const request = { settings: settings(), directory: temp('config') };
-    const { result } = await finishRun(backupConfiguration(request, never));
+    const { result } = await finishRun(backupConfiguration(request, neverAborted));
     assert.deepEqual(result.failed, []);
     return temp('config');
   };
-  const edit = (file: string, what: RegExp, by: string) => {
+  const edit = (file: string, search: RegExp, by: string) => {
     const text = readFileSync(file, 'utf8');
-    assert.match(text, what);
-    writeFileSync(file, text.replace(what, by));
+    assert.match(text, search);
+    writeFileSync(file, text.replace(search, by));
   };
 
   beforeEach(() => createSampleStreams(server().url));
@@ -85,10 +89,10 @@ eachServerTiered('configuration comparison', (server) => {
     for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text);
     const { pairs } = await withLive(folder, { streams: ['ORDERS'] });
     assert.deepEqual(statesOf({ pairs }), ['ORDERS same', 'ORDERS/DISPATCH same', 'ORDERS/NEW onlyLive']);
-    const formed = pairs.flatMap(({ left, right, server: facts }) =>
+    const formatted = pairs.flatMap(({ left, right, server: facts }) =>
       left && right ? [formatToMatch(right.kind, right.config, readFileSync(left.file, 'utf8'), facts)] : [],
     );
-    assert.deepEqual(formed, Object.values(texts));
+    assert.deepEqual(formatted, Object.values(texts));
     await withClient(server().url, (_, jsm) => jsm.consumers.update('ORDERS', 'DISPATCH', { max_ack_pending: 7 }));
     const [, dispatch] = (await withLive(folder, { streams: ['ORDERS'] })).pairs;
     assert.deepEqual(dispatch?.compared.changes, [{ field: 'max_ack_pending', from: 1000, to: 7 }]);
@@ -168,9 +172,9 @@ eachServerTiered('configuration comparison', (server) => {
     );
     const others = everything.filter((name) => name !== 'EVENTS').map((name) => `${name} same`);
     assert.deepEqual(statesOf({ pairs }), others);
-    const whole = (await runBackup(backupRequest(settings(), temp(), { data: false }))).result.directory ?? '';
-    assert.deepEqual(statesOf(await backups({ source: whole }, { source: folder })), others);
-    assert.deepEqual(statesOf(await backups({ source: folder }, { source: whole })), others);
+    const accountSet = (await runBackup(backupRequest(settings(), temp(), { data: false }))).result.directory ?? '';
+    assert.deepEqual(statesOf(await backups({ source: accountSet }, { source: folder })), others);
+    assert.deepEqual(statesOf(await backups({ source: folder }, { source: accountSet })), others);
     writeFileSync(join(folder, 'stream_ORDERS_consumer_NEW.json'), '{');
     assert.deepEqual(
       statesOf(await withLive(folder)),
@@ -182,25 +186,28 @@ eachServerTiered('configuration comparison', (server) => {
   });
 
   it('compares backup sets with the server and with each other, within the streams that each set covers', async () => {
-    const whole = (await runBackup(backupRequest(settings(), temp(), { data: false }))).result.directory ?? '';
+    const accountSet = (await runBackup(backupRequest(settings(), temp(), { data: false }))).result.directory ?? '';
     const some =
       (await runBackup(backupRequest(settings(), temp('some'), { streams: ['EVENTS'] }))).result.directory ?? '';
     const folder = await exported();
     edit(join(folder, 'stream_EVENTS.json'), /"max_age": 0/, '"max_age": 3600000000000');
     assert.deepEqual(
-      statesOf(await withLive(whole)),
+      statesOf(await withLive(accountSet)),
       everything.map((name) => `${name} same`),
     );
     assert.deepEqual(statesOf(await withLive(some)), ['EVENTS same']);
-    assert.deepEqual(statesOf(await backups({ source: some }, { source: whole })), [
+    assert.deepEqual(statesOf(await backups({ source: some }, { source: accountSet })), [
       'EVENTS same',
       ...everything.slice(1).map((name) => `${name} notInLeft`),
     ]);
     await deleteStream(server().url, 'KV_settings');
     const later = (await runBackup(backupRequest(settings(), temp('later'), { data: false }))).result.directory ?? '';
-    const between = statesOf(await backups({ source: whole }, { source: later }));
+    const between = statesOf(await backups({ source: accountSet }, { source: later }));
     assert.ok(between.includes('KV_settings onlyLeft'), between.join());
-    const { pairs } = await backups({ source: whole, streams: ['EVENTS'] }, { source: folder, streams: ['EVENTS'] });
+    const { pairs } = await backups(
+      { source: accountSet, streams: ['EVENTS'] },
+      { source: folder, streams: ['EVENTS'] },
+    );
     assert.deepEqual(
       pairs.map(({ compared }) => compared),
       [

@@ -22,25 +22,31 @@ import { finishRun, plainSettings, workerFile } from '../../support/engine/engin
 import { deleteStream, createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('configuration backup and restore', (server) => {
   const settings = () => plainSettings(server().url);
   const backUp = async (
     directory: string,
-    more: Partial<BackupConfigurationRequest> = {},
+    overrides: Partial<BackupConfigurationRequest> = {},
   ): Promise<BackupConfigurationResult> =>
-    (await finishRun(backupConfiguration({ settings: settings(), directory, ...more }, never))).result;
+    (await finishRun(backupConfiguration({ settings: settings(), directory, ...overrides }, neverAborted))).result;
   const apply = async (plan: ConfigurationPlan, confirmed: string[] = []): Promise<RestoreConfigurationResult> => {
     const request = { settings: settings(), confirmed, undoFolder: undoFolderOf(temp(), 'test') };
-    return (await finishRun(applyConfiguration(request, plan, never))).result;
+    return (await finishRun(applyConfiguration(request, plan, neverAborted))).result;
   };
   const restore = async (
     source: string,
-    more: Partial<ConfigurationRequest> = {},
+    overrides: Partial<ConfigurationRequest> = {},
   ): Promise<RestoreConfigurationResult> => {
-    const request: ConfigurationRequest = { settings: settings(), source, updateStreams: false, workerFile, ...more };
-    return await apply((await finishRun(planConfiguration(request, never))).result);
+    const request: ConfigurationRequest = {
+      settings: settings(),
+      source,
+      updateStreams: false,
+      workerFile,
+      ...overrides,
+    };
+    return await apply((await finishRun(planConfiguration(request, neverAborted))).result);
   };
 
   const temp = useTempDir();
@@ -87,18 +93,18 @@ eachServerTiered('configuration backup and restore', (server) => {
     for (const [name, text] of Object.entries({ ...others, 'stream_EDITED.json': edited })) {
       writeFileSync(join(folder, name), text);
     }
-    const gone = ['stream_EDITED_consumer_c.json', 'stream_GONE.json', 'stream_GONE_consumer_c.json'];
+    const orphaned = ['stream_EDITED_consumer_c.json', 'stream_GONE.json', 'stream_GONE_consumer_c.json'];
     const reported = (await backUp(folder)).gone;
-    assert.deepEqual(namesOf(reported), gone);
+    assert.deepEqual(namesOf(reported), orphaned);
     assert.deepEqual((await backUp(folder, { streams: ['ORDERS'] })).gone, []);
     const before = readAll(folder);
     const removed = await backUp(folder, { removeGone: reported });
-    assert.deepEqual([removed.gone, removed.removed], [[], gone]);
+    assert.deepEqual([removed.gone, removed.removed], [[], orphaned]);
     const kept = readAll(removed.replaced ?? '');
-    for (const name of gone) assert.equal(kept[name], before[name]);
+    for (const name of orphaned) assert.equal(kept[name], before[name]);
     const left = readAll(folder);
     assert.deepEqual(
-      Object.keys(left).filter((name) => gone.includes(name)),
+      Object.keys(left).filter((name) => orphaned.includes(name)),
       [],
     );
     for (const [name, text] of Object.entries(others)) assert.equal(left[name], text);
@@ -117,9 +123,9 @@ eachServerTiered('configuration backup and restore', (server) => {
     await deleteStream(server().url, 'SINCE');
     const touched = join(folder, 'stream_TOUCHED.json');
     writeFileSync(touched, readFileSync(touched, 'utf8').replace('"max_msgs": -1', '"max_msgs": 77'));
-    const { removed, gone } = await backUp(folder, { removeGone: confirmed });
+    const { removed, gone: orphaned } = await backUp(folder, { removeGone: confirmed });
     assert.deepEqual(removed, ['stream_FIRST.json']);
-    assert.deepEqual(namesOf(gone), ['stream_SINCE.json', 'stream_TOUCHED.json']);
+    assert.deepEqual(namesOf(orphaned), ['stream_SINCE.json', 'stream_TOUCHED.json']);
   });
 
   it('keeps a copy of each file it overwrites and leaves unrelated files unchanged', async () => {
@@ -200,7 +206,7 @@ eachServerTiered('configuration backup and restore', (server) => {
   it('applies one change to several streams and reports each result separately', async () => {
     const change = { description: 'reviewed', metadata: null };
     const request = { settings: settings(), streams: ['ORDERS', 'EVENTS', 'NOT_THERE'], change };
-    const plan = (await finishRun(planStreamChange(request, never))).result;
+    const plan = (await finishRun(planStreamChange(request, neverAborted))).result;
     assert.deepEqual(
       plan.items.map(({ change: { stream, action, changes } }) => [stream, action, changes.map(({ field }) => field)]),
       [

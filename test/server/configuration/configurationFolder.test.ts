@@ -13,13 +13,13 @@ import { backupRequest, finishRun, plainSettings, runBackup } from '../../suppor
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('repeated backups into a configuration folder', (server) => {
   const temp = useTempDir();
-  const backUp = async (more: Partial<BackupConfigurationRequest> = {}): Promise<BackupConfigurationResult> => {
-    const request = { settings: plainSettings(server().url), directory: temp('config'), ...more };
-    return (await finishRun(backupConfiguration(request, never))).result;
+  const backUp = async (overrides: Partial<BackupConfigurationRequest> = {}): Promise<BackupConfigurationResult> => {
+    const request = { settings: plainSettings(server().url), directory: temp('config'), ...overrides };
+    return (await finishRun(backupConfiguration(request, neverAborted))).result;
   };
   const jsm = <T>(body: (jsm: JetStreamManager) => Promise<T>) =>
     withClient(server().url, (_, manager) => body(manager));

@@ -14,7 +14,7 @@ import { eachServerTiered } from '../../support/servers/eachServer';
 import { natsCliOk } from '../../support/servers/natsCli';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('configuration files written by a user or another tool', (server, version) => {
   const temp = useTempDir();
@@ -25,11 +25,11 @@ eachServerTiered('configuration files written by a user or another tool', (serve
   };
   const plan = async (): Promise<ConfigurationPlan> => {
     const request = { settings: settings(), source: temp('config'), updateStreams: true, workerFile };
-    return (await finishRun(planConfiguration(request, never))).result;
+    return (await finishRun(planConfiguration(request, neverAborted))).result;
   };
   const apply = async (planned: ConfigurationPlan): Promise<RestoreConfigurationResult> => {
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-    return (await finishRun(applyConfiguration(request, planned, never))).result;
+    return (await finishRun(applyConfiguration(request, planned, neverAborted))).result;
   };
   const actions = ({ items }: ConfigurationPlan) =>
     items.map(({ change }) => `${change.consumer ?? change.stream} ${change.action}`);
@@ -77,7 +77,7 @@ eachServerTiered('configuration files written by a user or another tool', (serve
     const streams = ['LIMITED', 'MIRROR', 'ORIGIN'];
     for (const source of ['', ...Object.keys(files)].map((name) => temp('config', name))) {
       const request = { settings: settings(), source, streams, workerFile };
-      const { pairs } = (await finishRun(compareConfiguration(request, never))).result;
+      const { pairs } = (await finishRun(compareConfiguration(request, neverAborted))).result;
       assert.ok(pairs.some(({ left, right }) => left !== undefined && right !== undefined));
       for (const { compared, left, right, server: facts } of pairs) {
         if (left === undefined || right === undefined) continue;

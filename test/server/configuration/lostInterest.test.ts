@@ -14,7 +14,7 @@ import { eventually } from '../../support/eventually';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** Each test starts with 10 messages, half on `S.a` and half on `S.b`. */
 eachServerTiered('consumer changes that delete messages from an interest stream', (server, version) => {
@@ -22,7 +22,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
   const settings = () => plainSettings(server().url);
   let api: JetStreamApi;
   before(async () => {
-    api = await JetStreamApi.open(await connectForRun(settings(), never));
+    api = await JetStreamApi.open(await connectForRun(settings(), neverAborted));
     // Keep one stream in the account, because a server can fail to create a stream right after the last one was
     // deleted.
     await api.createStream({ name: 'KEPT' });
@@ -33,10 +33,10 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
   });
 
   const stream = { name: 'S', subjects: ['S.*'], retention: 'interest' };
-  const consumer = (name: string, more: JsonObject = {}): ConsumerConfig => ({
+  const consumer = (name: string, overrides: JsonObject = {}): ConsumerConfig => ({
     durable_name: name,
     ack_policy: 'explicit',
-    ...more,
+    ...overrides,
   });
   const messages = async () => (await api.streamInfo('S')).state.messages;
 
@@ -56,7 +56,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     for (const each of consumers)
       writeFileSync(join(source, `stream_S_consumer_${each.durable_name}.json`), JSON.stringify(each));
     const request = { settings: settings(), source, updateStreams: true, workerFile };
-    return (await finishRun(planConfiguration(request, never))).result;
+    return (await finishRun(planConfiguration(request, neverAborted))).result;
   }
 
   const predictedDeletions = ({ items }: ConfigurationPlan) =>
@@ -66,7 +66,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
 
   async function apply(plan: ConfigurationPlan, ...confirmed: string[]): Promise<string[]> {
     const request = { settings: settings(), confirmed, undoFolder: temp('undo') };
-    const { failed } = (await finishRun(applyConfiguration(request, plan, never))).result;
+    const { failed } = (await finishRun(applyConfiguration(request, plan, neverAborted))).result;
     return failed.map(({ consumer: name, error }) => `${name} ${error.code}`);
   }
 
@@ -79,8 +79,8 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     } else assert.deepEqual(predictedDeletions(plan), []);
     assert.equal(await messages(), 10);
     assert.deepEqual(await apply(plan, 'S'), []);
-    const left = isAtLeast(version, 10) ? 5 : 10;
-    await eventually(async () => assert.equal(await messages(), left));
+    const remaining = isAtLeast(version, 10) ? 5 : 10;
+    await eventually(async () => assert.equal(await messages(), remaining));
   });
 
   it('counts messages once if two consumers drop the same subject', async function () {

@@ -13,7 +13,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { assertNonBlocking } from '../../support/vscode/threadLoad';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const streams = 2000;
 /** Every tenth stream has a durable consumer. */
 const consumers = streams / 10;
@@ -33,7 +33,7 @@ eachServer(`the configuration of ${streams} streams @full`, (server) => {
       });
     });
     const backUp = async () =>
-      (await finishRun(backupConfiguration({ settings, directory: temp('config') }, never))).result;
+      (await finishRun(backupConfiguration({ settings, directory: temp('config') }, neverAborted))).result;
     assert.deepEqual((await backUp()).written.length, streams + consumers);
     const bytes = digestOf(temp('config'));
     assert.deepEqual((await backUp()).written, []);
@@ -41,25 +41,25 @@ eachServer(`the configuration of ${streams} streams @full`, (server) => {
       await inParallel(numbers, 32, (number) => jsm.streams.delete(`S${number}`));
     });
     const request = { settings, source: temp('config'), updateStreams: false, workerFile };
-    const plan = (await finishRun(planConfiguration(request, never))).result;
+    const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
     assert.deepEqual(
       plan.items.filter(({ change }) => change.action !== 'create').map(({ change }) => change),
       [],
     );
-    const run = applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, never);
+    const run = applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, neverAborted);
     const { applied, failed } = (await finishRun(run)).result;
     assert.deepEqual(failed, []);
     assert.equal(applied.length, streams + consumers);
     assert.deepEqual((await backUp()).written, []);
     assert.equal(digestOf(temp('config')), bytes);
-    const again = (await finishRun(planConfiguration(request, never))).result;
+    const again = (await finishRun(planConfiguration(request, neverAborted))).result;
     assert.deepEqual(
       again.items.filter(({ change }) => change.action !== 'unchanged').map(({ change }) => change),
       [],
     );
     const changes = { ...request, updateStreams: true, overrides: { config: { description: 'reviewed' } } };
     const all = await assertNonBlocking('planning a change of each', () =>
-      finishRun(planConfiguration(changes, never)),
+      finishRun(planConfiguration(changes, neverAborted)),
     );
     assert.equal(all.result.items.filter(({ change }) => change.action === 'update').length, streams);
     assert.ok(all.result.asked.questions >= streams);

@@ -9,7 +9,7 @@ import { finishRun, plainSettings, workerFile } from '../../support/engine/engin
 import { useTempDir } from '../../support/disk/tempDir';
 import { eachServerTiered } from '../../support/servers/eachServer';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const accounts = `accounts {
   FEW: { jetstream: { max_consumers: 3 }, users: [{ user: FEW, password: "x" }] }
   MANY: { jetstream: enabled, users: [{ user: MANY, password: "x" }] }
@@ -28,11 +28,11 @@ eachServerTiered(
         writeFileSync(temp(`stream_S_consumer_C${number}.json`), JSON.stringify(consumer));
       }
       const request = { settings: settingsOf(user), source: temp(), updateStreams: false, workerFile };
-      return (await finishRun(planConfiguration(request, never))).result;
+      return (await finishRun(planConfiguration(request, neverAborted))).result;
     }
 
     it('counts consumers that clients created toward the limit', async () => {
-      const api = await JetStreamApi.open(await connectForRun(settingsOf('FEW'), never));
+      const api = await JetStreamApi.open(await connectForRun(settingsOf('FEW'), neverAborted));
       try {
         await api.createStream({ name: 'S', storage: 'memory' });
         // Before 2.10 this request can create only a durable consumer.
@@ -52,7 +52,7 @@ eachServerTiered(
       assert.equal(warned.length, isAtLeast(version, 15) ? 2 : 0);
       if (!isAtLeast(version, 15)) return;
       const request = { settings: settingsOf('MANY'), confirmed: [], undoFolder: temp('undo') };
-      const { failed } = (await finishRun(applyConfiguration(request, plan, never))).result;
+      const { failed } = (await finishRun(applyConfiguration(request, plan, neverAborted))).result;
       assert.equal(failed.length, warned.length);
       assert.match(failed[0]?.error.message ?? '', /10026/);
     });

@@ -14,7 +14,7 @@ import { waitTimeoutMs } from '../../support/waitTimeout';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const subjects = ['S.>'];
 /** Sequences that are deleted from the interior of the stream, which has 100 messages on 7 subjects. */
 const deleted = [3, 4, 50, 77];
@@ -23,7 +23,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
   const temp = useTempDir();
   let api: JetStreamApi;
   before(async () => {
-    api = await JetStreamApi.open(await connectForRun(plainSettings(server().url), never));
+    api = await JetStreamApi.open(await connectForRun(plainSettings(server().url), neverAborted));
   });
   after(() => api.connection.close());
   afterEach(async () => {
@@ -120,14 +120,14 @@ eachServerTiered('messagesAtStake', (server, version) => {
         await publish(7);
         // With file storage each new message evicts one old message. With memory storage it evicts all that exceed the
         // limit.
-        const left = storage === 'file' ? storedCount : 14;
-        assert.equal(await awaitStableCount(left), left);
+        const remaining = storage === 'file' ? storedCount : 14;
+        assert.equal(await awaitStableCount(remaining), remaining);
       });
 
       it('sends no request if the stream info is sufficient', async () => {
         await fill({ storage, max_msgs_per_subject: 500 });
         const info = await api.streamInfo('S');
-        const closed = await JetStreamApi.open(await connectForRun(plainSettings(server().url), never));
+        const closed = await JetStreamApi.open(await connectForRun(plainSettings(server().url), neverAborted));
         await closed.connection.close();
         const predict = (change: Partial<StreamConfig>) =>
           countMessagesAtRisk(closed, info, { ...info.config, ...change });
@@ -178,25 +178,25 @@ eachServerTiered('messagesAtStake', (server, version) => {
     if (isAtLeast(version, 12)) this.skip();
     const storeDirectory = temp('store');
     const config: StreamConfig = { name: 'S', subjects };
-    const messages = async (body: (own: JetStreamApi, url: string) => Promise<void>) =>
+    const messages = async (body: (serverApi: JetStreamApi, url: string) => Promise<void>) =>
       await withNatsServer({ version, storeDirectory }, async ({ url }) => {
-        const own = await JetStreamApi.open(await connectForRun(plainSettings(url), never));
+        const serverApi = await JetStreamApi.open(await connectForRun(plainSettings(url), neverAborted));
         try {
-          await body(own, url);
-          return (await own.streamInfo('S')).state.messages;
+          await body(serverApi, url);
+          return (await serverApi.streamInfo('S')).state.messages;
         } finally {
-          await own.connection.close();
+          await serverApi.connection.close();
         }
       });
-    const before = await messages(async (own, url) => {
-      await own.createStream(config);
+    const before = await messages(async (serverApi, url) => {
+      await serverApi.createStream(config);
       await withClient(url, async (nc) => {
         for (let id = 0; id < 20; id += 1) await nc.jetstream().publish(`S.${id % 2}`);
       });
       const limited = { ...config, max_msgs_per_subject: 3 };
-      const predicted = await countMessagesAtRisk(own, await own.streamInfo('S'), limited);
+      const predicted = await countMessagesAtRisk(serverApi, await serverApi.streamInfo('S'), limited);
       assert.equal(predicted?.messages, 14);
-      await own.updateStream(limited);
+      await serverApi.updateStream(limited);
     });
     assert.equal(before, 20);
     assert.equal(await messages(() => Promise.resolve()), 6);

@@ -14,7 +14,7 @@ import { eventually } from '../../support/eventually';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { natsServerVersions } from '../../support/servers/tools';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const version = natsServerVersions.at(-1) ?? '';
 
 describe(`configuration plans while one server of a nats-server ${version} cluster is down @full`, () => {
@@ -32,7 +32,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
   before(async () => {
     cluster = await startCluster({ version });
     const { servers } = cluster;
-    const first = await JetStreamApi.open(await connectForRun(plainSettings(cluster.url), never));
+    const first = await JetStreamApi.open(await connectForRun(plainSettings(cluster.url), neverAborted));
     const { cluster: home } = await first.createStream({ name: names.alone, subjects: ['alone'] });
     await eventually(() => first.createConsumer(names.alone, consumer('C')));
     const victim = home?.leader ?? '';
@@ -60,7 +60,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
       writeFileSync(temp('config', file), JSON.stringify({ ...config, description: 'changed' }));
     }
     servers[index]?.signal('SIGKILL');
-    api = await JetStreamApi.open(await connectForRun(settings, never));
+    api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
     await eventually(async () => {
       const { streams, missing } = await api.listStreams();
       assert.deepEqual(missing, [names.alone]);
@@ -93,23 +93,23 @@ describe(`configuration plans while one server of a nats-server ${version} clust
   }
 
   const backUp = async () =>
-    (await finishRun(backupConfiguration({ settings, directory: temp('config') }, never))).result;
+    (await finishRun(backupConfiguration({ settings, directory: temp('config') }, neverAborted))).result;
   const plan = async (): Promise<ConfigurationPlan> => {
     const request = { settings, source: temp('config'), updateStreams: true, workerFile };
-    return (await finishRun(planConfiguration(request, never))).result;
+    return (await finishRun(planConfiguration(request, neverAborted))).result;
   };
   const itemOf = (result: ConfigurationPlan, stream: string, durable?: string) =>
     result.items.find(({ change }) => change.stream === stream && change.consumer === durable)?.change;
 
   it('rejects unreachable streams and consumers with a cause and advice, and plans the rest', async () => {
     const result = await plan();
-    const refused: [name: string, stream: string, durable: string | undefined, text: RegExp][] = [
+    const rejected: [name: string, stream: string, durable: string | undefined, text: RegExp][] = [
       ['offline', names.alone, undefined, /^Stream ALONE: no server replied.*Start its servers, then try again/],
       ['consumer of an offline stream', names.alone, 'C', /^Stream ALONE: no server replied/],
       ['without leader', names.pair, undefined, /has no leader.* Start its other servers \(n\d/],
       ['consumer offline', names.three, names.lost, /^Consumer C\d+ of stream THREE: no server replied/],
     ];
-    for (const [what, stream, durable, text] of refused) {
+    for (const [what, stream, durable, text] of rejected) {
       const item = itemOf(result, stream, durable);
       assert.equal(item?.action, 'refused', what);
       assert.equal(item.error?.code, 'timeout');
@@ -123,7 +123,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
   it('applies the changes to the reachable streams and consumers', async () => {
     const result = await plan();
     const request = { settings, confirmed: [], undoFolder: temp('undo') };
-    const { applied, failed } = (await finishRun(applyConfiguration(request, result, never))).result;
+    const { applied, failed } = (await finishRun(applyConfiguration(request, result, neverAborted))).result;
     const appliedNames = applied.map(({ stream, consumer: durable }) => durable ?? stream);
     assert.ok(appliedNames.includes(names.three) && appliedNames.includes(names.found), appliedNames.join());
     assert.deepEqual(
@@ -136,7 +136,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
 
   it('plans a bulk change only for the reachable streams', async () => {
     const request = { settings, streams: [names.alone, names.pair, names.three], change: { max_msgs: 7 } };
-    const result = (await finishRun(planStreamChange(request, never))).result;
+    const result = (await finishRun(planStreamChange(request, neverAborted))).result;
     assert.deepEqual(
       result.items.map(({ change }) => [change.stream, change.action]),
       [

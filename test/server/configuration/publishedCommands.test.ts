@@ -30,7 +30,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
   );
 
   /** Asserts that the plan rejects the backup and that no stream is restored. */
-  async function assertRefused(backup: Parameters<typeof writeStreamFolder>[1], field: RegExp): Promise<void> {
+  async function assertRejected(backup: Parameters<typeof writeStreamFolder>[1], field: RegExp): Promise<void> {
     const source = await writeStreamFolder(folder('S'), backup);
     const { plan } = await runRestore(restoreRequest(plainSettings(server().url), source));
     assert.deepEqual(await streams(), ['ORIGIN', 'VICTIM']);
@@ -40,7 +40,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
 
   it('rejects a stream that republishes sourced messages to an API subject', async () => {
     const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: command } };
-    await assertRefused(
+    await assertRejected(
       { format, config },
       /Stream S: its republish\.dest would .*VICTIM, where messages run as commands/,
     );
@@ -49,7 +49,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
   it('rejects a push consumer that delivers to an API subject', async () => {
     const consumers = [{ name: 'C', config: push }];
     const config = { name: 'S', subjects: ['s'] };
-    await assertRefused({ format, config, subjects: ['s'], consumers }, /Consumer C of stream S: its deliver_subject/);
+    await assertRejected({ format, config, subjects: ['s'], consumers }, /Consumer C of stream S: its deliver_subject/);
   });
 
   it('rejects a push consumer whose messages could purge another stream', async () => {
@@ -58,9 +58,9 @@ eachServerTiered('backups that would make the server publish commands', (server,
     });
     const consumers = [{ name: 'C', config: { ...push, deliver_subject: 'victim' } }];
     const config = { name: 'S', subjects: ['s'] };
-    const why =
+    const reason =
       /Consumer C of stream S could delete all messages in stream VICTIM\. It publishes to victim, and VICTIM listens on that subject/;
-    await assertRefused({ format, config, subjects: ['s'], consumers }, why);
+    await assertRejected({ format, config, subjects: ['s'], consumers }, reason);
   });
 
   it('rejects a configuration file of a push consumer that delivers to an API subject', async () => {

@@ -12,7 +12,7 @@ import { waitTimeoutMs } from '../../support/waitTimeout';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const allFiles = ['stream_A.json', 'stream_A_consumer_C.json', 'stream_B.json'];
 
 /** Returns the reply that the engine receives, given the API subject without its prefix and the server's reply. */
@@ -24,9 +24,14 @@ const hideStreams: Rewrite = (subject, reply) =>
 eachServerTiered('a configuration backup with removeGone: true', (server) => {
   const temp = useTempDir();
   const files = (folder = temp('config')): string[] => readdirSync(folder).sort();
-  const backUp = async (more: Partial<BackupConfigurationRequest> = {}): Promise<BackupConfigurationResult> => {
-    const request = { settings: plainSettings(server().url), directory: temp('config'), removeGone: true, ...more };
-    return (await finishRun(backupConfiguration(request, never))).result;
+  const backUp = async (overrides: Partial<BackupConfigurationRequest> = {}): Promise<BackupConfigurationResult> => {
+    const request = {
+      settings: plainSettings(server().url),
+      directory: temp('config'),
+      removeGone: true,
+      ...overrides,
+    };
+    return (await finishRun(backupConfiguration(request, neverAborted))).result;
   };
   const backUpThrough = (rewrite: Rewrite): Promise<BackupConfigurationResult> =>
     withClient(server().url, async (nc) => {

@@ -20,7 +20,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 for (const version of natsServerVersions) {
   describe(`the server identity check of a plan on nats-server ${version}`, () => {
@@ -28,10 +28,12 @@ for (const version of natsServerVersions) {
     const planNew = async (settings: ConnectionSettings): Promise<ConfigurationPlan> => {
       const source = temp('stream_NEW.json');
       writeFileSync(source, JSON.stringify({ name: 'NEW', subjects: ['new'] }));
-      return (await finishRun(planConfiguration({ settings, source, updateStreams: true, workerFile }, never))).result;
+      return (await finishRun(planConfiguration({ settings, source, updateStreams: true, workerFile }, neverAborted)))
+        .result;
     };
     const apply = async (settings: ConnectionSettings, plan: ConfigurationPlan) =>
-      (await finishRun(applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, never))).result;
+      (await finishRun(applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, neverAborted)))
+        .result;
 
     it('accepts the same server after a restart and rejects another server at the same address', async () => {
       const storeDirectory = temp('store');
@@ -49,20 +51,24 @@ for (const version of natsServerVersions) {
         sets = (await runBackup(backupRequest(settings, temp('sets')))).result.directory ?? '';
         await deleteStream(url, 'LOST');
         plan = await planNew(settings);
-        data = (await finishRun(planRestore(restoreRequest(settings, sets, { streams: ['LOST'] }), never))).result;
+        data = (await finishRun(planRestore(restoreRequest(settings, sets, { streams: ['LOST'] }), neverAborted)))
+          .result;
       } finally {
         await planned.stop();
       }
       await withNatsServer({ version, port }, async () => {
         await addStreams('ORDERS');
-        const because = { code: 'changedMeanwhile', message: /ORDERS/ };
-        await assert.rejects(apply(settings, plan), because);
-        await assert.rejects(finishRun(uploadStreams(restoreRequest(settings, sets), data, never)), because);
+        const expectedError = { code: 'changedMeanwhile', message: /ORDERS/ };
+        await assert.rejects(apply(settings, plan), expectedError);
+        await assert.rejects(
+          finishRun(uploadStreams(restoreRequest(settings, sets), data, neverAborted)),
+          expectedError,
+        );
         assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), ['ORDERS']);
       });
       await withNatsServer({ version, port, storeDirectory }, async () => {
         assert.equal((await apply(settings, plan)).applied.length, 1);
-        const { streams } = (await finishRun(uploadStreams(restoreRequest(settings, sets), data, never))).result;
+        const { streams } = (await finishRun(uploadStreams(restoreRequest(settings, sets), data, neverAborted))).result;
         assert.deepEqual(
           streams.map(({ name, outcome }) => [name, outcome]),
           [['LOST', 'restored']],
@@ -74,7 +80,7 @@ for (const version of natsServerVersions) {
       const operator = createOperatorSetup();
       await withNatsServer({ version, config: operator.config }, async ({ url }) => {
         const settings = () => {
-          const { jwt, seed } = operator.makeUser('app');
+          const { jwt, seed } = operator.createUser('app');
           return { ...plainSettings(url), credentials: { jwt, seed } };
         };
         assert.equal((await apply(settings(), await planNew(settings()))).applied.length, 1);

@@ -17,7 +17,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 import { writeStreamFolder } from '../../support/streams/streamFolder';
 import { natsServerVersions } from '../../support/servers/tools';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const config = { name: 'S', subjects: ['s.*'] };
 /** A consumer configuration that crashes old servers. Editing a single number in a backup is enough to produce it. */
 const waiting = { durable_name: 'C', ack_policy: 'explicit', deliver_policy: 'all', max_waiting: 2 ** 53 };
@@ -76,7 +76,7 @@ eachServer('configurations that crash old servers', (server, version) => {
     writeFileSync(folder('config', 'stream_T.json'), JSON.stringify({ name: 'T', subjects: ['t'] }));
     writeFileSync(folder('config', 'stream_T_consumer_C.json'), JSON.stringify(waiting));
     const request = { settings: settings(), source: folder('config'), updateStreams: true, workerFile };
-    const { result } = await finishRun(planConfiguration(request, never));
+    const { result } = await finishRun(planConfiguration(request, neverAborted));
     const actions = result.items.map(({ change }) => [change.stream, change.kind, change.action]);
     assert.deepEqual(actions.sort(), [
       ['S', 'stream', outcome],

@@ -10,7 +10,7 @@ import { finishRun, plainSettings, workerFile } from '../../support/engine/engin
 import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const minute = 60_000_000_000;
 
 const config = `
@@ -31,13 +31,13 @@ eachServer(
     });
     const plan = async (
       files: Readonly<Record<string, object>>,
-      more: Partial<ConfigurationRequest> = {},
+      overrides: Partial<ConfigurationRequest> = {},
     ): Promise<ConfigurationPlan> => {
       rmSync(temp('config'), { recursive: true, force: true });
       mkdirSync(temp('config'));
       for (const [name, file] of Object.entries(files)) writeFileSync(temp('config', name), JSON.stringify(file));
-      const request = { settings: settings(), source: temp('config'), updateStreams: true, workerFile, ...more };
-      return (await finishRun(planConfiguration(request, never))).result;
+      const request = { settings: settings(), source: temp('config'), updateStreams: true, workerFile, ...overrides };
+      return (await finishRun(planConfiguration(request, neverAborted))).result;
     };
     const jsm = <T>(body: (jsm: JetStreamManager) => Promise<T>) =>
       withClient(server().url, (_, manager) => body(manager), { user: 'all', pass: 'all' });
@@ -68,9 +68,9 @@ eachServer(
         ['REFUSED', 'refused', 'server'],
         ['TAKEN', 'create', 'server'],
       ]);
-      const [refused] = planned.items;
+      const [rejected] = planned.items;
       assert.match(
-        refused?.change.error?.message ?? '',
+        rejected?.change.error?.message ?? '',
         /^nats-server 2\.\d+\.\d+ rejects stream REFUSED: .+\(\d+\)\. Correct its configuration\.$/,
       );
       assert.deepEqual(await jsm((manager) => manager.streams.names().next()), ['ORDERS']);
@@ -113,8 +113,11 @@ eachServer(
       const same = await plan({ 'stream_ORDERS.json': orders });
       assert.deepEqual([same.asked, await errors()], [{ questions: 0, unasked: [] }, before]);
       const files = { 'stream_ORDERS.json': { ...orders, max_msgs: 10 } };
-      const unasked = await plan(files, { askServer: false });
-      assert.deepEqual([summarize(unasked), await errors()], [[['ORDERS', 'update', 'unknown']], before]);
+      const withoutServerValidation = await plan(files, { askServer: false });
+      assert.deepEqual(
+        [summarize(withoutServerValidation), await errors()],
+        [[['ORDERS', 'update', 'unknown']], before],
+      );
       assert.equal((await plan(files)).asked.questions, 1);
       assert.equal(await errors(), before + 1);
     });
@@ -134,8 +137,8 @@ eachServer(
       const limited = { ...orders, name: 'SMALL', subjects: ['small.>'], max_msg_size: 100 };
       const mirror = { name: 'MIRROR', mirror: { name: 'SMALL' }, max_msg_size: 50 };
       await jsm((manager) => manager.streams.add(limited));
-      const refused = await plan({ 'stream_MIRROR.json': mirror });
-      assert.deepEqual(summarize(refused), [['MIRROR', 'refused', 'server']]);
+      const rejected = await plan({ 'stream_MIRROR.json': mirror });
+      assert.deepEqual(summarize(rejected), [['MIRROR', 'refused', 'server']]);
       const planned = await plan({
         'stream_SMALL.json': { ...limited, max_msg_size: 50 },
         'stream_MIRROR.json': mirror,

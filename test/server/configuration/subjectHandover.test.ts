@@ -10,7 +10,7 @@ import { finishRun, plainSettings, workerFile } from '../../support/engine/engin
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('moving subjects between streams or consumers', (server) => {
   const temp = useTempDir();
@@ -28,11 +28,11 @@ eachServerTiered('moving subjects between streams or consumers', (server) => {
       writeFileSync(temp('config', `stream_WORK_consumer_${config.durable_name}.json`), JSON.stringify(config));
     }
     const request = { settings: settings(), source: temp('config'), updateStreams, workerFile };
-    return (await finishRun(planConfiguration(request, never))).result;
+    return (await finishRun(planConfiguration(request, neverAborted))).result;
   };
   const apply = async (planned: ConfigurationPlan) => {
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-    return (await finishRun(applyConfiguration(request, planned, never))).result;
+    return (await finishRun(applyConfiguration(request, planned, neverAborted))).result;
   };
   const actions = ({ items }: ConfigurationPlan) => items.map(({ change }) => [change.stream, change.action]);
 
@@ -43,17 +43,17 @@ eachServerTiered('moving subjects between streams or consumers', (server) => {
       { name: 'A_TAKES', subjects: ['given'] },
     ];
     const left = await plan(desired, false);
-    const refused = [
+    const rejected = [
       ['GIVES', 'differs'],
       ['A_TAKES', 'refused'],
     ];
-    assert.deepEqual(actions(left), refused);
+    assert.deepEqual(actions(left), rejected);
     const updating = withUpdates(left, true);
     assert.deepEqual(actions(updating), [
       ['GIVES', 'update'],
       ['A_TAKES', 'create'],
     ]);
-    assert.deepEqual(actions(withUpdates(await plan(desired, true), false)), refused);
+    assert.deepEqual(actions(withUpdates(await plan(desired, true), false)), rejected);
     const { applied, failed } = await apply(updating);
     assert.deepEqual([applied.length, failed], [2, []]);
   });

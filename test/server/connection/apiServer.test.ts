@@ -22,7 +22,7 @@ import { startNatsServer, type NatsServer } from '../../support/servers/natsServ
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const [old, hubVersion, newest] = ['2.9.10', '2.14.9', '2.15.2'];
 
 if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(version))) {
@@ -50,10 +50,10 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       hub = await startCluster({ version: hubVersion, domain: 'hub', config });
       address = /leafnode connections on (\S+)/.exec(hub.servers[0]?.log() ?? '')?.[1] ?? '';
       const [newestUrl, oldUrl] = [await startLeaf(newest, 'newest', 'server_name: lone'), await startLeaf(old, 'old')];
-      const through = (url: string, domain: string) => ({ ...plainSettings(url), apiPrefix: `$JS.${domain}.API` });
-      newestByHub = through(hub.url, 'newest');
-      hubByNewest = through(newestUrl, 'hub');
-      hubByOld = through(oldUrl, 'hub');
+      const settingsVia = (url: string, domain: string) => ({ ...plainSettings(url), apiPrefix: `$JS.${domain}.API` });
+      newestByHub = settingsVia(hub.url, 'newest');
+      hubByNewest = settingsVia(newestUrl, 'hub');
+      hubByOld = settingsVia(oldUrl, 'hub');
       for (const { servers, apiPrefix } of [newestByHub, hubByNewest, hubByOld]) {
         const requestInfo = () => withClient(`nats://${servers[0]}`, (nc) => nc.request(`${apiPrefix}.INFO`));
         await eventually(requestInfo);
@@ -82,18 +82,18 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
 
     it(`backs up with the features of ${newest} through ${hubVersion}, and restores only to the newer server`, async () => {
       const { set, ...found } = await backUp(newestByHub);
-      const whole = ['backedUp', 'v2', true];
+      const expected = ['backedUp', 'v2', true];
       assert.deepEqual(found, {
         streams: [
-          ['LEAF-file', ...whole],
-          ['LEAF-memory', ...whole],
+          ['LEAF-file', ...expected],
+          ['LEAF-memory', ...expected],
         ],
         version: newest,
       });
 
-      const refused = (await finishRun(planRestore(restoreRequest(hubByNewest, set), never))).result;
-      assert.equal(refused.streams.length, 2);
-      for (const { action, error } of refused.streams) {
+      const rejected = (await finishRun(planRestore(restoreRequest(hubByNewest, set), neverAborted))).result;
+      assert.equal(rejected.streams.length, 2);
+      for (const { action, error } of rejected.streams) {
         assert.deepEqual([action, error?.code], ['refused', 'notSupported']);
         assert.match(error?.message ?? '', new RegExp(`nats-server ${hubVersion} cannot read`));
       }
@@ -129,7 +129,7 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       writeFileSync(source, JSON.stringify({ name: 'NEW', num_replicas: 3, compression: 's2' }));
       const planFor = async (settings: ConnectionSettings) => {
         const request = { settings, source, updateStreams: true, workerFile };
-        const { serverVersion, items } = (await finishRun(planConfiguration(request, never))).result;
+        const { serverVersion, items } = (await finishRun(planConfiguration(request, neverAborted))).result;
         const { action, error, changes } = items[0]?.change ?? {};
         const rejectedFields = changes?.flatMap(({ field, reason }) => (reason === undefined ? [] : [field]));
         return [serverVersion, action, error?.message, rejectedFields];
@@ -148,13 +148,13 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       const source = temp('stream_NEW.json');
       writeFileSync(source, JSON.stringify({ name: 'NEW' }));
       const request = { settings: newestByHub, source, updateStreams: true, workerFile };
-      const plan = (await finishRun(planConfiguration(request, never))).result;
+      const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
       await leaves[0]?.stop();
       const other = await startLeaf(newest, 'newest');
       await eventually(() => withClient(hub.url, (nc) => nc.request('$JS.newest.API.INFO')));
       await withClient(other, (_, jsm) => jsm.streams.add({ name: 'LEAF-file' }));
       const apply = { settings: newestByHub, confirmed: [], undoFolder: temp('undo') };
-      await assert.rejects(finishRun(applyConfiguration(apply, plan, never)), { code: 'changedMeanwhile' });
+      await assert.rejects(finishRun(applyConfiguration(apply, plan, neverAborted)), { code: 'changedMeanwhile' });
     });
   });
 }

@@ -119,7 +119,7 @@ describe("a server's certificate", () => {
     });
   }
 
-  const refused: [title: string, certificate: Certificate, host: string, message: RegExp][] = [
+  const rejected: [title: string, certificate: Certificate, host: string, message: RegExp][] = [
     [
       'is for a host name but the client connects by IP address',
       createCertificate('server', { issuer: authority, names: ['localhost'] }),
@@ -145,7 +145,7 @@ describe("a server's certificate", () => {
       /certificate is not trusted\. Set "ca"/,
     ],
   ];
-  for (const [title, certificate, host, message] of refused) {
+  for (const [title, certificate, host, message] of rejected) {
     for (const first of [false, true]) {
       it(`is rejected if it ${title}${first ? ', TLS first' : ''}`, async () => {
         const config = tlsBlock(certificate, first ? ', handshake_first: true' : '');
@@ -170,8 +170,8 @@ describe('a context without TLS settings', () => {
     const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
     const config = `${tlsBlock(certificate)}\nallow_non_tls: true`;
     const { port } = await start(newest, config);
-    const theirs = await natsCli(['--server', `nats://127.0.0.1:${port}`, 'stream', 'list', '--names']);
-    assert.equal(theirs.code, 0, theirs.stderr);
+    const cliResult = await natsCli(['--server', `nats://127.0.0.1:${port}`, 'stream', 'list', '--names']);
+    assert.equal(cliResult.code, 0, cliResult.stderr);
     const connection = await connect({ ...settingsOf(`127.0.0.1:${port}`), credentials: {} });
     await connection.close();
   });

@@ -12,7 +12,7 @@ import { natsCli, natsCliOk } from '../../support/servers/natsCli';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { createOperatorSetup } from '../../support/servers/operator';
 import { natsServerVersions } from '../../support/servers/tools';
-import { fullTierUnlessNewest } from '../../support/tiers';
+import { tierSuffixFor } from '../../support/tiers';
 
 /** Folder for the seeds, credentials and certificates of this test run. */
 const folder = mkdtempSync(join(tmpdir(), 'credentials-'));
@@ -41,10 +41,10 @@ interface Kind {
 }
 
 const operator = createOperatorSetup();
-const user = operator.makeUser('anna');
-const bearer = operator.makeUser('bearer', { bearer: true });
-const stranger = createOperatorSetup().makeUser('stranger');
-const expired = operator.makeUser('expired', { expires: Math.floor(Date.now() / 1000) - 60 });
+const user = operator.createUser('anna');
+const bearer = operator.createUser('bearer', { bearer: true });
+const untrustedUser = createOperatorSetup().createUser('stranger');
+const expired = operator.createUser('expired', { expires: Math.floor(Date.now() / 1000) - 60 });
 const pair = createUser();
 const otherPair = createUser();
 const seedOf = (keys: KeyPair) => new TextDecoder().decode(keys.getSeed());
@@ -57,7 +57,7 @@ const client = createCertificate('client', { issuer: authority, names: ['anna.ex
 const strayClient = createCertificate('client', { issuer: stray });
 const files = {
   creds: writeSecretFile('anna.creds', user.creds),
-  strangerCreds: writeSecretFile('stranger.creds', stranger.creds),
+  strangerCreds: writeSecretFile('stranger.creds', untrustedUser.creds),
   expiredCreds: writeSecretFile('expired.creds', expired.creds),
   nkey: writeSecretFile('anna.nk', seedOf(pair)),
   otherNkey: writeSecretFile('other.nk', seedOf(otherPair)),
@@ -126,7 +126,7 @@ const kinds: Kind[] = [
     title: 'JWT and seed',
     config: operator.config,
     good: { url: 'HOST', user_jwt: user.jwt, user_seed: user.seed },
-    bad: { url: 'HOST', user_jwt: user.jwt, user_seed: stranger.seed },
+    bad: { url: 'HOST', user_jwt: user.jwt, user_seed: untrustedUser.seed },
     flags: ['--jwt', user.jwt, '--seed', user.seed],
   },
   {
@@ -175,7 +175,7 @@ const tlsFirst: Kind = {
 for (const version of natsServerVersions) {
   const all = version.startsWith('2.9.') ? kinds : [...kinds, tlsFirst];
   for (const kind of all)
-    describe(`${kind.title}, required by nats-server ${version}${fullTierUnlessNewest(version)}`, () =>
+    describe(`${kind.title}, required by nats-server ${version}${tierSuffixFor(version)}`, () =>
       testCredential(kind, version));
 }
 
@@ -212,7 +212,7 @@ function testCredential(kind: Kind, version: string): void {
   });
 
   it('is rejected if it is wrong, without revealing secrets', async () => {
-    const secrets = [user.seed, stranger.seed, 't0ken', 'p:w@/%', user.jwt];
+    const secrets = [user.seed, untrustedUser.seed, 't0ken', 'p:w@/%', user.jwt];
     await assert.rejects(connected('wrong', filled(kind.bad)), (error: Error & { code?: string }) => {
       assert.equal(error.code, kind.code ?? 'unauthorized', error.message);
       assert.ok(error.message.startsWith(`Context "wrong": cannot connect to ${hostPort()}: `), error.message);

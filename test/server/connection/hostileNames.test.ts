@@ -23,7 +23,7 @@ import { hasArchiveV2 } from '../../support/servers/tools';
  * third.
  */
 const commands = 'B 0\r\n\r\nPUB $JS.API.STREAM.DELETE.VICTIM 0\r\n\r\nPUB c';
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('an invalid or malicious name', (server, version) => {
   const folder = useTempDir();
@@ -31,7 +31,7 @@ eachServerTiered('an invalid or malicious name', (server, version) => {
   const settings = () => plainSettings(server().url);
   const restored = (source: string) => runRestore(restoreRequest(settings(), source));
   const verified = async (source: string) =>
-    (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, never))).result;
+    (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, neverAborted))).result;
 
   beforeEach(() =>
     withClient(server().url, async (_, jsm) => {
@@ -42,7 +42,7 @@ eachServerTiered('an invalid or malicious name', (server, version) => {
 
   const streams = () => withClient(server().url, async (_, jsm) => (await jsm.streams.names().next()).sort());
 
-  function assertRefused({ streams: [planned] }: RestorePlan): void {
+  function assertRejected({ streams: [planned] }: RestorePlan): void {
     assert.equal(planned?.action, 'refused');
     assert.match(planned.error?.message ?? '', /has the stream name .*, which is invalid because it contains/);
   }
@@ -52,7 +52,7 @@ eachServerTiered('an invalid or malicious name', (server, version) => {
       const source = await writeStreamFolder(folder('S'), { format, config: { name, subjects: ['s'] } });
       const { plan } = await restored(source);
       assert.deepEqual(await streams(), ['VICTIM']);
-      assertRefused(plan);
+      assertRejected(plan);
       assert.equal((await verified(source)).whole, false);
     });
   }

@@ -12,7 +12,7 @@ import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 const api = 'service: "$JS.API.>", response_type: stream';
 const importsApi = '{ service: { account: OWNER, subject: "$JS.API.>" }, to: "owners.API.>" }';
@@ -101,12 +101,13 @@ eachServerTiered(
       const { streams, directory = '' } = await backUp('WITH_ALL', 'BIG');
       assert.equal(streams[0]?.outcome, 'backedUp', streams[0]?.error?.message);
       await withClient(server().url, (_, jsm) => jsm.streams.delete('BIG'), { user: 'OWNER', pass: 'p' });
-      const plan = finishRun(planRestore(restoreRequest(as('WITH_ALL'), directory), never));
+      const plan = finishRun(planRestore(restoreRequest(as('WITH_ALL'), directory), neverAborted));
       await assert.rejects(plan, {
         code: 'notSupported',
         message: /do not support restores through an imported API.*owns the streams/,
       });
-      const own = (await finishRun(planRestore(restoreRequest(as('OWNER', 'own.API'), directory), never))).result;
+      const own = (await finishRun(planRestore(restoreRequest(as('OWNER', 'own.API'), directory), neverAborted)))
+        .result;
       assert.equal(own.streams[0]?.action, 'restore');
     });
   },

@@ -8,7 +8,7 @@ import { parseSubject } from '../../../src/engine/nats/connection/subject';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import type { NatsServer } from '../../support/servers/natsServer';
 
-const what = 'Listing streams of context "test"';
+const operation = 'Listing streams of context "test"';
 
 function settingsOf(server: NatsServer, rest: Partial<ConnectionSettings> = {}): ConnectionSettings {
   return {
@@ -37,7 +37,7 @@ async function withConnection(
 async function failureOf(connection: ServerConnection, subject: string, timeout = 2000): Promise<object> {
   return connection.request(parseSubject(subject), '', timeout).then(
     () => assert.fail('the request unexpectedly succeeded'),
-    (error: unknown) => toNatsError(error, what, connection.lost),
+    (error: unknown) => toNatsError(error, operation, connection.lost),
   );
 }
 
@@ -84,16 +84,16 @@ eachServerTiered(
   'a request by a user with limited permissions',
   (server) => {
     const credentials = { user: 'reader', password: 'x' };
-    const own = () => settingsOf(server(), { credentials, inboxPrefix: '_INBOX_reader' });
+    const ownInboxSettings = () => settingsOf(server(), { credentials, inboxPrefix: '_INBOX_reader' });
 
     it("succeeds on a permitted subject with the context's inbox prefix", async () => {
-      await withConnection(own(), async (connection) => {
-        readReply(await connection.request(connection.apiSubject('INFO')), what);
+      await withConnection(ownInboxSettings(), async (connection) => {
+        readReply(await connection.request(connection.apiSubject('INFO')), operation);
       });
     });
 
     it('names the subject if publishing is denied', async () => {
-      await withConnection(own(), async (connection) => {
+      await withConnection(ownInboxSettings(), async (connection) => {
         const error = (await failureOf(connection, '$JS.API.STREAM.CREATE.X')) as Error & { code: string };
         assert.equal(error.code, 'permissionDenied');
         assert.match(error.message, /no permission for publish on "\$JS\.API\.STREAM\.CREATE\.X"/);
@@ -111,7 +111,7 @@ eachServerTiered(
     it('emits a status event for a denied publish, which has no reply', async () => {
       const { promise, resolve } = withResolvers<ConnectionStatus>();
       await withConnection(
-        own(),
+        ownInboxSettings(),
         async (connection) => {
           connection.publish(parseSubject('$JS.SNAPSHOT.ACK.X.1'));
           const status = await promise;
@@ -124,7 +124,7 @@ eachServerTiered(
     });
 
     it('times out if a subscriber does not reply', async () => {
-      await withConnection(own(), async (connection) => {
+      await withConnection(ownInboxSettings(), async (connection) => {
         connection.subscribe(parseSubject('slow'), () => undefined);
         await connection.flush();
         assert.equal(((await failureOf(connection, 'slow', 50)) as { code: string }).code, 'timeout');
@@ -142,7 +142,7 @@ eachServerTiered('a request on a lost connection', (server) => {
     const failure = rawErrorOfPendingRequest(connection);
     await server().stop();
     await connection.closed;
-    const error = toNatsError(await failure, what, connection.lost);
+    const error = toNatsError(await failure, operation, connection.lost);
     assert.equal(error.code, 'connectionLost');
     assert.match(error.message, /^Listing streams of context "test": the connection to .* was lost/);
     assert.equal(((await failureOf(connection, '$JS.API.INFO')) as { code: string }).code, 'connectionLost');

@@ -16,7 +16,7 @@ import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams, readStream, withClient, type ReadStream } from '../../support/streams/sampleStreams';
 import { writeStreamFolder } from '../../support/streams/streamFolder';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const streams = ['EVENTS', 'KV_settings', 'LIMITED', 'ORDERS'];
 
 /**
@@ -27,7 +27,7 @@ const confirm = 'stopped';
 
 async function intoStore(request: Omit<ExtractToStoreRequest, 'account' | 'parallel' | 'workerFile'>) {
   const full = { account: '$G', parallel: 2, workerFile, confirm, ...request };
-  return (await finishRun(extractToStore(full, never))).result;
+  return (await finishRun(extractToStore(full, neverAborted))).result;
 }
 
 function matchesError(code: ErrorCode, text: RegExp) {
@@ -98,7 +98,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
 
     it('accepts an exported file extracted with "tar xzf", and the file also verifies as a backup', async () => {
       const request = { source, target: temp('files'), parallel: 2, workerFile };
-      const { files } = (await finishRun(exportTgz(request, never))).result;
+      const { files } = (await finishRun(exportTgz(request, neverAborted))).result;
       assert.deepEqual(
         [...files].sort(),
         streams.map((name) => temp('files', `stream_${name}.tgz`)),
@@ -109,13 +109,13 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
         execFileSync('tar', ['xzf', temp('files', `stream_${name}.tgz`), '-C', folder]);
       }
       await assertLoaded(temp('extracted'));
-      const verified = await finishRun(verifyBackup({ source: temp('files'), parallel: 2, workerFile }, never));
+      const verified = await finishRun(verifyBackup({ source: temp('files'), parallel: 2, workerFile }, neverAborted));
       assert.deepEqual(
         verified.result.archives.flatMap(({ problems }) => problems),
         [],
       );
       assert.equal(verified.result.archives.length, streams.length);
-      const second = (await finishRun(exportTgz({ ...request, streams: ['ORDERS'] }, never))).result;
+      const second = (await finishRun(exportTgz({ ...request, streams: ['ORDERS'] }, neverAborted))).result;
       assert.match(second.streams[0]?.error?.message ?? '', /stream_ORDERS\.tgz already exists/);
     });
 

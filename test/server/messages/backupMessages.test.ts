@@ -21,7 +21,7 @@ import { eachServerTiered } from '../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /**
  * Creates the test streams. LOG has several blocks and every kind of deletion, and KEYS has lost messages to its
@@ -61,16 +61,16 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
   before(async () => {
     await withClient(server().url, fill);
     const settings = plainSettings(server().url);
-    api = await JetStreamApi.open(await connectForRun(settings, never));
+    api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
     set = (await runBackup(backupRequest(settings, temp('sets')))).result.directory ?? '';
   });
   after(() => Promise.all([reader.dispose(), api?.connection.close()]));
 
   const archiveOf = async (stream: string, source = set) =>
     (await inspectSource(source)).streams.find(({ name }) => name === stream)?.archivePath ?? '';
-  const read = async (stream: string, query: Partial<MessageQuery> = {}, source = set, signal = never) =>
+  const read = async (stream: string, query: Partial<MessageQuery> = {}, source = set, signal = neverAborted) =>
     (await finishRun(reader.read({ source, stream }, { limit: 3, ...query }, signal))).result;
-  const assertAsLive = async (stream: string, query: Partial<MessageQuery> = {}, source = set) => {
+  const assertMatchesLive = async (stream: string, query: Partial<MessageQuery> = {}, source = set) => {
     const { page } = await read(stream, query, source);
     assert.deepEqual(comparable(page), comparable(await readLiveMessages(api, stream, { limit: 3, ...query })));
     return page.messages;
@@ -78,20 +78,22 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
 
   it('matches the server, without messages that were deleted, purged or removed by limits', async () => {
     for (const stream of ['LOG', 'KEYS', 'EMPTY']) {
-      const messages = await assertAsLive(stream, { from: 0n, limit: 200 });
+      const messages = await assertMatchesLive(stream, { from: 0n, limit: 200 });
       assert.equal(messages.length, (await api.streamInfo(stream)).state.messages);
-      await assertAsLive(stream);
+      await assertMatchesLive(stream);
     }
   });
 
   it('can be selected by subject, sequence and time', async () => {
-    const [message] = await assertAsLive('LOG', { from: 100n });
-    const places = [{}, { before: 115n }, { before: 20n }, { from: 29n }, { from: 159n }];
-    for (const place of places)
-      for (const subject of ['>', '*.2', 'log.*.é']) await assertAsLive('LOG', { ...place, subject });
-    for (const subject of ['log', 'log.rare', 'log.1.>']) assert.deepEqual(await assertAsLive('LOG', { subject }), []);
-    assert.equal((await assertAsLive('LOG', { since: message?.time ?? '' }))[0]?.seq, 100n);
-    for (const since of ['1999-01-01T00:00:00Z', '2999-01-01T00:00:00+01:00']) await assertAsLive('KEYS', { since });
+    const [message] = await assertMatchesLive('LOG', { from: 100n });
+    const positions = [{}, { before: 115n }, { before: 20n }, { from: 29n }, { from: 159n }];
+    for (const position of positions)
+      for (const subject of ['>', '*.2', 'log.*.é']) await assertMatchesLive('LOG', { ...position, subject });
+    for (const subject of ['log', 'log.rare', 'log.1.>'])
+      assert.deepEqual(await assertMatchesLive('LOG', { subject }), []);
+    assert.equal((await assertMatchesLive('LOG', { since: message?.time ?? '' }))[0]?.seq, 100n);
+    for (const since of ['1999-01-01T00:00:00Z', '2999-01-01T00:00:00+01:00'])
+      await assertMatchesLive('KEYS', { since });
   });
 
   it('reads only part of the archive once it is indexed', async () => {
@@ -110,13 +112,13 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     mkdirSync(temp('flat'));
     copyFileSync(archive, temp('flat', 'stream_KEYS.tgz'));
     const others = [temp('account'), temp('account', 'KEYS'), temp('flat'), temp('flat', 'stream_KEYS.tgz')];
-    for (const source of [dirname(archive), ...others]) await assertAsLive('KEYS', {}, source);
+    for (const source of [dirname(archive), ...others]) await assertMatchesLive('KEYS', {}, source);
     await assert.rejects(read('OTHER'), { code: 'streamNotFound', message: /no messages for stream OTHER/ });
     if (hasArchiveV2(version)) return;
     const tar: Buffer[] = [];
     new S2Decoder((plain) => tar.push(Buffer.from(plain))).write(readFileSync(await archiveOf('LOG')));
     writeFileSync(temp('flat', 'stream_LOG.tgz'), gzipSync(Buffer.concat(tar), { level: 0 }));
-    await assertAsLive('LOG', { subject: 'log.2', limit: 20 }, temp('flat'));
+    await assertMatchesLive('LOG', { subject: 'log.2', limit: 20 }, temp('flat'));
   });
 
   it('fails once the archive is damaged, even if its size and modification time are unchanged', async () => {
@@ -143,7 +145,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     await withFault({ calls: ['read'], place: archive, nth: 5, everyPiece: true, effect }, () =>
       assert.rejects(read('LOG', {}, set, cancel.signal), { code: 'cancelled' }),
     );
-    const { events, result } = await finishRun(reader.read({ source: set, stream: 'LOG' }, { limit: 1 }, never));
+    const { events, result } = await finishRun(reader.read({ source: set, stream: 'LOG' }, { limit: 1 }, neverAborted));
     const first = events.find((event) => event.kind === 'progress')?.progress;
     assert.deepEqual([first?.phase, first?.total], ['verify', statSync(archive).size]);
     assert.equal(result.page.messages[0]?.seq, 158n);

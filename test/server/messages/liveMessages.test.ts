@@ -8,7 +8,7 @@ import { plainSettings } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** The subjects of the remaining messages, by sequence. */
 type RemainingMessages = Map<number, string>;
@@ -17,7 +17,7 @@ eachServerTiered('a page of live messages', (server) => {
   let api: JetStreamApi;
   const remaining: RemainingMessages = new Map();
   before(async () => {
-    api = await JetStreamApi.open(await connectForRun(plainSettings(server().url), never));
+    api = await JetStreamApi.open(await connectForRun(plainSettings(server().url), neverAborted));
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'LOG', subjects: ['log.>'] });
       await jsm.streams.add({ name: 'EMPTY', subjects: ['empty'] });
@@ -48,23 +48,23 @@ eachServerTiered('a page of live messages', (server) => {
     it(`supports paging back to the first message and forward to the last, for ${subject ?? 'every subject'}`, async () => {
       const all = matching(subject);
       const filter = subject === undefined ? {} : { subject };
-      const back: number[] = [];
+      const backward: number[] = [];
       for (let page = await read(filter); ; page = await read({ ...filter, before: page.messages[0]?.seq ?? 0n })) {
-        assert.equal(page.hasNewer, back.length > 0);
-        back.unshift(...sequences(page));
-        assert.deepEqual(back, all.slice(-back.length));
-        assert.equal(page.hasOlder, back.length < all.length);
+        assert.equal(page.hasNewer, backward.length > 0);
+        backward.unshift(...sequences(page));
+        assert.deepEqual(backward, all.slice(-backward.length));
+        assert.equal(page.hasOlder, backward.length < all.length);
         if (!page.hasOlder) break;
       }
-      const forth: number[] = [];
+      const forward: number[] = [];
       for (let from = 0n; ;) {
         const page = await read({ ...filter, from });
-        assert.equal(page.hasOlder, forth.length > 0);
-        forth.push(...sequences(page));
+        assert.equal(page.hasOlder, forward.length > 0);
+        forward.push(...sequences(page));
         if (!page.hasNewer) break;
         from = (page.messages.at(-1)?.seq ?? 0n) + 1n;
       }
-      assert.deepEqual(forth, all);
+      assert.deepEqual(forward, all);
     });
   }
 
@@ -98,9 +98,9 @@ eachServerTiered('a page of live messages', (server) => {
   });
 
   it('is empty if no message matches', async () => {
-    const nothing = { messages: [], hasOlder: false, hasNewer: false };
-    assert.deepEqual(await readLiveMessages(api, 'EMPTY', { limit: 7 }), nothing);
-    assert.deepEqual(await readLiveMessages(api, 'EMPTY', { limit: 7, since: '1999-01-01T00:00:00Z' }), nothing);
-    assert.deepEqual(await read({ subject: 'log.none' }), nothing);
+    const emptyPage = { messages: [], hasOlder: false, hasNewer: false };
+    assert.deepEqual(await readLiveMessages(api, 'EMPTY', { limit: 7 }), emptyPage);
+    assert.deepEqual(await readLiveMessages(api, 'EMPTY', { limit: 7, since: '1999-01-01T00:00:00Z' }), emptyPage);
+    assert.deepEqual(await read({ subject: 'log.none' }), emptyPage);
   });
 });

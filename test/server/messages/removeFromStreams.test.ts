@@ -8,7 +8,7 @@ import { withFault } from '../../support/faults/withFault';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('removeFromStreams', (server, version) => {
   const temp = useTempDir();
@@ -22,13 +22,16 @@ eachServerTiered('removeFromStreams', (server, version) => {
     }),
   );
   const messages = () => withClient(server().url, async (_, jsm) => (await jsm.streams.info('LOG')).state.messages);
-  const remove = async (removal: RemoveRequest['removal'], more: Partial<RemoveRequest> = {}): Promise<RemovedFrom> => {
+  const remove = async (
+    removal: RemoveRequest['removal'],
+    overrides: Partial<RemoveRequest> = {},
+  ): Promise<RemovedFrom> => {
     const { parallel, workerFile } = restoreRequest(settings(), '');
     const request = {
       ...{ settings: settings(), parallel, workerFile, safetyFolder: temp('safe'), toolVersion: '0.0.0' },
-      ...{ streams: ['LOG'], removal, backUpFirst: true, ...more },
+      ...{ streams: ['LOG'], removal, backUpFirst: true, ...overrides },
     };
-    const { result } = await finishRun(removeFromStreams(request, never));
+    const { result } = await finishRun(removeFromStreams(request, neverAborted));
     const [stream] = result.streams;
     assert.ok(stream);
     return stream;

@@ -9,7 +9,7 @@ import { eventually } from '../../support/eventually';
 import { AccountCluster, placedMessages } from '../../support/servers/accountCluster';
 import { natsServerVersions } from '../../support/servers/tools';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 describe('peer removal in a five-server cluster @full', () => {
   let cluster: AccountCluster;
@@ -41,12 +41,13 @@ describe('peer removal in a five-server cluster @full', () => {
     const report = await awaitStatuses('FIVE noFreeServer, THREE waitsForPeerRemoval');
     const streams = planStreamRemoval(report, { streams: ['FIVE', 'THREE'], peer: lost });
     assert.match(streams[0]?.error?.message ?? '', /no other server can replace it/);
-    const healed = (await finishRun(removePeer({ settings, peer: lost, streams: streams.slice(1) }, never))).result;
+    const healed = (await finishRun(removePeer({ settings, peer: lost, streams: streams.slice(1) }, neverAborted)))
+      .result;
     assert.deepEqual(healed.streams, [{ name: 'THREE', outcome: 'current', replicas: 3, current: 3 }]);
 
     const plan = await cluster.planRemoval(lost);
     assert.deepEqual([plan.atStake, plan.shrunk], [[], ['FIVE']]);
-    const removed = (await finishRun(removeServer({ settings, systemSettings, plan }, never))).result;
+    const removed = (await finishRun(removeServer({ settings, systemSettings, plan }, neverAborted))).result;
     assert.deepEqual(
       removed.streams.map(({ name, outcome, current }) => `${name} ${outcome} ${current}`),
       ['FIVE waiting 4'],

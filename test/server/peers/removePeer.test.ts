@@ -11,12 +11,12 @@ import { AccountCluster, placedMessages } from '../../support/servers/accountClu
 import type { NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
-import { fullTierUnlessNewest } from '../../support/tiers';
+import { tierSuffixFor } from '../../support/tiers';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 for (const version of natsServerVersions) {
-  describe(`step-down and peer removal in a cluster of nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
+  describe(`step-down and peer removal in a cluster of nats-server ${version}${tierSuffixFor(version)}`, () => {
     let cluster: AccountCluster;
     const restarted: NatsServer[] = [];
     before(async () => {
@@ -35,13 +35,13 @@ for (const version of natsServerVersions) {
       );
       const { leader: before } = (await cluster.assess()).streams.find(({ name }) => name === 'LED') ?? {};
       const preferred = ['n1', 'n2', 'n3'].find((name) => name !== before) ?? '';
-      const chosen = stepDown({ settings, stream: 'LED', preferred }, never);
+      const chosen = stepDown({ settings, stream: 'LED', preferred }, neverAborted);
       if (serverRules(version).supportsPreferredLeader) {
         assert.deepEqual(await chosen, { from: before, to: preferred });
       } else {
         await assert.rejects(chosen, /next leader requires nats-server 2\.11/);
         await assert.rejects(
-          stepDown({ settings: systemSettings, preferred }, never),
+          stepDown({ settings: systemSettings, preferred }, neverAborted),
           /next leader requires nats-server 2\.11/,
         );
       }
@@ -49,11 +49,11 @@ for (const version of natsServerVersions) {
         { settings, stream: 'LED', consumer: 'READER' },
         { settings, systemSettings },
       ]) {
-        const { from, to } = await stepDown(group, never);
+        const { from, to } = await stepDown(group, neverAborted);
         assert.match(from, /^n[123]$/);
         assert.match(to ?? '', /^n[123]$/);
       }
-      await assert.rejects(stepDown({ settings }, never), /not a system account context/);
+      await assert.rejects(stepDown({ settings }, neverAborted), /not a system account context/);
       await withClient(cluster.cluster.url, (_, jsm) => jsm.streams.delete('LED'));
     });
 
@@ -68,7 +68,7 @@ for (const version of natsServerVersions) {
       assert.match(refused?.error?.message ?? '', /Cannot remove n3 from stream PAIR: the peer is online/);
       // Simulates a plan that was created while the server was down, if the server restarts before the user confirms.
       const stale = { settings: cluster.settings, peer: 'n3', streams: [{ name: 'PAIR', cautions: [] }] };
-      const [kept] = (await finishRun(removePeer(stale, never))).result.streams;
+      const [kept] = (await finishRun(removePeer(stale, neverAborted))).result.streams;
       assert.match(kept?.error?.message ?? '', /^n3 is back online and was not removed from stream PAIR/);
 
       cluster.server('n3').signal('SIGKILL');
@@ -80,7 +80,7 @@ for (const version of natsServerVersions) {
       });
       const streams = planStreamRemoval(report, { streams: ['ONE', 'PAIR', 'THREE'], peer: 'n3' });
       const remove = async () =>
-        (await finishRun(removePeer({ settings: cluster.settings, peer: 'n3', streams }, never))).result;
+        (await finishRun(removePeer({ settings: cluster.settings, peer: 'n3', streams }, neverAborted))).result;
       let result = await remove();
       const [, stalled] = /If this persists, restart (n\d)/.exec(result.streams[1]?.why ?? '') ?? [];
       if (stalled !== undefined) {
@@ -109,7 +109,7 @@ for (const version of natsServerVersions) {
       const removed = await withClient(cluster.cluster.url, async (nc) => {
         const publishing = setInterval(() => nc.publish('BUSY', 'one more'), 100);
         try {
-          return (await finishRun(removeServer({ settings, systemSettings, plan }, never))).result;
+          return (await finishRun(removeServer({ settings, systemSettings, plan }, neverAborted))).result;
         } finally {
           clearInterval(publishing);
         }

@@ -9,8 +9,8 @@ import { startNatsServer, type NatsServer, type NatsServerOptions } from '../../
 import { createOperatorSetup, type OperatorUser } from '../../support/servers/operator';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
-const refused = { code: 'invalidOption', option: 'systemContext', message: /does not reach the same servers/ };
+const neverAborted = new AbortController().signal;
+const rejected = { code: 'invalidOption', option: 'systemContext', message: /does not reach the same servers/ };
 
 const restricted = '{ user: restricted, password: restricted, permissions: { publish: { deny: "$SYS.>" } } }';
 const config = `
@@ -42,7 +42,7 @@ eachServerTiered(
     const start = async (options: Omit<NatsServerOptions, 'version'>) =>
       cleanUp(await startNatsServer({ version, ...options }), (each) => each.stop());
     const pair = (settings: ConnectionSettings, system = server()) =>
-      readServerAccounts({ settings, systemSettings: settingsOf(system, 'sys') }, never);
+      readServerAccounts({ settings, systemSettings: settingsOf(system, 'sys') }, neverAborted);
 
     /** Starts a leaf node whose account BILLING is connected to the hub's account APP. */
     const startLeaf = async (sharesSystemAccount: boolean) => {
@@ -71,7 +71,7 @@ eachServerTiered(
     });
 
     it('rejects the system context of another server with the same name and domain', async () => {
-      await assert.rejects(pair(settingsOf(server(), 'app'), await start({ config, domain: 'hub' })), refused);
+      await assert.rejects(pair(settingsOf(server(), 'app'), await start({ config, domain: 'hub' })), rejected);
     });
 
     it("does not attribute an imported JetStream API to the user's account", async () => {
@@ -86,12 +86,12 @@ eachServerTiered(
     it('rejects another hub with the same domain for a context behind a leaf node @full', async () => {
       const [leaf, otherHub] = [await startLeaf(false), await start({ config, domain: 'hub' })];
       for (const user of ['app', 'restricted']) {
-        await assert.rejects(pair(settingsOf(leaf, user, '$JS.hub.API'), otherHub), refused);
+        await assert.rejects(pair(settingsOf(leaf, user, '$JS.hub.API'), otherHub), rejected);
       }
     });
 
     it("rejects the hub's system context for the leaf node's own JetStream @full", async () => {
-      await assert.rejects(pair(settingsOf(await startLeaf(false), 'app')), refused);
+      await assert.rejects(pair(settingsOf(await startLeaf(false), 'app')), rejected);
     });
 
     it('accepts a restricted user behind a leaf node that shares the system account @full', async () => {
@@ -105,8 +105,8 @@ eachServerTiered(
       const operator = createOperatorSetup();
       const { url } = await start({ config: operator.config });
       const as = ({ jwt, seed }: OperatorUser) => ({ ...plainSettings(url), credentials: { jwt, seed } });
-      const paired = { settings: as(operator.makeUser('app')), systemSettings: as(operator.makeSystemUser()) };
-      const { account = '', mayOmitAccounts } = await readServerAccounts(paired, never);
+      const paired = { settings: as(operator.createUser('app')), systemSettings: as(operator.createSystemUser()) };
+      const { account = '', mayOmitAccounts } = await readServerAccounts(paired, neverAborted);
       assert.match(account, /A[A-Z2-7]{55}/);
       assert.equal(mayOmitAccounts, !version.startsWith('2.9.'));
     });

@@ -11,8 +11,8 @@ import { AccountCluster } from '../../support/servers/accountCluster';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
-const refused = { code: 'invalidOption', option: 'systemContext', message: /does not reach the same servers/ };
+const neverAborted = new AbortController().signal;
+const rejected = { code: 'invalidOption', option: 'systemContext', message: /does not reach the same servers/ };
 const contexts = (...all: ConnectionSettings[]) => all.map((settings) => ({ settings, backups: new Map() }));
 
 for (const version of natsServerVersions) {
@@ -36,11 +36,11 @@ for (const version of natsServerVersions) {
 
     it('rejects a step-down of the meta leader through the system context of the other cluster', async () => {
       const request = { settings: prod.settings, systemSettings: staging.systemSettings };
-      await assert.rejects(stepDown(request, never), refused);
+      await assert.rejects(stepDown(request, neverAborted), rejected);
     });
 
     it('rejects a forced removal plan with the system context of the other cluster', async () => {
-      await assert.rejects(prod.planRemoval('n3', { force: true, systemSettings: staging.systemSettings }), refused);
+      await assert.rejects(prod.planRemoval('n3', { force: true, systemSettings: staging.systemSettings }), rejected);
     });
 
     it('rejects a context of the other cluster as an additional account', async () => {
@@ -51,7 +51,7 @@ for (const version of natsServerVersions) {
     it('removes no server if the system context reaches the other cluster after planning', async () => {
       const plan = await prod.planRemoval('n3', { force: true });
       const request = { settings: prod.settings, systemSettings: staging.systemSettings, plan };
-      await assert.rejects(finishRun(removeServer(request, never)), refused);
+      await assert.rejects(finishRun(removeServer(request, neverAborted)), rejected);
       await assertStagingUnchanged();
     });
 
@@ -60,13 +60,13 @@ for (const version of natsServerVersions) {
       const request = { settings: staging.settings, systemSettings: staging.systemSettings, plan };
       const changed = { code: 'changedMeanwhile' };
       await assert.rejects(staging.planRemoval('n3', { force: true, confirmed: plan }), changed);
-      await assert.rejects(finishRun(removeServer(request, never)), changed);
+      await assert.rejects(finishRun(removeServer(request, neverAborted)), changed);
       await assertStagingUnchanged();
     });
 
     it('removes no peer from a stream of the same name on the other cluster', async () => {
       const streams = planStreamRemoval(await prod.assess(), { streams: ['PAIR'], peer: 'n1', force: true });
-      const { result } = await finishRun(removePeer({ settings: staging.settings, peer: 'n1', streams }, never));
+      const { result } = await finishRun(removePeer({ settings: staging.settings, peer: 'n1', streams }, neverAborted));
       assert.equal(result.streams[0]?.error?.code, 'changedMeanwhile', JSON.stringify(result));
     });
 
@@ -80,9 +80,9 @@ for (const version of natsServerVersions) {
 
       it('reports a lost stream as lost although it is healthy on the cluster of the system context', async () => {
         const request = { settings: prod.settings, systemSettings: staging.systemSettings, backups: new Map() };
-        const { result } = await finishRun(assessRecovery(request, never));
+        const { result } = await finishRun(assessRecovery(request, neverAborted));
         assert.equal(result.streams.find(({ name }) => name === 'ORDERS')?.verdict, 'noWayBack');
-        assert.match(result.notKnown.join(), refused.message);
+        assert.match(result.notKnown.join(), rejected.message);
       });
 
       it('still warns about another account if two contexts belong to the same account', async () => {

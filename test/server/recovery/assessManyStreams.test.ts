@@ -6,7 +6,7 @@ import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 describe('recovery assessment of many streams', () => {
   it("sends a number of requests that depends on the listing's pages, not on the number of streams", async () => {
@@ -22,7 +22,7 @@ describe('recovery assessment of many streams', () => {
         const requestsOf = async (streams: number) => {
           const before = (await jsm.getAccountInfo()).api.total;
           const { result } = await finishRun(
-            assessRecovery({ settings: plainSettings(url), backups: new Map() }, never),
+            assessRecovery({ settings: plainSettings(url), backups: new Map() }, neverAborted),
           );
           assert.equal(result.streams.filter(({ verdict }) => verdict === 'healthy').length, streams);
           return (await jsm.getAccountInfo()).api.total - before - 1;

@@ -22,7 +22,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const messages = 20;
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const unsaved = 'healthy backupStream';
 
 /** Returns a server configuration. Each server is tagged with its name, and n2 and n3 also with `pair`. */
@@ -57,14 +57,14 @@ for (const version of natsServerVersions.slice(1)) {
     const systemSettings = () => ({ ...settings(), context: 'system', credentials: { user: 'sys', password: 'sys' } });
 
     /** Creates a stream on the tagged servers, then removes the placement so that other servers can take over. */
-    const createStream = (name: string, replicas: number, tag?: string, more: Partial<StreamConfig> = {}) =>
+    const createStream = (name: string, replicas: number, tag?: string, overrides: Partial<StreamConfig> = {}) =>
       client(async (nc, jsm) => {
-        const subjects = more.mirror === undefined ? { subjects: [name] } : {};
-        const config = { name, ...subjects, num_replicas: replicas, ...more };
+        const subjects = overrides.mirror === undefined ? { subjects: [name] } : {};
+        const config = { name, ...subjects, num_replicas: replicas, ...overrides };
         await jsm.streams.add({ ...config, ...(tag === undefined ? {} : { placement: { cluster: '', tags: [tag] } }) });
-        const nowhere: object = { placement: undefined };
-        if (tag !== undefined) await jsm.streams.update(name, { ...config, ...nowhere });
-        if (more.mirror === undefined) {
+        const noPlacement: object = { placement: undefined };
+        if (tag !== undefined) await jsm.streams.update(name, { ...config, ...noPlacement });
+        if (overrides.mirror === undefined) {
           for (let id = 1; id <= messages; id += 1) {
             // If the stream is on another server, its subject takes a moment to propagate to this one.
             await eventually(() => nc.jetstream().publish(name, `message ${id}`, { msgID: String(id) }));
@@ -82,7 +82,7 @@ for (const version of natsServerVersions.slice(1)) {
     const assess = async (asSystem = true): Promise<RecoveryReport> => {
       const backups = await readBackups(folder('backups'), 'test');
       const request = { settings: settings(), backups, ...(asSystem ? { systemSettings: systemSettings() } : {}) };
-      return (await finishRun(assessRecovery(request, never))).result;
+      return (await finishRun(assessRecovery(request, neverAborted))).result;
     };
     const summarizeStatuses = ({ streams }: RecoveryReport) =>
       Object.fromEntries(streams.map(({ name, verdict, command }) => [name, `${verdict} ${command?.id ?? '-'}`]));
@@ -110,9 +110,9 @@ for (const version of natsServerVersions.slice(1)) {
       return found;
     };
     const restartServer = async (name: string) => {
-      const again = await server(name).restart();
-      started.push(again);
-      running.set(name, again);
+      const restarted = await server(name).restart();
+      started.push(restarted);
+      running.set(name, restarted);
     };
 
     // A cluster takes at least 10 seconds to detect a lost quorum, so test only one version.
@@ -135,14 +135,18 @@ for (const version of natsServerVersions.slice(1)) {
 
         rmSync(server('n3').storeDirectory, { recursive: true });
         await Promise.all(['n2', 'n3'].map(restartServer));
-        const back = await waitForStatuses({ LEFT: 'behindBackup restoreStream', OTHER: unsaved, THREE: unsaved });
+        const afterRestart = await waitForStatuses({
+          LEFT: 'behindBackup restoreStream',
+          OTHER: unsaved,
+          THREE: unsaved,
+        });
         // A replica that lost its store is reported as current before it has caught up.
         await eventually(async () => {
           const held = find(await assess(), 'THREE').peers.map(({ holds }) => holds?.messages);
           assert.deepEqual(held, [messages, messages, messages]);
         });
-        assert.equal(find(back, 'OTHER').holds?.messages, messages);
-        assert.equal(find(back, 'LEFT').created, created, 'the creation time does not reveal the loss');
+        assert.equal(find(afterRestart, 'OTHER').holds?.messages, messages);
+        assert.equal(find(afterRestart, 'LEFT').created, created, 'the creation time does not reveal the loss');
         await client(async (_, jsm) => {
           for (const name of ['LEFT', 'OTHER', 'THREE']) await jsm.streams.delete(name);
         });
@@ -196,21 +200,24 @@ for (const version of natsServerVersions.slice(1)) {
 
       // Streams that were only on the removed server restart empty on another one, with no trace of the loss.
       await removeServer('n3');
-      const afterwards = {
+      const finalStatuses = {
         ...others,
         LEFT: 'behindBackup restoreStream',
         SAVED: 'healthy -',
         THREE: 'noFreeServer -',
       };
-      const removed = await waitForStatuses(afterwards);
+      const removed = await waitForStatuses(finalStatuses);
       assert.equal(find(removed, 'LEFT').created, find(healthy, 'LEFT').created);
       assert.equal(find(removed, 'UNSAVED').holds?.messages, 0);
 
       await restartServer('n3');
       const { removedServersReturn } = serverRules(version);
-      const back = await waitForStatuses({ ...afterwards, THREE: removedServersReturn ? unsaved : 'noFreeServer -' });
-      assert.ok(back.servers.every(({ online }) => online));
-      assert.equal(find(back, 'LEFT').holds?.messages, 0, 'the data on the old disk is not reused');
+      const afterRestart = await waitForStatuses({
+        ...finalStatuses,
+        THREE: removedServersReturn ? unsaved : 'noFreeServer -',
+      });
+      assert.ok(afterRestart.servers.every(({ online }) => online));
+      assert.equal(find(afterRestart, 'LEFT').holds?.messages, 0, 'the data on the old disk is not reused');
     });
   });
 }

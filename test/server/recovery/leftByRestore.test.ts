@@ -11,7 +11,7 @@ import { startPartialRestore, takeSnapshot } from '../../support/servers/rawArch
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 /**
  * Enough messages to fill more than one block of a V2 archive, so that a partial upload restores part of the stream.
  */
@@ -66,7 +66,7 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
       ['NEW1', long],
     ]);
     const request = { settings: plainSettings(cluster().url), backups: new Map(), failures };
-    const { streams } = (await finishRun(assessRecovery(request, never))).result;
+    const { streams } = (await finishRun(assessRecovery(request, neverAborted))).result;
     assert.deepEqual(
       streams.flatMap(({ name, verdict, leftByRestore: left, command }) =>
         left === undefined ? [] : [[name, verdict, left.kind, command?.id]],
@@ -86,7 +86,7 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
     );
 
     const all = ['GOING', 'KNOWN', 'NEW1', 'NEW3', 'ONE', 'SOURCE', 'THREE', 'USED'];
-    const cleaned = await finishRun(cleanUpRestore({ ...request, streams: all, confirmed: all }, never));
+    const cleaned = await finishRun(cleanUpRestore({ ...request, streams: all, confirmed: all }, neverAborted));
     assert.deepEqual(
       cleaned.result.streams
         .filter(({ outcome }) => outcome !== 'notFound')

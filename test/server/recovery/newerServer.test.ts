@@ -19,9 +19,9 @@ for (const version of natsServerVersions.slice(1)) {
       server.signal('SIGTERM');
       await eventually(() => assert.throws(() => process.kill(server.pid, 0)));
       requireNewerServer(server, 'AHEAD');
-      const again = await server.restart();
+      const restarted = await server.restart();
       try {
-        const request = { settings: plainSettings(again.url), backups: new Map() };
+        const request = { settings: plainSettings(restarted.url), backups: new Map() };
         const { result } = await finishRun(assessRecovery(request, new AbortController().signal));
         assert.deepEqual(
           result.streams.map(({ name, verdict }) => [name, verdict]),
@@ -34,7 +34,7 @@ for (const version of natsServerVersions.slice(1)) {
         const inspection = inspectMirror({ settings: request.settings, stream: 'KNOWN' }, new AbortController().signal);
         assert.equal((await finishRun(inspection)).result.originIs, 'there');
       } finally {
-        await again.stop();
+        await restarted.stop();
       }
     } finally {
       await server.stop();

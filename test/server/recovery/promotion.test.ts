@@ -15,12 +15,12 @@ import { pickStablePort } from '../../support/servers/stablePort';
 import { natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams, readStream, withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const messages = 20;
 const worker = { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit };
 
 const inspect = async (url: string, stream: string): Promise<SeenMirror> =>
-  (await finishRun(inspectMirror({ settings: plainSettings(url), stream }, never))).result;
+  (await finishRun(inspectMirror({ settings: plainSettings(url), stream }, neverAborted))).result;
 const read = async (url: string, stream: string) => (await readStream(url, stream)).messages;
 const publish = (url: string, count: number) =>
   withClient(url, async (nc) => {
@@ -67,15 +67,15 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
     const [, , third] = cluster.servers;
     const started = [third];
     try {
-      const places = { here: plainSettings(url), folder: temp(version) };
+      const targets = { here: plainSettings(url), folder: temp(version) };
       const createStream = (config: Partial<StreamConfig> & { name: string }, tag: string) =>
         withClient(url, async (_, jsm) => {
           await jsm.streams.add({ ...config, placement: { cluster: cluster.name, tags: [tag] } });
-          const anywhere: object = { placement: undefined };
-          await jsm.streams.update(config.name, { ...config, ...anywhere });
+          const noPlacement: object = { placement: undefined };
+          await jsm.streams.update(config.name, { ...config, ...noPlacement });
         });
-      const hasAll = (reader: string, of: string) =>
-        eventually(async () => assert.deepEqual(await read(url, reader), await read(url, of)));
+      const hasAll = (reader: string, origin: string) =>
+        eventually(async () => assert.deepEqual(await read(url, reader), await read(url, origin)));
 
       await createStream({ name: 'ORDERS', subjects: ['orders.>'] }, 'n3');
       await createStream({ name: 'MIRROR', mirror: { name: 'ORDERS' } }, 'n1');
@@ -84,7 +84,9 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       for (const mirror of ['MIRROR', 'OTHER']) await hasAll(mirror, 'ORDERS');
       await withClient(url, (_, jsm) => jsm.consumers.add('ORDERS', worker));
       const files = temp(`files-${version}`);
-      await finishRun(backupConfiguration({ settings: places.here, directory: files, streams: ['ORDERS'] }, never));
+      await finishRun(
+        backupConfiguration({ settings: targets.here, directory: files, streams: ['ORDERS'] }, neverAborted),
+      );
       const before = await read(url, 'ORDERS');
       third?.signal('SIGKILL');
       // Retry, because the killed server may have been the meta leader.
@@ -96,7 +98,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       assert.deepEqual([inspected.subjects, inspected.lag, inspected.lastSeq], [['orders.>'], 0, String(messages)]);
       assert.equal(await listingsOf(url), 1, 'each listing waits seconds for the lost stream');
 
-      await runSteps(promotionSteps(inspected, as), { ...places, files });
+      await runSteps(promotionSteps(inspected, as), { ...targets, files });
       if (as === 'ORDERS') {
         const { num_pending: pending } = await withClient(url, (_, jsm) => jsm.consumers.info(as, 'WORKER'));
         assert.equal(pending, messages);
@@ -107,7 +109,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       assert.equal(grown.length, messages + 2);
       // The origin's old data stays deleted even if its server comes back.
       if (as === 'MIRROR') started.push(await third?.restart());
-      await runSteps(failBackSteps(inspected, as), places);
+      await runSteps(failBackSteps(inspected, as), targets);
       assert.deepEqual(await read(url, 'ORDERS'), grown);
       await publish(url, 1);
       for (const mirror of ['MIRROR', 'OTHER']) await hasAll(mirror, 'ORDERS');
@@ -142,18 +144,18 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       await eventually(async () => assert.equal((await inspect(away.url, 'ORDERS')).hearsOrigin, false));
 
       const inspected = await inspect(away.url, 'ORDERS');
-      const places = { here: plainSettings(away.url), folder: temp(`domains-${version}`) };
-      await runSteps(promotionSteps(inspected, 'ORDERS'), places);
+      const targets = { here: plainSettings(away.url), folder: temp(`domains-${version}`) };
+      await runSteps(promotionSteps(inspected, 'ORDERS'), targets);
       await publish(away.url, 2);
       const grown = await read(away.url, 'ORDERS');
       assert.deepEqual(grown.slice(0, messages), before);
       assert.equal(grown.length, messages + 2);
 
-      const back = await home.restart();
-      started.push(back);
-      await runSteps(failBackSteps(inspected, 'ORDERS'), { ...places, home: plainSettings(back.url) });
-      assert.deepEqual(await read(back.url, 'ORDERS'), grown);
-      await publish(back.url, 1);
+      const restarted = await home.restart();
+      started.push(restarted);
+      await runSteps(failBackSteps(inspected, 'ORDERS'), { ...targets, home: plainSettings(restarted.url) });
+      assert.deepEqual(await read(restarted.url, 'ORDERS'), grown);
+      await publish(restarted.url, 1);
       await hasAll();
       assert.equal((await inspect(away.url, 'ORDERS')).hearsOrigin, true);
     } finally {

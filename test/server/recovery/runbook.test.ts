@@ -42,11 +42,11 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
     cluster = await startCluster({ version, config: configOf });
     await withClient(cluster.url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'THREE', subjects: ['THREE'], num_replicas: 3 });
-      const anywhere: object = { placement: undefined };
+      const noPlacement: object = { placement: undefined };
       for (const name of ['SAVED', 'UNSAVED']) {
         const placement = { cluster: cluster.name, tags: ['n3'] };
         const { config } = await jsm.streams.add({ name, subjects: [name], placement });
-        await jsm.streams.update(name, { ...config, ...anywhere });
+        await jsm.streams.update(name, { ...config, ...noPlacement });
       }
       for (const name of ['THREE', 'SAVED', 'UNSAVED']) {
         await eventually(() => nc.jetstream().publish(name, 'one', { msgID: 'one' }));

@@ -111,12 +111,12 @@ eachCluster('backup and restore', (cluster, version) => {
     assert.deepEqual(result.streams[0].differences, []);
     assert.deepEqual(result.streams[0].actual, result.streams[0].expected);
     // In a cluster, 2.15.2 saves a consumer at its ack floor.
-    const left = (floor: number) => before.messages.filter(({ seq }) => seq > floor).length;
+    const countRemaining = (floor: number) => before.messages.filter(({ seq }) => seq > floor).length;
     const consumers = before.consumers.map((each) => ({
       ...each,
       delivered: each.ackFloor,
       ackPending: 0,
-      pending: left(each.ackFloor.stream),
+      pending: countRemaining(each.ackFloor.stream),
     }));
     const expected = hasArchiveV2(version) ? { ...before, consumers } : before;
     // The pending count is 0 until the consumer has a leader.
@@ -146,10 +146,10 @@ eachCluster('backup and restore', (cluster, version) => {
     const saved = await readStream(cluster().url, 'SPREAD');
     await client((nc) => nc.jetstream().publish('SPREAD.1', 'after the backup'));
 
-    const places = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
+    const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
     const request = restoreRequest(settings(), set, { existing: 'replace', cleanUp: ['SPREAD'] });
     const { result: plan } = await finishRun(planRestore(request, newSignal()));
-    const { result } = await finishRun(restore({ ...request, ...places }, plan, newSignal()));
+    const { result } = await finishRun(restore({ ...request, ...replaceOptions }, plan, newSignal()));
     const [replaced] = result.streams;
     assert.deepEqual([replaced?.replaced?.now, replaced?.compared], ['replaced', 'equal'], replaced?.error?.message);
     await eventually(async () => assert.deepEqual(await readStream(cluster().url, 'SPREAD'), saved));
@@ -164,17 +164,21 @@ eachCluster('backup and restore', (cluster, version) => {
     await client((nc, jsm) => createStream(nc, jsm, 'PLACED', 1));
     const { set } = await backUp('PLACED');
     await client((_, jsm) => jsm.streams.delete('PLACED'));
-    const nowhere = restoreRequest(settings(), set, { overrides: { tags: ['nowhere'] } });
-    const { plan, result } = await runRestore(nowhere);
+    const unplaceable = restoreRequest(settings(), set, { overrides: { tags: ['nowhere'] } });
+    const { plan, result } = await runRestore(unplaceable);
     assert.match(result.streams[0]?.error?.message ?? 'the cluster accepted the stream', /10005/);
     assert.match(plan.streams[0]?.warnings.join() ?? '', /there is a server with tags nowhere.*10005/);
-    const anywhere = await runRestore(restoreRequest(settings(), set));
+    const withoutPlacement = await runRestore(restoreRequest(settings(), set));
     // Ignore the warning about message IDs, which 2.15.2 discards during a restore.
     assert.deepEqual(
-      anywhere.plan.streams[0]?.warnings.filter((text) => !text.includes('Nats-Msg-Id')),
+      withoutPlacement.plan.streams[0]?.warnings.filter((text) => !text.includes('Nats-Msg-Id')),
       [],
     );
-    assert.equal(anywhere.result.streams[0]?.outcome, 'restored', anywhere.result.streams[0]?.error?.message);
+    assert.equal(
+      withoutPlacement.result.streams[0]?.outcome,
+      'restored',
+      withoutPlacement.result.streams[0]?.error?.message,
+    );
   });
 });
 

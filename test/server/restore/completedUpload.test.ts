@@ -37,8 +37,8 @@ eachServer(
       ...plainSettings(server().url),
       credentials: { user, password: 'secret' },
     });
-    const request = (more: Partial<RestoreRequest> = {}) =>
-      restoreRequest(settings(), set, { cleanUp: ['BIG'], ...more });
+    const request = (overrides: Partial<RestoreRequest> = {}) =>
+      restoreRequest(settings(), set, { cleanUp: ['BIG'], ...overrides });
     const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body, admin);
     const assertComplete = () =>
       eventually(() => client(async (_, jsm) => assert.equal((await jsm.streams.info('BIG')).state.messages, count)));
@@ -64,8 +64,8 @@ eachServer(
     });
 
     it('is not cleaned up if it is canceled after the last chunk', async () => {
-      const never = new AbortController().signal;
-      const { result: plan } = await finishRun(planRestore(request(), never));
+      const neverAborted = new AbortController().signal;
+      const { result: plan } = await finishRun(planRestore(request(), neverAborted));
       const cancel = new AbortController();
       let result: RestoreResult | undefined;
       for await (const event of uploadStreams(request(), plan, cancel.signal)) {

@@ -32,12 +32,12 @@ async function fetchMessages(
   acknowledged: (seq: number) => boolean = () => true,
 ) {
   const consumer = await nc.jetstream().consumers.get('BUSY', name);
-  const taken: number[] = [];
+  const received: number[] = [];
   for await (const message of await consumer.fetch({ max_messages: count, expires: waitTimeoutMs })) {
-    taken.push(message.seq);
+    received.push(message.seq);
     if (acknowledged(message.seq)) await message.ackAck();
   }
-  return taken;
+  return received;
 }
 
 /**

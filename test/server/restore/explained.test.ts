@@ -25,7 +25,7 @@ import { eachServerTiered } from '../../support/servers/eachServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
-const noMore: (js: JetStreamClient) => Promise<void> = () => Promise.resolve();
+const noop: (js: JetStreamClient) => Promise<void> = () => Promise.resolve();
 const count = 100;
 const subjects = 5;
 
@@ -38,7 +38,7 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
     name: string,
     config: Partial<StreamConfig>,
     consumer?: Partial<ConsumerConfig>,
-    more = noMore,
+    more = noop,
   ) {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File, ...config });
@@ -88,8 +88,8 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
           await js.publish('TTL.x', 'Nats-TTL: 1h', { headers: headers() });
         },
       );
-      const never = new AbortController().signal;
-      const { result: plan } = await finishRun(planRestore(restoreRequest(settings(), set), never));
+      const neverAborted = new AbortController().signal;
+      const { result: plan } = await finishRun(planRestore(restoreRequest(settings(), set), neverAborted));
       assert.equal(plan.streams[0]?.upload?.summary.expiring, 7);
     });
   }
@@ -99,13 +99,15 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
   if (!hasArchiveV2(version)) {
     it('fails with restoredDiffers if the limits do not explain the missing messages', async () => {
       const set = await backUpAndDelete('LOST', {});
-      const never = new AbortController().signal;
-      const { result: plan } = await finishRun(planRestore(restoreRequest(settings(), set), never));
+      const neverAborted = new AbortController().signal;
+      const { result: plan } = await finishRun(planRestore(restoreRequest(settings(), set), neverAborted));
       const [planned] = plan.streams;
       assert.ok(planned?.upload);
       const config = { ...planned.upload.config, storage: 'memory' as const, max_msgs: count / 2 };
       const streams = [{ ...planned, trimmed: true, upload: { ...planned.upload, config } }];
-      const { result } = await finishRun(uploadStreams(restoreRequest(settings(), set), { ...plan, streams }, never));
+      const { result } = await finishRun(
+        uploadStreams(restoreRequest(settings(), set), { ...plan, streams }, neverAborted),
+      );
       assert.equal(result.streams[0]?.error?.code, 'restoredDiffers');
       assert.equal(result.streams[0].actual?.messages, 0);
     });

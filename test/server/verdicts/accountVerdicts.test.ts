@@ -19,7 +19,7 @@ import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /**
  * Each test has its own account, because a server can fail to create a stream right after the account's last one was
@@ -53,25 +53,25 @@ eachServerTiered(
 
     async function connectAs(user: Account): Promise<void> {
       const settings = { ...plainSettings(server().url), credentials: { user, password: 'x' } };
-      api = await JetStreamApi.open(await connectForRun(settings, never));
+      api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
     }
 
-    async function readValidationContext(name: string, more: Partial<RuleContext> = {}): Promise<RuleContext> {
+    async function readValidationContext(name: string, overrides: Partial<RuleContext> = {}): Promise<RuleContext> {
       const [account, { streams }] = await Promise.all([api.accountInfo(), api.listStreams()]);
       assert.equal(account.tiers, undefined);
       const others = streams.map(({ config }) => config).filter((config) => config.name !== name);
-      return { version, clustered: false, streams: new AccountStreams(others), account, ...more };
+      return { version, clustered: false, streams: new AccountStreams(others), account, ...overrides };
     }
 
-    const stream = (name: string, more: Partial<StreamConfig> = {}): StreamConfig => ({
+    const stream = (name: string, overrides: Partial<StreamConfig> = {}): StreamConfig => ({
       name,
       subjects: [name],
-      ...more,
+      ...overrides,
     });
 
     /** Checks a prediction against the server's response. Returns the `err_code`, or undefined on success. */
     async function checkPrediction(predicted: FieldChange[], request: Promise<unknown>): Promise<number | undefined> {
-      const refused = predicted.filter(({ verdict }) => verdict === 'refused');
+      const rejected = predicted.filter(({ verdict }) => verdict === 'refused');
       const code = await request.then(
         () => undefined,
         (error: unknown) => {
@@ -79,10 +79,10 @@ eachServerTiered(
           throw error;
         },
       );
-      assert.equal(refused.length > 0, code !== undefined, `${code}: ${JSON.stringify(predicted)}`);
+      assert.equal(rejected.length > 0, code !== undefined, `${code}: ${JSON.stringify(predicted)}`);
       if (code !== undefined) {
-        assert.equal(refused.length, 1, JSON.stringify(refused));
-        assert.match(refused[0]?.reason ?? '', new RegExp(`\\(${code}\\)`));
+        assert.equal(rejected.length, 1, JSON.stringify(rejected));
+        assert.match(rejected[0]?.reason ?? '', new RegExp(`\\(${code}\\)`));
       }
       return code;
     }
@@ -150,7 +150,7 @@ eachServerTiered(
         writeFileSync(temp(`stream_${name}.json`), JSON.stringify(stream(name, { max_bytes: bytes })));
       }
       const request = { settings: api.connection.settings, source: temp(), updateStreams: false, workerFile };
-      const plan = (await finishRun(planConfiguration(request, never))).result;
+      const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
       assert.deepEqual(
         plan.items.map(({ change }) => [change.stream, change.action, change.changes.map(({ field }) => field)]),
         [
@@ -160,7 +160,7 @@ eachServerTiered(
         ],
       );
       const apply = { settings: api.connection.settings, confirmed: [], undoFolder: temp('undo') };
-      const { applied, failed } = (await finishRun(applyConfiguration(apply, plan, never))).result;
+      const { applied, failed } = (await finishRun(applyConfiguration(apply, plan, neverAborted))).result;
       assert.deepEqual(applied.map((each) => each.stream).sort(), ['A', 'C']);
       assert.deepEqual(
         failed.map((each) => each.stream),
@@ -179,9 +179,9 @@ eachServerTiered(
         writeFileSync(temp(`stream_${large}.json`), JSON.stringify(stream(large, { max_bytes: 500 })));
       }
       const request = { settings: api.connection.settings, source: temp(), updateStreams: true, workerFile };
-      const plan = (await finishRun(planConfiguration(request, never))).result;
+      const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
       const apply = { settings: api.connection.settings, confirmed: [], undoFolder: temp('undo') };
-      const { applied, failed } = (await finishRun(applyConfiguration(apply, plan, never))).result;
+      const { applied, failed } = (await finishRun(applyConfiguration(apply, plan, neverAborted))).result;
       assert.deepEqual([applied.length, failed], [10, []]);
     });
 
@@ -196,15 +196,15 @@ eachServerTiered(
 
     it('rejects consumers that exceed max_consumers or max_ack_pending', async () => {
       await connectAs('CONSUMERS');
-      const one = (durable: string, more: JsonObject = {}): ConsumerConfig => ({
+      const one = (durable: string, overrides: JsonObject = {}): ConsumerConfig => ({
         durable_name: durable,
         ack_policy: 'explicit',
-        ...more,
+        ...overrides,
       });
       for (const limit of [-1, 1, 2]) {
         const name = `S${limit}`;
         const { config } = await api.createStream(stream(name, { max_consumers: limit }));
-        const make = async (consumer: ConsumerConfig) => {
+        const create = async (consumer: ConsumerConfig) => {
           const consumers = (await api.listConsumers(name)).map((each) => each.config);
           const validationContext = await readValidationContext('', { stream: config, consumers });
           return checkPrediction(
@@ -212,7 +212,7 @@ eachServerTiered(
             api.createConsumer(name, consumer),
           );
         };
-        assert.equal(await make(one('A', { max_ack_pending: 101 })), 10121);
+        assert.equal(await create(one('A', { max_ack_pending: 101 })), 10121);
         if (api.rules.consumerActions) {
           const answer = await dryRunConsumer(api, name, one('A', { max_ack_pending: 101 }));
           assert.equal(
@@ -221,7 +221,7 @@ eachServerTiered(
             'server-side validation must report the limit without a local rule',
           );
         }
-        assert.equal(await make(one('A')), undefined);
+        assert.equal(await create(one('A')), undefined);
         const [live] = await api.listConsumers(name);
         assert.equal(live?.config['max_ack_pending'], 100, 'the default must be the account limit');
         const validationContext = await readValidationContext('', { stream: config });
@@ -239,8 +239,8 @@ eachServerTiered(
             code,
           );
         }
-        if (limit !== 1) assert.equal(await make(one('B')), undefined);
-        assert.equal(await make(one('C')), 10026);
+        if (limit !== 1) assert.equal(await create(one('B')), undefined);
+        assert.equal(await create(one('C')), 10026);
       }
     });
   },

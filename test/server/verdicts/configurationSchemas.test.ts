@@ -53,9 +53,9 @@ eachServerTiered('configuration schemas', (server, version) => {
       await withClient(server().url, async (nc) => {
         for (const [field, { enum: values, markdownDescription, ...schema }] of schemaFields(kind)) {
           if (values === undefined || !isKnownTo(minor, String(markdownDescription))) continue;
-          const meanings = schema['markdownEnumDescriptions'] as string[];
+          const descriptions = schema['markdownEnumDescriptions'] as string[];
           for (const [index, value] of (values as string[]).entries()) {
-            const expected = isKnownTo(minor, meanings[index] ?? '') ? 'read' : 'not read';
+            const expected = isKnownTo(minor, descriptions[index] ?? '') ? 'read' : 'not read';
             assert.equal(await probeValue(nc, kind, field, value), expected, `${field} ${value}`);
           }
           assert.equal(await probeValue(nc, kind, field, 'no such value'), 'not read', field);

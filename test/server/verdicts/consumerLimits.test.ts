@@ -11,14 +11,14 @@ import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { connectTestClient } from '../../support/servers/testClient';
 import { natsServerVersions } from '../../support/servers/tools';
-import { fullTierUnlessNewest } from '../../support/tiers';
+import { tierSuffixFor } from '../../support/tiers';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** nats-server 2.9 does not support `consumer_limits`. */
 for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.'))) {
   for (const kind of ['server', 'cluster'] as const) {
-    describe(`planning lower consumer_limits on a ${kind} of nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
+    describe(`planning lower consumer_limits on a ${kind} of nats-server ${version}${tierSuffixFor(version)}`, () => {
       let stop: () => Promise<void> = () => Promise.resolve();
       let settings = plainSettings('nats://127.0.0.1:1');
       let api: JetStreamApi;
@@ -27,7 +27,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         const started = kind === 'server' ? await startNatsServer({ version }) : await startCluster({ version });
         stop = () => started.stop();
         settings = plainSettings(started.url);
-        api = await JetStreamApi.open(await connectForRun(settings, never));
+        api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
       });
       after(async () => {
         await api.connection.close();
@@ -36,7 +36,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       afterEach(() => api.deleteStream('S'));
 
       async function planChange(change: JsonObject): Promise<PlannedChange> {
-        const { result } = await finishRun(planStreamChange({ settings, streams: ['S'], change }, never));
+        const { result } = await finishRun(planStreamChange({ settings, streams: ['S'], change }, neverAborted));
         const [item] = result.items;
         assert.ok(item !== undefined);
         return item.change;
@@ -45,14 +45,14 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       /** Plans the change, then sends it regardless of the plan and checks that the server agrees. */
       async function planAndSend(limits: JsonObject): Promise<{ refused: string[]; failed: boolean }> {
         const { changes } = await planChange({ consumer_limits: limits });
-        const refused = changes.flatMap(({ verdict, reason }) => (verdict === 'refused' ? [reason ?? ''] : []));
+        const rejected = changes.flatMap(({ verdict, reason }) => (verdict === 'refused' ? [reason ?? ''] : []));
         const { config } = await api.streamInfo('S');
         const failed = await api.updateStream({ ...config, consumer_limits: limits }).then(
           () => false,
           () => true,
         );
-        assert.equal(refused.length > 0, failed, JSON.stringify({ limits, changes }));
-        return { refused, failed };
+        assert.equal(rejected.length > 0, failed, JSON.stringify({ limits, changes }));
+        return { refused: rejected, failed };
       }
 
       it('names the durable and ephemeral consumers that exceed the new limit', async () => {

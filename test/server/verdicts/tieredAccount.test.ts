@@ -15,7 +15,7 @@ import { withNatsServer } from '../../support/servers/natsServer';
 import { createOperatorSetup, type TieredLimits } from '../../support/servers/operator';
 import { natsServerVersions } from '../../support/servers/tools';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const tierLimits = { mem_storage: 5000, disk_storage: 10_000, streams: 3, consumer: 2, max_ack_pending: 100 };
 
 /** Each prediction is compared with the server's actual response. */
@@ -24,9 +24,9 @@ for (const version of natsServerVersions) {
     async function inAccount(tiers: TieredLimits, body: (api: JetStreamApi) => Promise<void>): Promise<void> {
       const operator = createOperatorSetup(tiers);
       await withNatsServer({ version, config: operator.config }, async ({ url }) => {
-        const { jwt, seed } = operator.makeUser('app');
+        const { jwt, seed } = operator.createUser('app');
         const api = await JetStreamApi.open(
-          await connectForRun({ ...plainSettings(url), credentials: { jwt, seed } }, never),
+          await connectForRun({ ...plainSettings(url), credentials: { jwt, seed } }, neverAborted),
         );
         await body(api).finally(() => api.connection.close());
       });
@@ -38,22 +38,25 @@ for (const version of natsServerVersions) {
         () => undefined,
         (error: unknown) => (isBackupError(error) ? error.serverCode : assert.fail(String(error))),
       );
-      const refused = predicted.filter(({ verdict }) => verdict === 'refused').map(({ reason }) => reason);
+      const rejected = predicted.filter(({ verdict }) => verdict === 'refused').map(({ reason }) => reason);
       assert.deepEqual(
-        refused.map((reason) => /\((\d+)\)/.exec(reason ?? '')?.[1]),
+        rejected.map((reason) => /\((\d+)\)/.exec(reason ?? '')?.[1]),
         code ? [String(code)] : [],
       );
       return code;
     }
 
-    async function readValidationContext(api: JetStreamApi, more: Partial<RuleContext> = {}): Promise<RuleContext> {
+    async function readValidationContext(
+      api: JetStreamApi,
+      overrides: Partial<RuleContext> = {},
+    ): Promise<RuleContext> {
       const [account, { streams }] = await Promise.all([api.accountInfo(), api.listStreams()]);
       return {
         version,
         clustered: false,
         streams: new AccountStreams(streams.map((each) => each.config)),
         account,
-        ...more,
+        ...overrides,
       };
     }
 

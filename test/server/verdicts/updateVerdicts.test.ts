@@ -6,14 +6,14 @@ import { isFieldSupported } from '../../../src/engine/config/fields/serverFields
 import type { StreamConfig } from '../../../src/engine/model';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import { itProvesVerdicts, verdictCases } from '../../support/verdicts/itProvesVerdicts';
+import { itChecksPredictions, verdictCases } from '../../support/verdicts/itChecksPredictions';
 import type { StoredConfig } from '../../support/verdicts/proveVerdicts';
 
 /** The configuration that each server version stored for each case, for comparing versions. */
 const keptBy = new Map<string, Map<number, StoredConfig>>();
 
 eachServerTiered('configuration validation results', (running) => {
-  itProvesVerdicts(
+  itChecksPredictions(
     () => plainSettings(running().url),
     ({ server: { version }, kept }) => keptBy.set(version, kept),
   );

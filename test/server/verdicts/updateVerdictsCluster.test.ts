@@ -18,23 +18,23 @@ import { startCluster, type Cluster } from '../../support/servers/cluster';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { natsServerVersions } from '../../support/servers/tools';
-import { fullTierUnlessNewest } from '../../support/tiers';
+import { tierSuffixFor } from '../../support/tiers';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /**
  * Tests cluster-only behavior, such as replicas and placement, on the newest server of each release line that validates
  * requests strictly.
  */
 for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.'))) {
-  describe(`configuration validation in a cluster of nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
+  describe(`configuration validation in a cluster of nats-server ${version}${tierSuffixFor(version)}`, () => {
     const temp = useTempDir();
     let cluster: Cluster | undefined;
     let api: JetStreamApi;
 
     before(async () => {
       cluster = await startCluster({ version, config: 'server_tags: ["ssd"]' });
-      api = await JetStreamApi.open(await connectForRun(plainSettings(cluster.url), never));
+      api = await JetStreamApi.open(await connectForRun(plainSettings(cluster.url), neverAborted));
     });
     after(async () => {
       await api.connection.close();
@@ -146,7 +146,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       write('stream_S_consumer_A.json', { durable_name: 'A', ack_policy: 'explicit', direct: true });
       write('stream_S_consumer_B.json', { durable_name: 'B', ack_policy: 'explicit' });
       const request = { settings: plainSettings(cluster?.url ?? ''), source: temp(), updateStreams: true, workerFile };
-      const { items, asked } = (await finishRun(planConfiguration(request, never))).result;
+      const { items, asked } = (await finishRun(planConfiguration(request, neverAborted))).result;
       const seen = items.map(({ change }) => [change.consumer, change.action, change.judgedBy]);
       assert.deepEqual(seen, [
         [undefined, 'unchanged', 'rule'],
@@ -158,20 +158,20 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
 
     it("reports that a mirror's duplicate_window is ignored on create and update", async () => {
       const origin = (await api.createStream(stream({ name: 'O', subjects: ['O'] }))).config;
-      const among = server({ streams: new AccountStreams([origin]) });
+      const withOrigin = server({ streams: new AccountStreams([origin]) });
       const mirror = (window?: number): StreamConfig => ({
         name: 'S',
         mirror: { name: 'O' },
         ...(window === undefined ? {} : { duplicate_window: window }),
       });
-      const predicted = evaluateCreate('stream', mirror(60e9), among);
+      const predicted = evaluateCreate('stream', mirror(60e9), withOrigin);
       assert.deepEqual(verdicts(predicted), ['duplicate_window ignored']);
       const live = (await eventually(() => api.createStream(mirror(60e9)))).config;
       assert.equal(live['duplicate_window'], undefined);
-      assert.deepEqual(verdicts(evaluateStreamUpdate(live, mirror(60e9), among)), ['duplicate_window ignored']);
+      assert.deepEqual(verdicts(evaluateStreamUpdate(live, mirror(60e9), withOrigin)), ['duplicate_window ignored']);
       const changed = (await api.updateStream(mirror(60e9))).config;
       assert.equal(changed['duplicate_window'], undefined);
-      assert.deepEqual(verdicts(evaluateStreamUpdate(live, mirror(), among)), []);
+      assert.deepEqual(verdicts(evaluateStreamUpdate(live, mirror(), withOrigin)), []);
       await api.deleteStream('S');
     });
 
@@ -192,8 +192,8 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       for (const [retention, own, to, expected] of cases) {
         const config = (await api.createStream(stream({ retention, num_replicas: own }))).config;
         const live = (await eventually(() => api.createConsumer('S', consumer(0)))).config;
-        const question = { kind: 'consumer', stream: 'S', wanted: consumer(to), changed: ['num_replicas'] } as const;
-        const answer = await new ServerValidator(api).validate({ ...question, live });
+        const request = { kind: 'consumer', stream: 'S', wanted: consumer(to), changed: ['num_replicas'] } as const;
+        const answer = await new ServerValidator(api).validate({ ...request, live });
         const validationContext = server({ stream: config, answer });
         assert.deepEqual(
           verdicts(evaluateConsumerUpdate(live, consumer(to), validationContext)),
@@ -201,8 +201,8 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
           `${retention} ${own} ${to}`,
         );
         // A consumer that is restored with its stream is validated only by local rules.
-        const unasked = evaluateCreate('consumer', consumer(to), server({ stream: config }));
-        assert.deepEqual(verdicts(unasked), expected[0]?.endsWith('refused') ? expected : []);
+        const withoutServerValidation = evaluateCreate('consumer', consumer(to), server({ stream: config }));
+        assert.deepEqual(verdicts(withoutServerValidation), expected[0]?.endsWith('refused') ? expected : []);
         if (to > own) await assert.rejects(api.updateConsumer('S', consumer(to)), { serverCode: 10126 });
         if (expected[0]?.endsWith('refused')) {
           await assert.rejects(api.updateConsumer('S', consumer(to)), { code: 'serverError' });

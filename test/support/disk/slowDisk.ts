@@ -20,7 +20,7 @@ const [frozenMs, thawedMs] = [120, 60];
 
 /**
  * Runs `body` with a disk of `megabytes` MiB. The disk is a mounted sparse file that is frozen with `fsfreeze`. This
- * requires Linux, loop devices, and either root or passwordless sudo. Check with {@link whyNoSlowDisk}.
+ * requires Linux, loop devices, and either root or passwordless sudo. Check with {@link findSlowDiskSkipReason}.
  */
 export async function withSlowDisk<T>(megabytes: number, body: (disk: SlowDisk) => Promise<T>): Promise<T> {
   const parentFolder = mkdtempSync(join(tmpdir(), 'slow-disk-'));
@@ -45,7 +45,7 @@ export async function withSlowDisk<T>(megabytes: number, body: (disk: SlowDisk) 
 }
 
 /** Returns the reason that this machine cannot provide a slow disk, or undefined if it can. */
-export async function whyNoSlowDisk(): Promise<string | undefined> {
+export async function findSlowDiskSkipReason(): Promise<string | undefined> {
   if (process.platform !== 'linux') return 'a file system is frozen on Linux only';
   try {
     await withSlowDisk(8, async (disk) => {

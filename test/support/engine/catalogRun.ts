@@ -17,9 +17,9 @@ export async function readBackups(
 export async function runPrune(
   folder: string,
   rule: RetentionRule,
-  more: Partial<PruneSetsRequest> = {},
+  overrides: Partial<PruneSetsRequest> = {},
 ): Promise<PrunedSet[]> {
-  const request = { folders: [folder], rule, workerFile, ...more };
+  const request = { folders: [folder], rule, workerFile, ...overrides };
   return (await finishRun(pruneSets(request, new AbortController().signal))).result.sets;
 }
 

@@ -40,7 +40,7 @@ export async function finishRun<Result>(run: AsyncIterable<RunEvent<Result>>): P
 export function backupRequest(
   settings: ConnectionSettings,
   backupFolder: string,
-  more: Partial<BackupRequest> = {},
+  extra: Partial<BackupRequest> = {},
 ): BackupRequest {
   return {
     settings,
@@ -52,7 +52,7 @@ export function backupRequest(
     parallel: 2,
     workerFile,
     toolVersion: '0.0.0',
-    ...more,
+    ...extra,
   };
 }
 
@@ -60,9 +60,9 @@ export function backupRequest(
 export function restoreRequest(
   settings: ConnectionSettings,
   source: string,
-  more: Partial<RestoreRequest> = {},
+  extra: Partial<RestoreRequest> = {},
 ): RestoreRequest {
-  return { settings, source, existing: 'fail', overrides: {}, cleanUp: [], parallel: 2, workerFile, ...more };
+  return { settings, source, existing: 'fail', overrides: {}, cleanUp: [], parallel: 2, workerFile, ...extra };
 }
 
 /** Runs a backup to completion. */

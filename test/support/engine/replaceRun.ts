@@ -31,11 +31,11 @@ export async function planReplace(
   url: string,
   stream: string,
   folders: { source: string; safetyFolder: string },
-  more: Partial<ReplaceRequest> = {},
+  extra: Partial<ReplaceRequest> = {},
 ): Promise<PlannedReplace> {
   const request = {
     ...restoreRequest(plainSettings(url), folders.source, { existing: 'replace', cleanUp: [stream] }),
-    ...{ toolVersion: '0.0.0', safetyFolder: folders.safetyFolder, ...more },
+    ...{ toolVersion: '0.0.0', safetyFolder: folders.safetyFolder, ...extra },
   };
   return { request, plan: (await finishRun(planRestore(request, neverAborted))).result };
 }
@@ -52,8 +52,8 @@ export async function runReplace(
 /** Backs up one stream, and returns a function that plans a confirmed replace from that backup. */
 export async function backUpForReplace(url: string, stream: string, folder: string) {
   const source = await backUpStream(url, stream, join(folder, 'sets'));
-  return async (more: Partial<ReplaceRequest> = {}) => {
-    const replace = await planReplace(url, stream, { source, safetyFolder: join(folder, 'safety') }, more);
+  return async (extra: Partial<ReplaceRequest> = {}) => {
+    const replace = await planReplace(url, stream, { source, safetyFolder: join(folder, 'safety') }, extra);
     const [planned] = replace.plan.streams;
     assert.ok(planned);
     return { planned, run: () => runReplace(replace) };
@@ -69,13 +69,13 @@ export function deleteRequest(url: string, stream: string, safetyFolder: string)
   };
 }
 
-/** Runs a replace or delete in a child process, and kills that process with SIGKILL when `moment` resolves. */
-export async function killDuring(operation: PlannedReplace | RemoveRequest, moment: Promise<unknown>): Promise<void> {
+/** Runs a replace or delete in a child process, and kills that process with SIGKILL when `trigger` resolves. */
+export async function killDuring(operation: PlannedReplace | RemoveRequest, trigger: Promise<unknown>): Promise<void> {
   const child = fork(join(__dirname, 'replaceChild.js'), { serialization: 'advanced' });
   const exited = once(child, 'exit');
   child.send(operation);
   try {
-    await Promise.race([moment, exited]);
+    await Promise.race([trigger, exited]);
   } finally {
     child.kill('SIGKILL');
   }

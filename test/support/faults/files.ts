@@ -36,9 +36,9 @@ export function interceptFiles(): void {
     await injectFault('open', String(path));
     const handle = (await original(path, ...rest)) as FileHandle;
     for (const name of handleMethods) {
-      replace(handle, name, (own) => async (...args) => {
+      replace(handle, name, (original) => async (...args) => {
         await injectFault(name, String(path));
-        return await own.apply(handle, args);
+        return await original.apply(handle, args);
       });
     }
     return handle;

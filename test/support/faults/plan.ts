@@ -68,18 +68,21 @@ export function setPlan(plan: FaultPlan | undefined): void {
 let lastCallKey = '';
 
 /** Counts a call. If it is the fault's target, returns the effect and the shared state that records the hit. */
-export function matchFault(call: string, place: string | number): { effect: Effect; state: SharedState } | undefined {
+export function matchFault(
+  call: string,
+  location: string | number,
+): { effect: Effect; state: SharedState } | undefined {
   const plan = getEnvironmentData(key) as FaultPlan | undefined;
-  if (plan === undefined || !plan.calls.includes(call) || !matchesTarget(plan.place, place)) return undefined;
+  if (plan === undefined || !plan.calls.includes(call) || !matchesTarget(plan.place, location)) return undefined;
   const state = new SharedState(plan.shared);
-  const callKey = `${call} ${place}`;
-  if (callKey === lastCallKey && typeof place === 'string' && plan.everyPiece !== true) return undefined;
+  const callKey = `${call} ${location}`;
+  if (callKey === lastCallKey && typeof location === 'string' && plan.everyPiece !== true) return undefined;
   lastCallKey = callKey;
   if (state.count() !== plan.nth) return undefined;
   state.hit = callKey;
   return { effect: plan.effect, state };
 }
 
-function matchesTarget(target: string | number, place: string | number): boolean {
-  return typeof target === 'string' ? String(place).startsWith(target) : target === place;
+function matchesTarget(target: string | number, location: string | number): boolean {
+  return typeof target === 'string' ? String(location).startsWith(target) : target === location;
 }

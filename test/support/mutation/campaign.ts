@@ -69,10 +69,10 @@ export async function runCampaign({
   const until = performance.now() + enough;
   try {
     for (let each = seed; each < seed + count && (performance.now() < until || result.whole === 0); each++) {
-      const { whole, took, fault } = await checker.checkSeed(each);
+      const { whole, elapsedMs, fault } = await checker.checkSeed(each);
       result.archives++;
       if (whole) result.whole++;
-      result.longest = Math.max(result.longest, took);
+      result.longest = Math.max(result.longest, elapsedMs);
       if (fault !== undefined) result.faults.push(`${version} seed ${each}: ${fault}`);
       if (checker.isAlive) continue;
       await checker.stop();
@@ -86,7 +86,7 @@ export async function runCampaign({
 
 interface MutationOutcome {
   whole: boolean;
-  took: number;
+  elapsedMs: number;
   fault?: string;
 }
 
@@ -125,15 +125,16 @@ class MutationChecker {
     const changed = { ...sample, bytes: await mutateArchive(sample, random) };
     const begin = performance.now();
     const verified = await this.verify(changed);
-    const took = performance.now() - begin;
-    if (typeof verified === 'string') return { whole: false, took, ...(verified === '' ? {} : { fault: verified }) };
-    if (verified.oddMessages !== undefined) return { whole: false, took };
-    if (!this.wouldBeSent(sample.config, verified)) return { whole: true, took };
+    const elapsedMs = performance.now() - begin;
+    if (typeof verified === 'string')
+      return { whole: false, elapsedMs, ...(verified === '' ? {} : { fault: verified }) };
+    if (verified.oddMessages !== undefined) return { whole: false, elapsedMs };
+    if (!this.wouldBeSent(sample.config, verified)) return { whole: true, elapsedMs };
     // Retry once. The server deletes the previous stream's files after it replies, which can make the next restore
     // fail.
     let fault = await this.restore(changed, verified);
     if (fault !== undefined && this.isAlive) fault = await this.restore(changed, verified);
-    return { whole: true, took, ...(fault === undefined ? {} : { fault }) };
+    return { whole: true, elapsedMs, ...(fault === undefined ? {} : { fault }) };
   }
 
   /**

@@ -49,10 +49,10 @@ export function mutateBytes(bytes: Buffer, random: SeededRandom): Buffer {
 export function mutateOrder<T>(values: readonly T[], random: SeededRandom): T[] {
   const changed = [...values];
   const [from, to] = [random.below(values.length), random.below(values.length)];
-  const taken = changed.splice(from, 1);
+  const removed = changed.splice(from, 1);
   if (random.oneIn(3)) return changed;
-  if (random.oneIn(2)) changed.splice(from, 0, ...taken);
-  changed.splice(to, 0, ...taken);
+  if (random.oneIn(2)) changed.splice(from, 0, ...removed);
+  changed.splice(to, 0, ...removed);
   return changed;
 }
 

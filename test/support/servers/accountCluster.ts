@@ -54,9 +54,9 @@ export class AccountCluster {
    * Creates a stream with messages on the first of `servers`, removes its placement constraint, and scales it to one
    * replica per listed server.
    */
-  async createStream(name: string, servers: readonly string[], more: Partial<StreamConfig> = {}): Promise<void> {
+  async createStream(name: string, servers: readonly string[], overrides: Partial<StreamConfig> = {}): Promise<void> {
     await withClient(this.cluster.url, async (nc, jsm) => {
-      const config = { name, subjects: [name], ...more };
+      const config = { name, subjects: [name], ...overrides };
       await jsm.streams.add({ ...config, num_replicas: 1, placement: { cluster: '', tags: [servers[0] ?? ''] } });
       const noPlacement: object = { placement: undefined };
       await jsm.streams.update(name, { ...config, num_replicas: 1, ...noPlacement });
@@ -82,9 +82,9 @@ export class AccountCluster {
     return (await finishRun(assessRecovery(request, neverAborted))).result;
   }
 
-  async planRemoval(peer: string, more: Partial<ServerRemovalRequest> = {}): Promise<ServerRemovalPlan> {
+  async planRemoval(peer: string, overrides: Partial<ServerRemovalRequest> = {}): Promise<ServerRemovalPlan> {
     const { settings, systemSettings } = this;
-    return await planServerRemoval({ settings, systemSettings, backups: new Map(), peer, ...more }, neverAborted);
+    return await planServerRemoval({ settings, systemSettings, backups: new Map(), peer, ...overrides }, neverAborted);
   }
 
   async messagesOf(stream: string): Promise<number> {

@@ -104,7 +104,7 @@ function integer(bytes: Buffer): Buffer {
   return der(0x02, Buffer.from([((bytes[0] ?? 0) & 0x7f) | (bytes.length > 1 ? 0x40 : 0)]), bytes.subarray(1));
 }
 
-function pem(what: string, content: Buffer): string {
+function pem(label: string, content: Buffer): string {
   const lines = content.toString('base64').replace(/.{64}(?=.)/g, '$&\n');
-  return `-----BEGIN ${what}-----\n${lines}\n-----END ${what}-----\n`;
+  return `-----BEGIN ${label}-----\n${lines}\n-----END ${label}-----\n`;
 }

@@ -1,6 +1,6 @@
 import { connect } from 'nats';
 import { eventually } from '../eventually';
-import { fullTierUnlessNewest } from '../tiers';
+import { tierSuffixFor } from '../tiers';
 import { startNatsServer, waitForStoreCleanup, type NatsServer } from './natsServer';
 import { isAddressInUse, pickStablePort } from './stablePort';
 import { natsServerVersions } from './tools';
@@ -110,7 +110,7 @@ async function probe(servers: readonly NatsServer[]): Promise<void> {
 /** Defines one suite for each server version, with a cluster that its tests share. The quick tier runs only the newest. */
 export function eachCluster(title: string, body: (cluster: () => Cluster, version: string) => void): void {
   for (const version of natsServerVersions) {
-    describe(`${title} on a cluster of nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
+    describe(`${title} on a cluster of nats-server ${version}${tierSuffixFor(version)}`, () => {
       let cluster: Cluster | undefined;
       before(async () => {
         cluster = await startCluster({ version });

@@ -1,4 +1,4 @@
-import { fullTierUnlessNewest } from '../tiers';
+import { tierSuffixFor } from '../tiers';
 import { startNatsServer, type NatsServer, type NatsServerOptions } from './natsServer';
 import { natsServerVersions } from './tools';
 
@@ -15,7 +15,7 @@ export function eachServer(title: string, body: SuiteBody, options: ServerOption
 /** Defines suites as {@link eachServer} does, for slow tests: the quick tier runs only the newest version. */
 export function eachServerTiered(title: string, body: SuiteBody, options: ServerOptions = {}): void {
   for (const version of natsServerVersions) {
-    const tier = fullTierUnlessNewest(version);
+    const tier = tierSuffixFor(version);
     describeWithServer(`${title} on nats-server ${version}${tier}`, body, { ...options, version });
   }
 }

@@ -67,12 +67,12 @@ export const textFields = Object.keys(emptyContextFile).filter((field) => emptyC
  * Asserts that a value contains no secret anywhere, including its message, stack, causes, code and non-enumerable
  * fields.
  */
-export function assertNoSecret(shown: unknown, { kind, secrets }: Credential, where: string): void {
+export function assertNoSecret(shown: unknown, { kind, secrets }: Credential, label: string): void {
   const text =
     typeof shown === 'string' ? shown : inspect(shown, { depth: 10, showHidden: true, maxStringLength: null });
   for (const secret of secrets) {
     for (const form of [secret, encodeURIComponent(secret), JSON.stringify(secret).slice(1, -1)]) {
-      assert.ok(!text.toLowerCase().includes(form.toLowerCase()), `${kind} in ${where} is shown:\n${text}`);
+      assert.ok(!text.toLowerCase().includes(form.toLowerCase()), `${kind} in ${label} is shown:\n${text}`);
     }
   }
 }

@@ -120,14 +120,14 @@ async function startAt(options: NatsServerOptions, clientPort: number): Promise<
     const signal = (name: NodeJS.Signals) => void child.kill(name);
     const url = `nats://127.0.0.1:${port}`;
     const pid = child.pid ?? 0;
-    const again = () => startAt({ ...options, storeDirectory }, port);
+    const startAgain = () => startAt({ ...options, storeDirectory }, port);
     const end = async () => await endProcess(child, 'SIGTERM');
     const known = { version: options.version, host: '127.0.0.1', port, url, pid, storeDirectory };
-    return { ...known, log, signal, end, restart: again, stop };
+    return { ...known, log, signal, end, restart: startAgain, stop };
   } catch (error) {
     await stop();
-    const taken = isAddressInUse(log()) && log().includes(`127.0.0.1:${clientPort}`);
-    throw taken ? new PortTakenError(`port ${clientPort} is taken`, { cause: error }) : error;
+    const isPortInUse = isAddressInUse(log()) && log().includes(`127.0.0.1:${clientPort}`);
+    throw isPortInUse ? new PortTakenError(`port ${clientPort} is taken`, { cause: error }) : error;
   }
 }
 

@@ -19,8 +19,8 @@ export interface UserOptions {
 export interface Operator {
   /** Text for the server's configuration file. */
   config: string;
-  makeUser(name: string, options?: UserOptions): OperatorUser;
-  makeSystemUser(): OperatorUser;
+  createUser(name: string, options?: UserOptions): OperatorUser;
+  createSystemUser(): OperatorUser;
 }
 
 const unlimited = { subs: -1, data: -1, payload: -1 };
@@ -49,8 +49,8 @@ export function createOperatorSetup(tiers?: TieredLimits): Operator {
     resolver_preload: { ${system.getPublicKey()}: ${systemJwt}, ${account.getPublicKey()}: ${accountJwt} }`;
   return {
     config,
-    makeUser: (name, options = {}) => makeUser(account, name, options),
-    makeSystemUser: () => makeUser(system, 'sys', {}),
+    createUser: (name, options = {}) => makeUser(account, name, options),
+    createSystemUser: () => makeUser(system, 'sys', {}),
   };
 }
 

@@ -15,12 +15,17 @@ function setting(field: string, value: FieldValue): JsonObject {
 
 /** Returns helpers that build test cases for changes to a stream or consumer configuration field. */
 export function createCaseBuilders(kind: VerdictCase['kind']) {
-  const change = (field: string, from: JsonObject, to: JsonObject, more: Partial<VerdictCase> = {}): VerdictCase => ({
+  const change = (
+    field: string,
+    from: JsonObject,
+    to: JsonObject,
+    overrides: Partial<VerdictCase> = {},
+  ): VerdictCase => ({
     kind,
     field,
     from,
     to,
-    ...more,
+    ...overrides,
   });
 
   /** Builds one case for each transition from a value to the next. */
@@ -28,11 +33,11 @@ export function createCaseBuilders(kind: VerdictCase['kind']) {
     field: string,
     values: FieldValue[],
     base: JsonObject = {},
-    more: Partial<VerdictCase> = {},
+    overrides: Partial<VerdictCase> = {},
   ): VerdictCase[] =>
     values.slice(1).map((value, index) => {
       const from = { ...base, ...setting(field, values[index] ?? none) };
-      return change(field, from, { ...base, ...setting(field, value) }, more);
+      return change(field, from, { ...base, ...setting(field, value) }, overrides);
     });
 
   /** Builds one case for each change from an unset field to an invalid value. */

@@ -62,7 +62,7 @@ function compile(kind: ConfigurationKind) {
   return ajv.compile(readSchema(kind));
 }
 
-function once<T>(make: () => T): () => T {
+function once<T>(create: () => T): () => T {
   let cached: T | undefined;
-  return () => (cached ??= make());
+  return () => (cached ??= create());
 }

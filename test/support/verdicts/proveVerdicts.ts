@@ -71,11 +71,11 @@ export class PredictionChecker {
   readonly counts = { tried: 0, refusedByServer: 0, refusedByRule: 0, asked: 0 };
   /** The responding server, as a plan sees it. */
   readonly server: Omit<RuleContext, 'streams'>;
-  private readonly asker: ServerValidator;
+  private readonly validator: ServerValidator;
 
   constructor(private readonly api: JetStreamApi) {
     this.server = { version: api.rules.version, clustered: api.clustered };
-    this.asker = new ServerValidator(api);
+    this.validator = new ServerValidator(api);
   }
 
   async checkCase(given: VerdictCase, number: number): Promise<void> {
@@ -180,13 +180,13 @@ export class PredictionChecker {
       toRejection,
     );
     this.checkLocalRules(field, stringifyJson(config), evaluateCreate(kind, config, server), done);
-    const refused = this.isRefused(predicted, answer);
+    const rejected = this.isRejected(predicted, answer);
     const change = `create ${stringifyJson(config)}`;
-    if (refused !== done instanceof ServerRejection) {
+    if (rejected !== done instanceof ServerRejection) {
       this.mismatch(
         field,
         change,
-        refused ? describeChanges(predicted) : 'created',
+        rejected ? describeChanges(predicted) : 'created',
         done instanceof ServerRejection ? done.text : 'created',
       );
     }
@@ -194,7 +194,7 @@ export class PredictionChecker {
       this.compareCodes(kind, field, change, predicted, answer, done);
       return undefined;
     }
-    for (const { field: ignored, to } of refused ? [] : predicted) {
+    for (const { field: ignored, to } of rejected ? [] : predicted) {
       const returned = plainValue(valueAtPath(done.config, ignored));
       if (normalize(to) !== null && isSameValue(returned, to))
         this.mismatch(field, change, `${ignored} ignored`, `${stringifyJson(returned)} kept`);
@@ -217,14 +217,14 @@ export class PredictionChecker {
     const predicted = predictUpdate(kind, live, to, { ...server, ...answer });
     const done = await this.put(kind, 'UPDATE', name, configurationToSend(kind, to, server.version)).catch(toRejection);
     this.checkLocalRules(field, `${stringifyJson(live)} -> ${stringifyJson(to)}`, draft, done);
-    const refused = this.isRefused(predicted, answer);
+    const rejected = this.isRejected(predicted, answer);
     const change = `${stringifyJson(live)} -> ${stringifyJson(to)}`;
     // A plan without changes sends nothing, so the server's response to an equivalent configuration does not matter.
-    if (predicted.length > 0 && refused !== done instanceof ServerRejection) {
+    if (predicted.length > 0 && rejected !== done instanceof ServerRejection) {
       this.mismatch(field, change, describeChanges(predicted), done instanceof ServerRejection ? done.text : 'applied');
     }
     if (done instanceof ServerRejection) this.compareCodes(kind, field, change, predicted, answer, done);
-    if (refused || done instanceof ServerRejection) return;
+    if (rejected || done instanceof ServerRejection) return;
     const seen = new Set(predicted.map((each) => each.field));
     for (const { field: changed, verdict, from, to: wanted } of predicted) {
       const returned = plainValue(valueAtPath(done.config, changed));
@@ -289,15 +289,17 @@ export class PredictionChecker {
   }
 
   /** Requests validation from the server in the same way as a plan. */
-  private async validateOnServer(question: ValidationRequest): Promise<Pick<RuleContext, 'answer'>> {
-    const { kind, wanted } = question;
+  private async validateOnServer(request: ValidationRequest): Promise<Pick<RuleContext, 'answer'>> {
+    const { kind, wanted } = request;
     const { version } = this.server;
     if (!canValidateOnServer(this.api, kind, wanted)) return {};
     this.counts.asked += 1;
-    return { answer: await this.asker.validate({ ...question, wanted: configurationToSend(kind, wanted, version) }) };
+    return {
+      answer: await this.validator.validate({ ...request, wanted: configurationToSend(kind, wanted, version) }),
+    };
   }
 
-  private isRefused(predicted: FieldChange[], { answer }: Pick<RuleContext, 'answer'>): boolean {
+  private isRejected(predicted: FieldChange[], { answer }: Pick<RuleContext, 'answer'>): boolean {
     this.counts.tried += 1;
     const byServer = answer?.valid === false;
     const byRule = predicted.some(({ verdict }) => verdict === 'refused');
@@ -394,6 +396,6 @@ function normalize(value: PlainValue): PlainValue {
 
 function withoutVersion(config: JsonObject): JsonObject {
   const { metadata, ...rest } = config;
-  const own = Object.entries(objectOf(metadata)).filter(([key]) => !key.startsWith('_nats.'));
-  return own.length === 0 ? rest : { ...rest, metadata: Object.fromEntries(own) };
+  const userMetadata = Object.entries(objectOf(metadata)).filter(([key]) => !key.startsWith('_nats.'));
+  return userMetadata.length === 0 ? rest : { ...rest, metadata: Object.fromEntries(userMetadata) };
 }

@@ -18,7 +18,7 @@ const origin: StreamConfig = { name: 'NAME_O', subjects: ['NAME_O.>'], storage: 
 const direct: StreamConfig = { name: 'NAME_D', subjects: ['NAME_D.>'], storage: 'memory', allow_direct: true };
 const also = [origin, direct];
 const withoutSubjects = (config: JsonObject): JsonObject => ({ subjects: [], ...config });
-const mirror = (more: JsonObject = {}) => withoutSubjects({ mirror: { name: 'NAME_O', ...more } });
+const mirror = (overrides: JsonObject = {}) => withoutSubjects({ mirror: { name: 'NAME_O', ...overrides } });
 const sources = (...list: JsonObject[]) => withoutSubjects({ sources: list });
 const externalApi = { api: '$JS.there.API', deliver: 'deliver.here' };
 

@@ -52,9 +52,9 @@ export class ScriptedPrompts {
   private readonly messages = new Set<Message>();
 
   /** Runs `jetstream.<verb>` on the given rows, the clicked row first, or as from the palette. Resolves when it ends. */
-  async run(verb: string, ...rows: CommandTarget[]): Promise<void> {
+  async run(command: string, ...rows: CommandTarget[]): Promise<void> {
     const targets = rows.map((row) => new RowTarget(row));
-    await vscode.commands.executeCommand(`jetstream.${verb}`, ...(rows.length === 0 ? [] : [targets[0], targets]));
+    await vscode.commands.executeCommand(`jetstream.${command}`, ...(rows.length === 0 ? [] : [targets[0], targets]));
   }
 
   /** Returns the items of the open quick pick that has this placeholder. */

@@ -49,7 +49,7 @@ export async function measureThread<T>(body: () => Promise<T>): Promise<ThreadLo
  *
  * @param largestShare Maximum fraction of the process's CPU time that this thread may use.
  */
-export async function assertNonBlocking<T>(what: string, work: () => Promise<T>, largestShare = 1): Promise<T> {
+export async function assertNonBlocking<T>(label: string, work: () => Promise<T>, largestShare = 1): Promise<T> {
   const failures: string[] = [];
   while (failures.length < maxAttempts) {
     const { result, longestBlock, total, share } = await measureThread(work);
@@ -58,7 +58,7 @@ export async function assertNonBlocking<T>(what: string, work: () => Promise<T>,
     const block = `${longestBlock.toFixed(0)} ms without yielding (${allowed.toFixed(0)} ms are allowed at this machine's speed)`;
     failures.push(`${block}, ${total.toFixed(0)} ms in all, ${(share * 100).toFixed(0)} % of the process`);
   }
-  assert.fail(`${what} held up the thread each time:\n${failures.join('\n')}`);
+  assert.fail(`${label} held up the thread each time:\n${failures.join('\n')}`);
 }
 
 const calibrationJson = JSON.stringify(Array.from({ length: 20_000 }, (_, id) => ({ id, name: `n${id}` })));

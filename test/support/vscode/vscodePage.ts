@@ -160,7 +160,7 @@ export class VscodePage extends VscodePrompts {
     // A row that is re-rendered under the pointer shows no tooltip until the pointer enters it again.
     await retryInputUntil(
       async () => {
-        await this.leaveRows();
+        await this.moveMouseOffRows();
         await (await this.treeRow(viewTitle, text)).locator('.label-name').hover({ timeout: inputTimeoutMs });
         await hover.waitFor({ timeout: inputTimeoutMs });
       },
@@ -179,7 +179,7 @@ export class VscodePage extends VscodePrompts {
   /** Dismisses any visible tooltips. If there are none, the pointer does not move. */
   private async clearTooltips(): Promise<void> {
     await retryInputUntil(
-      () => this.leaveRows(),
+      () => this.moveMouseOffRows(),
       async () => (await this.hover.count()) === 0,
     );
   }
@@ -188,7 +188,7 @@ export class VscodePage extends VscodePrompts {
    * Moves the pointer away and presses a key. The tooltip of a re-rendered row ignores the pointer leaving, but closes
    * on a key press.
    */
-  private async leaveRows(): Promise<void> {
+  private async moveMouseOffRows(): Promise<void> {
     await this.page.mouse.move(900, 400);
     await this.page.keyboard.press('Pause');
   }

@@ -100,17 +100,17 @@ describe('verifying a malicious archive', () => {
   });
 
   it('flags messages whose header boundary was shifted', async () => {
-    const whole = { seq: 1, subject: 'a', headers: 'NATS/1.0\r\nK: V\r\n\r\n', body: 'body' };
+    const intact = { seq: 1, subject: 'a', headers: 'NATS/1.0\r\nK: V\r\n\r\n', body: 'body' };
     const shifts = [
       { headers: 'NATS/1.0\r\nK: V\r\n\r\nbo', body: 'dy' },
       { headers: 'NATS/1.0\r\nK: V\r\n', body: '\r\nbody' },
       { headers: '', body: 'NATS/1.0\r\nK: V\r\n\r\nbody' },
       { subject: 'aNATS/1.0\r\nK:', headers: ' V\r\n\r\n' },
     ];
-    const odd = async (record: typeof whole) =>
+    const odd = async (record: typeof intact) =>
       (await verify(await archive(blockFile(1, await block('S', 1, [record]))))).oddMessages;
-    assert.equal(await odd(whole), undefined);
-    for (const shift of shifts) assert.equal(await odd({ ...whole, ...shift }), 1, JSON.stringify(shift));
+    assert.equal(await odd(intact), undefined);
+    for (const shift of shifts) assert.equal(await odd({ ...intact, ...shift }), 1, JSON.stringify(shift));
     // The header size (18) and the body size (5) directly precede the subject `v.a`.
     assert.equal((await verify(natsArchiveWire)).oddMessages, undefined);
     for (const sizes of ['\x11\x06', '\x13\x04', '\x00\x17', '\x17\x00']) {

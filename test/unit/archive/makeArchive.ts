@@ -38,15 +38,15 @@ export interface TestRecord {
 const flags = { message: 0n, erased: 1n << 63n, tombstone: 1n << 62n };
 
 /** Builds one record of a message block, including its hash. */
-export async function record(stream: string, block: number, given: TestRecord): Promise<Buffer> {
-  const subject = Buffer.from(given.subject ?? '');
-  const headers = given.headers === undefined ? undefined : Buffer.from(given.headers);
-  const body = Buffer.from(given.body ?? '');
+export async function record(stream: string, block: number, input: TestRecord): Promise<Buffer> {
+  const subject = Buffer.from(input.subject ?? '');
+  const headers = input.headers === undefined ? undefined : Buffer.from(input.headers);
+  const body = Buffer.from(input.body ?? '');
   const size = 30 + subject.length + body.length + (headers === undefined ? 0 : 4 + headers.length);
   const head = Buffer.alloc(22);
   head.writeUInt32LE(headers === undefined ? size : size + 2 ** 31, 0);
-  head.writeBigUInt64LE(BigInt(given.seq) | flags[given.kind ?? 'message'], 4);
-  head.writeBigInt64LE(given.time ?? 1795479819587654204n, 12);
+  head.writeBigUInt64LE(BigInt(input.seq) | flags[input.kind ?? 'message'], 4);
+  head.writeBigInt64LE(input.time ?? 1795479819587654204n, 12);
   head.writeUInt16LE(subject.length, 20);
   const headersSize = Buffer.alloc(headers === undefined ? 0 : 4);
   if (headers !== undefined) headersSize.writeUInt32LE(headers.length);

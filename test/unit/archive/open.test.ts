@@ -64,16 +64,16 @@ describe('archive verifier', () => {
       if (size % 13 !== 0 && (size + 1) % 512 > 2) continue;
       assert.equal(await failureOf(s2(plain.subarray(0, size))), 'archiveTruncated', `${size} plain bytes`);
     }
-    const whole = s2(plain, 5000);
-    for (let size = 0; size < whole.length; size += 17) {
-      assert.equal(await failureOf(whole.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
+    const intact = s2(plain, 5000);
+    for (let size = 0; size < intact.length; size += 17) {
+      assert.equal(await failureOf(intact.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
     }
   });
 
   it('rejects a V1 archive with a modified byte', async () => {
-    const whole = s2(await smallTar(), 3000);
-    for (let at = 0; at < whole.length; at += at < 40 ? 1 : 19) {
-      const changed = Buffer.from(whole);
+    const intact = s2(await smallTar(), 3000);
+    for (let at = 0; at < intact.length; at += at < 40 ? 1 : 19) {
+      const changed = Buffer.from(intact);
       changed[at]! ^= 1 << (at & 7);
       assert.notEqual(await failureOf(changed), undefined, `byte ${at}`);
     }

@@ -20,7 +20,7 @@ export async function writeData(
   format: ArchiveFormat = 'v1',
   state: JsonObject = { messages: 3 },
 ): Promise<string> {
-  const folder = await set.makeStreamFolder(stream);
+  const folder = await set.createStreamFolder(stream);
   set.addDataFile(stream, writeBackupJson(folder, { config: { name: stream }, state }));
   const archive = openArchiveFile(folder);
   archive.write(archiveBytes);

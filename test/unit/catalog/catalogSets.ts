@@ -60,7 +60,7 @@ export async function writeSet(
     await set.writeConfiguration(name, config, []);
     const [entry] = content([name], data ? {} : { [name]: 'configurationOnly' }).streams;
     if (data) {
-      const folder = await set.makeStreamFolder(name);
+      const folder = await set.createStreamFolder(name);
       set.addDataFile(name, writeBackupJson(folder, { config, state }, false));
       const archive = openArchiveFile(folder);
       archive.write(archiveBytes);

@@ -21,7 +21,7 @@ interface Point {
   isDamaged: boolean;
 }
 
-interface Live {
+interface LiveStream {
   state: FakeStream | undefined;
   era: number;
   /** Eras whose loss is neither repaired nor accepted. */
@@ -38,30 +38,30 @@ class World {
   readonly steps: string[] = [];
   private eras = 0;
   private points: Point[] = [];
-  private readonly live = new Map<string, Live>();
+  private readonly live = new Map<string, LiveStream>();
 
   constructor(
     private readonly folder: string,
-    private readonly dice: SeededRandom,
+    private readonly random: SeededRandom,
   ) {
     for (const name of names) this.live.set(name, { state: this.create(50), era: ++this.eras, open: new Set() });
   }
 
   async step(): Promise<void> {
-    const { dice } = this;
-    this.now += (1 + dice.below(200)) * 3_600_000;
-    const name = dice.pick(names);
+    const { random } = this;
+    this.now += (1 + random.below(200)) * 3_600_000;
+    const name = random.pick(names);
     const live = this.live.get(name)!;
-    const action = dice.pick([
+    const action = random.pick([
       ...['backup', 'backup', 'backup', 'backup', 'publish', 'publish', 'prune', 'prune'],
       ...['wipe', 'purge', 'replace', 'delete', 'damage', 'clockJump', 'lesser', 'accept'],
     ]);
     this.steps.push(`${action} ${name}`);
-    if (action === 'backup') await this.backUp(names, 'regular', { isOldFormat: dice.below(4) === 0 });
+    if (action === 'backup') await this.backUp(names, 'regular', { isOldFormat: random.below(4) === 0 });
     if (action === 'lesser') await this.backUp(names, 'lesser', { data: false });
     if (action === 'clockJump') await this.backUp(names, 'future', {}, this.now + 5000 * dayMs);
-    if (action === 'publish') live.state &&= { ...live.state, last: live.state.last + 1 + dice.below(99) };
-    if (action === 'wipe') this.lose(live, this.create(dice.pick([0, 3, 900])));
+    if (action === 'publish') live.state &&= { ...live.state, last: live.state.last + 1 + random.below(99) };
+    if (action === 'wipe') this.lose(live, this.create(random.pick([0, 3, 900])));
     if (action === 'purge' && live.state) this.lose(live, { ...live.state, first: live.state.last + 1 });
     if (action === 'replace') await this.replace(name, live);
     if (action === 'delete' && live.state) await this.confirm(name, live, undefined);
@@ -74,7 +74,7 @@ class World {
     return { first: 1, last, created: this.now };
   }
 
-  private lose(live: Live, state: FakeStream): void {
+  private lose(live: LiveStream, state: FakeStream): void {
     if (live.state !== undefined && countOf(live.state) > 0) {
       live.open.add(live.era);
       live.era = ++this.eras;
@@ -94,7 +94,7 @@ class World {
   }
 
   /** Deletes or replaces a stream as the product does: a safety backup, then the observations. */
-  private async confirm(stream: string, live: Live, restored: FakeStream | undefined): Promise<void> {
+  private async confirm(stream: string, live: LiveStream, restored: FakeStream | undefined): Promise<void> {
     await this.backUp([stream], 'safety', { safety: restored ? 'replace' : 'delete' });
     const observe = (state: FakeStream | undefined, isConfirmed: boolean) => {
       return { stream, time: this.now + 1, isConfirmed, ...(state && { sample: encodeSample({}, stateOf(state)) }) };
@@ -105,7 +105,7 @@ class World {
   }
 
   /** Restores the last good point from before a loss, or else the latest one. */
-  private async replace(stream: string, live: Live): Promise<void> {
+  private async replace(stream: string, live: LiveStream): Promise<void> {
     const [era = live.era] = live.open;
     const source = this.good(stream).findLast((point) => point.era === era && countOf(point.state) > 0);
     if (source === undefined) return;
@@ -117,12 +117,12 @@ class World {
   private damage(): void {
     const candidates = this.points.filter(({ kind, isDamaged }) => kind !== 'lesser' && !isDamaged).slice(-6);
     if (candidates.length === 0) return;
-    const point = this.dice.pick(candidates);
+    const point = this.random.pick(candidates);
     flipBit(point.directory, point.stream);
     point.isDamaged = true;
   }
 
-  private async accept(stream: string, live: Live): Promise<void> {
+  private async accept(stream: string, live: LiveStream): Promise<void> {
     await this.backUp(names, 'regular', {});
     await acceptResets(await readCatalog(this.folder, 'test', { now: this.now }), new Map([[stream, undefined]]));
     live.open.clear();
@@ -133,7 +133,7 @@ class World {
   }
 
   private async prune(): Promise<void> {
-    const { dice } = this;
+    const { random } = this;
     const required: [string, Point | undefined][] = [];
     for (const [stream, { era, open }] of this.live) {
       const good = this.good(stream);
@@ -146,7 +146,12 @@ class World {
       }
       if (good.length === 0) required.push([`the only copy of ${stream}`, this.good(stream, 'safety').at(-1)]);
     }
-    const rule = { keepLast: dice.below(3), daily: dice.below(2), weekly: dice.below(2), monthly: dice.below(3) };
+    const rule = {
+      keepLast: random.below(3),
+      daily: random.below(2),
+      weekly: random.below(2),
+      monthly: random.below(3),
+    };
     this.deleted += deletedBy(await runPrune(this.folder, rule, { now: this.now + 2 })).length;
     this.points = this.points.filter(({ directory }) => existsSync(directory));
     for (const [what, point] of required) {

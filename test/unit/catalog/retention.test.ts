@@ -59,12 +59,12 @@ describe('retention', () => {
     assert.deepEqual(await kept({ keepLast: 1 }), [1, 2]);
   });
 
-  const lesser: Record<string, [FakeStream, SetOptions]> = {
+  const lessComplete: Record<string, [FakeStream, SetOptions]> = {
     messages: [full, { data: false }],
     consumers: [full, { consumers: false }],
     'an offline consumer': [{ ...full, isPartial: true }, {}],
   };
-  for (const [what, [stream, options]] of Object.entries(lesser)) {
+  for (const [what, [stream, options]] of Object.entries(lessComplete)) {
     it(`lets a backup without ${what} replace only its own kind`, async () => {
       await add('12-18');
       for (const day of ['12-19', '12-20']) await add(day, { A: stream }, options);

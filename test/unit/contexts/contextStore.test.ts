@@ -67,12 +67,14 @@ describe('ContextStore', () => {
 
     it('suggests a remedy if a file is in place of the folder', async () => {
       writeFileSync(temp('nats'), 'a file where the folder should be');
-      const because = (what: string) => ({
+      const expectedError = (reason: string) => ({
         code: 'fileAccess',
-        message: new RegExp(`^Could not ${what} .*: a part of the path is a file, not a folder\\. Check the path\\.$`),
+        message: new RegExp(
+          `^Could not ${reason} .*: a part of the path is a file, not a folder\\. Check the path\\.$`,
+        ),
       });
-      await assert.rejects(store().save('prod', {}), because('create the folder'));
-      await assert.rejects(store().list(), because('list the contexts'));
+      await assert.rejects(store().save('prod', {}), expectedError('create the folder'));
+      await assert.rejects(store().list(), expectedError('list the contexts'));
     });
   }
 

@@ -8,7 +8,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 const jwt = 'eyJ0eXAiOiJKV1QifQ.eyJqdGkiOiJYIn0.c2lnbmF0dXJl';
 const seed = 'SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY';
 const creds = `-----BEGIN NATS USER JWT-----\n${jwt}\n------END NATS USER JWT------\n\n-----BEGIN USER NKEY SEED-----\n${seed}\n------END USER NKEY SEED------\n`;
-const pem = (what: string) => `-----BEGIN ${what}-----\nMIIB\n-----END ${what}-----\n`;
+const pem = (label: string) => `-----BEGIN ${label}-----\nMIIB\n-----END ${label}-----\n`;
 
 describe('resolveContext', () => {
   const temp = useTempDir();
@@ -34,7 +34,7 @@ describe('resolveContext', () => {
   });
 
   describe('credentials', () => {
-    const given: [title: string, file: () => ContextFile, expected: object][] = [
+    const cases: [title: string, file: () => ContextFile, expected: object][] = [
       ['user and password', () => ({ user: 'anna', password: 'x' }), { user: 'anna', password: 'x' }],
       ['a user alone', () => ({ user: 'anna' }), { user: 'anna', password: '' }],
       ['a token', () => ({ token: 'env://TOKEN' }), { token: 't0ken' }],
@@ -64,7 +64,7 @@ describe('resolveContext', () => {
       ],
       ['URLs with the same credentials', () => ({ url: 'nats://u:p@a,nats://u:p@b' }), { user: 'u', password: 'p' }],
     ];
-    for (const [title, file, expected] of given) {
+    for (const [title, file, expected] of cases) {
       it(`resolves ${title}`, async () => assert.deepEqual((await resolve(file())).credentials, expected));
     }
   });

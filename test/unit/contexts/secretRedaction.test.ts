@@ -37,8 +37,8 @@ async function collectOutputs(file: ContextFile): Promise<unknown[]> {
 }
 
 describe('secret redaction in context messages', () => {
-  const check = async (credential: Credential, where: string, file: ContextFile) => {
-    for (const output of await collectOutputs(file)) assertNoSecret(output, credential, where);
+  const check = async (credential: Credential, label: string, file: ContextFile) => {
+    for (const output of await collectOutputs(file)) assertNoSecret(output, credential, label);
   };
 
   for (const credential of keys) {

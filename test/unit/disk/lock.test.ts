@@ -5,7 +5,7 @@ import { hasLockWaiter, acquireLock } from '../../../src/engine/disk/lock';
 import { eventually } from '../../support/eventually';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 describe('interprocess lock', () => {
   const temp = useTempDir();
@@ -13,7 +13,7 @@ describe('interprocess lock', () => {
   it('admits one holder at a time under contention', async () => {
     let [holders, maxHolders, done] = [0, 0, 0];
     const work = async () => {
-      const release = await acquireLock(temp('turns', 'one'), never, () => undefined);
+      const release = await acquireLock(temp('turns', 'one'), neverAborted, () => undefined);
       maxHolders = Math.max(maxHolders, (holders += 1));
       await new Promise((resolve) => setImmediate(resolve));
       holders -= 1;
@@ -25,27 +25,27 @@ describe('interprocess lock', () => {
   });
 
   it('takes over the lock of a process that has exited', async () => {
-    const own = await acquireLock(temp('own'), never, () => undefined);
+    const own = await acquireLock(temp('own'), neverAborted, () => undefined);
     const owner = JSON.parse(readFileSync(temp('own', 'owner.json'), 'utf8')) as { host: string };
     await own();
     const { pid } = spawnSync(process.execPath, ['--version']);
     mkdirSync(temp('left'));
     writeFileSync(temp('left', 'owner.json'), JSON.stringify({ ...owner, pid }));
-    const takers = [1, 2, 3].map(async () => (await acquireLock(temp('left'), never, () => undefined))());
-    await Promise.all(takers);
+    const contenders = [1, 2, 3].map(async () => (await acquireLock(temp('left'), neverAborted, () => undefined))());
+    await Promise.all(contenders);
   });
 
   it('reports a waiter and serves it before the previous holder', async () => {
     const order: string[] = [];
-    const release = await acquireLock(temp('busy'), never, () => undefined);
+    const release = await acquireLock(temp('busy'), neverAborted, () => undefined);
     assert.equal(await hasLockWaiter(temp('busy')), false);
-    const other = acquireLock(temp('busy'), never, () => undefined).then(async (end) => {
+    const other = acquireLock(temp('busy'), neverAborted, () => undefined).then(async (end) => {
       order.push('other');
       await end();
     });
     await eventually(async () => assert.equal(await hasLockWaiter(temp('busy')), true));
     await release();
-    const end = await acquireLock(temp('busy'), never, () => undefined);
+    const end = await acquireLock(temp('busy'), neverAborted, () => undefined);
     order.push('again');
     await other;
     assert.deepEqual(order, ['other', 'again']);
@@ -54,7 +54,7 @@ describe('interprocess lock', () => {
   });
 
   it('stops waiting when the signal is aborted', async () => {
-    const release = await acquireLock(temp('held'), never, () => undefined);
+    const release = await acquireLock(temp('held'), neverAborted, () => undefined);
     const cancel = new AbortController();
     await assert.rejects(
       acquireLock(temp('held'), cancel.signal, () => cancel.abort()),

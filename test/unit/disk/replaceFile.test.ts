@@ -23,10 +23,10 @@ describe('replaceFile', () => {
 
 describe('retrying a busy file', () => {
   const failTimes = (times: number, code = 'EBUSY') => {
-    let tried = 0;
+    let attempts = 0;
     return () => {
-      tried += 1;
-      return tried > times ? Promise.resolve(tried) : Promise.reject(Object.assign(new Error('held'), { code }));
+      attempts += 1;
+      return attempts > times ? Promise.resolve(attempts) : Promise.reject(Object.assign(new Error('held'), { code }));
     };
   };
 

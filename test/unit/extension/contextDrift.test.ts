@@ -19,9 +19,9 @@ function stream(config: StreamConfig, folder = '/config'): SourceConfiguration {
   return { kind: 'stream', stream: name, config, form: 'plain', file: `${folder}/stream_${name}.json` };
 }
 
-function consumer(of: string, name: string, config: JsonObject = { durable_name: name }): SourceConfiguration {
-  const file = `/config/stream_${of}_consumer_${name}.json`;
-  return { kind: 'consumer', stream: of, consumer: name, config, form: 'plain', file };
+function consumer(source: string, name: string, config: JsonObject = { durable_name: name }): SourceConfiguration {
+  const file = `/config/stream_${source}_consumer_${name}.json`;
+  return { kind: 'consumer', stream: source, consumer: name, config, form: 'plain', file };
 }
 
 function folder(configurations: SourceConfiguration[], files: string[] = [], path = '/config'): FolderContent {
@@ -37,7 +37,7 @@ function kinds({ states, onlyInFiles }: DriftReport): string[] {
 }
 
 describe('compareDrift', () => {
-  const compare = (of: LiveListing, ...folders: FolderContent[]) => compareDrift(of, folders, new WeakMap());
+  const compare = (source: LiveListing, ...folders: FolderContent[]) => compareDrift(source, folders, new WeakMap());
 
   it('distinguishes streams that differ, have no file, have an unreadable file, or exist only in files', async () => {
     const streams = [{ name: 'A', max_msgs: 5 }, { name: 'B' }, { name: 'C' }, { name: 'D', subjects: ['d'] }];
@@ -54,8 +54,8 @@ describe('compareDrift', () => {
   });
 
   it('ignores default values and the order of subjects', async () => {
-    const of = live([{ name: 'A', subjects: ['x', 'y'], max_age: 0, max_msgs: -1, retention: 'limits' }]);
-    assert.deepEqual(kinds(await compare(of, folder([stream({ name: 'A', subjects: ['y', 'x'] })]))), ['A same']);
+    const source = live([{ name: 'A', subjects: ['x', 'y'], max_age: 0, max_msgs: -1, retention: 'limits' }]);
+    assert.deepEqual(kinds(await compare(source, folder([stream({ name: 'A', subjects: ['y', 'x'] })]))), ['A same']);
   });
 
   it('reports no drift for a configuration that a plan treats as unchanged', async () => {
@@ -96,8 +96,8 @@ describe('compareDrift', () => {
   });
 
   it('reports nothing for a stream that no server responded for', async () => {
-    const of = live([], { missing: new Set(['A']) });
-    assert.deepEqual(kinds(await compare(of, folder([stream({ name: 'A' }), consumer('A', 'C')]))), []);
+    const source = live([], { missing: new Set(['A']) });
+    assert.deepEqual(kinds(await compare(source, folder([stream({ name: 'A' }), consumer('A', 'C')]))), []);
   });
 
   it('reports the file that differs if two workspace folders have a file for the stream', async () => {

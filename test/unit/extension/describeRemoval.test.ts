@@ -7,13 +7,13 @@ const common = { online: false, before: counts, after: counts, moved: [], server
 
 describe('the confirmation for removing a peer', () => {
   it('does not let a name inject a line', () => {
-    const evil = 'n3\nNothing is lost.';
+    const maliciousName = 'n3\nNothing is lost.';
     const detail = removalDetail(
       {
         ...common,
-        ...{ peer: evil, shrunk: [evil] },
-        atStake: [{ context: evil, name: evil, loses: 'everything' }],
-        notSeen: [`The streams of account ${evil} cannot be seen.`],
+        ...{ peer: maliciousName, shrunk: [maliciousName] },
+        atStake: [{ context: maliciousName, name: maliciousName, loses: 'everything' }],
+        notSeen: [`The streams of account ${maliciousName} cannot be seen.`],
       },
       Date.now(),
     );

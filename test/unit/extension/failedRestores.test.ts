@@ -24,16 +24,16 @@ function resultOf(restoredAs: string, outcome: RestoreOutcome, leftBehind: LeftB
 describe('FailedRestores', () => {
   it('records confirmed leftovers per context until the stream is restored', async () => {
     const restores = new FailedRestores(createMemento());
-    const began = new Date(0);
-    await restores.record('prod', began, resultOf('ORDERS', 'failed', 'name'));
-    await restores.record('prod', began, resultOf('JOBS', 'cancelled', 'partial'));
-    await restores.record('prod', began, resultOf('CLEAN', 'failed', 'nothing'));
-    await restores.record('prod', began, resultOf('OF_OTHERS', 'failed', 'unknown'));
-    await restores.record('test', began, resultOf('OTHER', 'failed', 'partial'));
-    await restores.record('prod', began, resultOf('ORDERS', 'skipped', 'nothing'));
+    const startedAt = new Date(0);
+    await restores.record('prod', startedAt, resultOf('ORDERS', 'failed', 'name'));
+    await restores.record('prod', startedAt, resultOf('JOBS', 'cancelled', 'partial'));
+    await restores.record('prod', startedAt, resultOf('CLEAN', 'failed', 'nothing'));
+    await restores.record('prod', startedAt, resultOf('OF_OTHERS', 'failed', 'unknown'));
+    await restores.record('test', startedAt, resultOf('OTHER', 'failed', 'partial'));
+    await restores.record('prod', startedAt, resultOf('ORDERS', 'skipped', 'nothing'));
     assert.deepEqual([...restores.of('prod').keys()], ['ORDERS', 'JOBS']);
-    assert.equal(restores.of('prod').get('ORDERS')?.began, began.toISOString());
-    await restores.record('prod', began, resultOf('ORDERS', 'restored', 'nothing'));
+    assert.equal(restores.of('prod').get('ORDERS')?.began, startedAt.toISOString());
+    await restores.record('prod', startedAt, resultOf('ORDERS', 'restored', 'nothing'));
     assert.deepEqual([...restores.of('prod').keys()], ['JOBS']);
   });
 

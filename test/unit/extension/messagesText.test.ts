@@ -6,13 +6,13 @@ import type { BodyForm, ShownMessages } from '../../../src/extension/services/do
 describe('messagesText', () => {
   const linesOf = async (
     bodies: (string | Uint8Array)[],
-    more: Partial<StoredMessage> = {},
+    overrides: Partial<StoredMessage> = {},
     form: BodyForm = 'readable',
   ) => {
     const messages = bodies.map((body, index): StoredMessage => {
       const bytes = typeof body === 'string' ? Buffer.from(body) : body;
-      const place = { seq: BigInt(index + 1), time: new Date(2026, 11, 23, 10).toISOString(), subject: 'log' };
-      return { ...place, headers: [], body: bytes, bodySize: bytes.length, ...more };
+      const position = { seq: BigInt(index + 1), time: new Date(2026, 11, 23, 10).toISOString(), subject: 'log' };
+      return { ...position, headers: [], body: bytes, bodySize: bytes.length, ...overrides };
     });
     const page = { messages, hasOlder: false, hasNewer: false };
     const shown = { of: { context: 'prod', stream: 'LOG' }, query: { limit: 20 }, form, page };

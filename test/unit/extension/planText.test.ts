@@ -6,11 +6,11 @@ import type { PlanPage } from '../../../src/extension/services/documents/planPag
 
 const age = { field: 'max_age', from: 0, to: 86_400_000_000_000, verdict: 'applies' } as const;
 
-function change(stream: string, more: Partial<PlannedChange> = {}): PlannedChange {
-  return { kind: 'stream', stream, action: 'unchanged', judgedBy: 'rule', changes: [], warnings: [], ...more };
+function change(stream: string, overrides: Partial<PlannedChange> = {}): PlannedChange {
+  return { kind: 'stream', stream, action: 'unchanged', judgedBy: 'rule', changes: [], warnings: [], ...overrides };
 }
 
-function page(changes: PlannedChange[], more: Partial<PlanPage> = {}): PlanPage {
+function page(changes: PlannedChange[], overrides: Partial<PlanPage> = {}): PlanPage {
   const items = changes.map((each) => ({ change: each }));
   const plan = {
     context: 'prod',
@@ -26,7 +26,7 @@ function page(changes: PlannedChange[], more: Partial<PlanPage> = {}): PlanPage 
     asked: { questions: 0, unasked: [] },
     problems: [],
   };
-  return { state: 'open', plan: { ...plan, items }, ...more } as unknown as PlanPage;
+  return { state: 'open', plan: { ...plan, items }, ...overrides } as unknown as PlanPage;
 }
 
 const lines = (shown: PlanPage) => planText(shown, (path) => path.replace('/w/', '')).split('\n');
@@ -59,22 +59,22 @@ describe('planText', () => {
 
   it('warns about deletions first, but only for changes that would be sent', () => {
     const deletes = { messages: 400, exact: true, reason: 'max_msgs 100 is below 500' };
-    const losing = change('ORDERS', { action: 'update', changes: [age], deletes });
-    const [, , , summary, first, , title, kept] = lines(page([change('A', { action: 'update' }), losing]));
+    const deleting = change('ORDERS', { action: 'update', changes: [age], deletes });
+    const [, , , summary, first, , title, kept] = lines(page([change('A', { action: 'update' }), deleting]));
     assert.equal(summary, '2 to update. Nothing has been sent.');
     assert.equal(first, '⚠ DELETES 400 messages from ORDERS.');
     assert.deepEqual([title, kept], ['Update (2)', '  stream ORDERS']);
-    assert.deepEqual(lines(page([losing], { state: 'cancelled' })).slice(3, 5), ['Canceled. Nothing was sent.', '']);
-    const off = lines(page([{ ...losing, action: 'differs' }]));
+    assert.deepEqual(lines(page([deleting], { state: 'cancelled' })).slice(3, 5), ['Canceled. Nothing was sent.', '']);
+    const off = lines(page([{ ...deleting, action: 'differs' }]));
     assert.ok(!off.join().includes('DELETES'));
     assert.ok(off.includes('      ⚠ Would delete 400 messages: max_msgs 100 is below 500'));
   });
 
   it('reports which changes the server has validated, and why others were not validated', () => {
     const failures = ['Validating the configuration of stream A: no permission.'];
-    const validationLines = (questions: number, more: Partial<PlannedChange>, reasons: string[] = []) => {
-      const shown = page([change('A', { action: 'create', ...more })]);
-      const plan = { ...shown.plan, asked: { questions, unasked: reasons } };
+    const validationLines = (requests: number, overrides: Partial<PlannedChange>, reasons: string[] = []) => {
+      const shown = page([change('A', { action: 'create', ...overrides })]);
+      const plan = { ...shown.plan, asked: { questions: requests, unasked: reasons } };
       return lines({ ...shown, plan }).slice(4, -4);
     };
     assert.deepEqual(validationLines(2, { judgedBy: 'server' }), [
@@ -87,10 +87,10 @@ describe('planText', () => {
   });
 
   it('sums the messages deleted by the changes to a stream and its consumers', () => {
-    const losing = (messages: number, exact: boolean, more: Partial<PlannedChange> = {}) =>
-      change('ORDERS', { action: 'update', deletes: { messages, exact, reason: 'so' }, ...more });
-    const ofConsumer = losing(5, false, { kind: 'consumer', consumer: 'NEW' });
-    const text = lines(page([losing(400, true), ofConsumer]));
+    const deleting = (messages: number, exact: boolean, overrides: Partial<PlannedChange> = {}) =>
+      change('ORDERS', { action: 'update', deletes: { messages, exact, reason: 'so' }, ...overrides });
+    const consumerChange = deleting(5, false, { kind: 'consumer', consumer: 'NEW' });
+    const text = lines(page([deleting(400, true), consumerChange]));
     assert.ok(text.includes('⚠ DELETES about 405 messages from ORDERS.'), text.join('\n'));
     assert.ok(text.includes('      ⚠ DELETES about 5 messages: so'), text.join('\n'));
   });

@@ -4,9 +4,9 @@ import { restoreQuestion } from '../../../src/extension/commands/restore/restore
 
 describe('the restore confirmation', () => {
   const counts = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 0 };
-  const stream = (name: string, more: Partial<PlannedStream> = {}): PlannedStream => ({
+  const stream = (name: string, overrides: Partial<PlannedStream> = {}): PlannedStream => ({
     ...{ name, action: 'restore', exists: false, expected: counts, warnings: [], trimmed: false },
-    ...more,
+    ...overrides,
   });
 
   it('lists streams with warnings first if the list is truncated', () => {

@@ -5,18 +5,18 @@ import type { ResultPage } from '../../../src/extension/services/documents/resul
 
 describe('the restore result document', () => {
   const counts = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 1 };
-  const restored = (name: string, more: Partial<StreamRestoreResult> = {}) => ({
+  const restored = (name: string, overrides: Partial<StreamRestoreResult> = {}) => ({
     result: {
       ...{ name, restoredAs: name, outcome: 'restored', compared: 'equal', expected: counts, actual: counts },
-      ...{ differences: [], explained: [], leftBehind: 'nothing', ...more },
+      ...{ differences: [], explained: [], leftBehind: 'nothing', ...overrides },
     } as StreamRestoreResult,
   });
-  const page = async (streams: ResultPage['streams'], lacking: StreamRestoreResult[] = []) =>
+  const page = async (streams: ResultPage['streams'], incomplete: StreamRestoreResult[] = []) =>
     (
       await resultPageText({
         ...{ context: 'prod', from: 'the latest backup of prod', at: new Date(2026, 10, 23, 12) },
         streams,
-        lacking,
+        lacking: incomplete,
       } as ResultPage)
     ).split('\n');
 
@@ -31,11 +31,11 @@ describe('the restore result document', () => {
 
   it('starts with the number of streams that match the backup, and lists those that differ or were not restored', async () => {
     assert.equal((await page([restored('A'), restored('B')]))[2], 'Matches the backup: 2 streams.');
-    const lacking = [
+    const incomplete = [
       restored('C', { outcome: 'cancelled' }).result,
       restored('D', { outcome: 'failed', error: { code: 'stalled', message: 'It stalled.' } }).result,
     ];
-    const lines = await page([restored('A'), restored('B', { compared: 'notCompared' })], lacking);
+    const lines = await page([restored('A'), restored('B', { compared: 'notCompared' })], incomplete);
     assert.deepEqual(lines.slice(1, lines.indexOf('Information for Stream A')).filter(Boolean), [
       'Restored and verified against the backup: only 1 of 4 streams.',
       'Restored, but different or not compared: B.',

@@ -29,22 +29,22 @@ class AgingRow extends Row {
 describe('Row', () => {
   it('becomes outdated when the passage of time changes its text', () => {
     const row = new AgingRow('just now');
-    row.draw();
+    row.renderItem();
     assert.deepEqual([row.refresh(), row.isOutdated], [false, false]);
     row.setAge('1 min ago');
     assert.deepEqual([row.refresh(), row.isOutdated], [false, true]);
-    row.draw();
+    row.renderItem();
     assert.deepEqual([row.refresh(), row.isOutdated], [false, false]);
   });
 
   it('is rendered again for a changed tooltip only after the user has had time to read the old one', () => {
     const row = new AgingRow('just now');
-    row.draw();
+    row.renderItem();
     row.resolveTooltip(-Infinity);
     assert.equal(row.refresh(), false);
     row.seen = 'n2';
     assert.equal(row.refresh(), true);
-    row.draw();
+    row.renderItem();
     row.resolveTooltip();
     row.seen = 'n3';
     assert.equal(row.refresh(), false);

@@ -14,14 +14,14 @@ describe('the context menus of rows', () => {
     contributes: { menus: { 'view/item/context': MenuEntry[] } };
   };
   const entries = manifest.contributes.menus['view/item/context'];
-  const placeOf = ({ command, when }: MenuEntry) => `${command} in ${/view == (\S+)/.exec(when)?.[1]}`;
+  const menuKeyOf = ({ command, when }: MenuEntry) => `${command} in ${/view == (\S+)/.exec(when)?.[1]}`;
   const isButton = ({ group }: MenuEntry) => group.startsWith('inline');
 
   it('include every inline action, so that each is reachable by keyboard', () => {
-    const inMenus = new Set(entries.filter((entry) => !isButton(entry)).map(placeOf));
-    const onlyButtons = entries.filter(isButton).map(placeOf);
+    const inMenus = new Set(entries.filter((entry) => !isButton(entry)).map(menuKeyOf));
+    const onlyButtons = entries.filter(isButton).map(menuKeyOf);
     assert.deepEqual(
-      onlyButtons.filter((place) => !inMenus.has(place)),
+      onlyButtons.filter((key) => !inMenus.has(key)),
       [],
     );
   });

@@ -6,7 +6,8 @@ import { summarizeRestore } from '../../../src/extension/commands/restore/summar
 import { shortenNotification } from '../../../src/extension/ui/shortenNotification';
 
 const displayPath = (path: string) => path;
-const many = <T>(count: number, make: (name: string) => T) => Array.from({ length: count }, (_, id) => make(`S${id}`));
+const many = <T>(count: number, create: (name: string) => T) =>
+  Array.from({ length: count }, (_, id) => create(`S${id}`));
 const cancelError = (name: string) => ({ code: 'cancelled', message: `The run of ${name} was canceled.` }) as const;
 const connectionError = (name: string) => ({ code: 'connectionLost', message: `${name} lost its server.` }) as const;
 
@@ -69,8 +70,15 @@ describe('the notification after a backup', () => {
 });
 
 describe('the notification after a restore', () => {
-  const stream = (name: string, more: Partial<StreamRestoreResult>) =>
-    ({ name, restoredAs: name, differences: [], explained: [], leftBehind: 'nothing', ...more }) as StreamRestoreResult;
+  const stream = (name: string, overrides: Partial<StreamRestoreResult>) =>
+    ({
+      name,
+      restoredAs: name,
+      differences: [],
+      explained: [],
+      leftBehind: 'nothing',
+      ...overrides,
+    }) as StreamRestoreResult;
   const restored = many(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
   const notificationFor = (streams: StreamRestoreResult[]) =>
     shortenNotification(summarizeRestore('prod', { streams, seconds: 2 }, displayPath));

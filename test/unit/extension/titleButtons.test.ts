@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { titleCommandId, titleVerbs } from '../../../src/extension/ids';
+import { titleCommandId, titleCommandNames } from '../../../src/extension/ids';
 import { repositoryRoot } from '../../support/servers/tools';
 
 interface Manifest {
@@ -10,7 +10,7 @@ interface Manifest {
 
 describe('view title buttons', () => {
   const { menus } = (JSON.parse(readFileSync(join(repositoryRoot, 'package.json'), 'utf8')) as Manifest).contributes;
-  const titleCommands = titleVerbs.map(titleCommandId).sort();
+  const titleCommands = titleCommandNames.map(titleCommandId).sort();
 
   it('use dedicated commands, because VS Code passes them the focused row', () => {
     const commands = new Set(menus['view/title']?.map(({ command }) => command));

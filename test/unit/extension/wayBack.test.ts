@@ -19,8 +19,8 @@ class ScriptedUser {
   constructor(private readonly answers: string[]) {}
 
   ask(question: string): Promise<string> {
-    const given = replayedAnswer(question);
-    const answer = typeof given === 'string' ? given : this.nextAnswer(question);
+    const replayed = replayedAnswer(question);
+    const answer = typeof replayed === 'string' ? replayed : this.nextAnswer(question);
     if (answer === '<') goBack();
     rememberAnswer(question, answer);
     return Promise.resolve(answer);

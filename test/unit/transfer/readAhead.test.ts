@@ -11,7 +11,7 @@ const mib = 1024 * kib;
 describe('ReadAhead', () => {
   const temp = useTempDir();
 
-  async function takeAll(ahead: ReadAhead): Promise<Buffer[]> {
+  async function readAll(ahead: ReadAhead): Promise<Buffer[]> {
     const pieces: Buffer[] = [];
     for (let piece = await ahead.next(); piece !== undefined; piece = await ahead.next()) {
       // Copy each piece when it is returned, as a socket write would.
@@ -32,7 +32,7 @@ describe('ReadAhead', () => {
       [mib, 100_000],
       [64_000, 70_001],
     ] as const) {
-      const pieces = await takeAll(overFile(bytes, pieceSize, chunkSize));
+      const pieces = await readAll(overFile(bytes, pieceSize, chunkSize));
       assert.ok(Buffer.concat(pieces).equals(bytes), `pieces of ${pieceSize} out of chunks of ${chunkSize}`);
       assert.ok(pieces.every(({ length }) => length > 0 && length <= pieceSize));
     }
@@ -42,7 +42,7 @@ describe('ReadAhead', () => {
     for (const size of [0, 1, 1000, 256 * kib]) {
       const bytes = randomBytes(size);
       const ahead = overFile(bytes, 256 * kib);
-      assert.ok(Buffer.concat(await takeAll(ahead)).equals(bytes), `${size} bytes`);
+      assert.ok(Buffer.concat(await readAll(ahead)).equals(bytes), `${size} bytes`);
       assert.equal(await ahead.next(), undefined, 'reading past the end returns undefined again');
     }
   });
@@ -84,7 +84,7 @@ describe('ReadAhead', () => {
         'all but the reserve, then one small piece at a time',
       );
       resume();
-      const rest = await takeAll(ahead);
+      const rest = await readAll(ahead);
       assert.ok(Buffer.concat([...pieces.map((piece) => piece ?? Buffer.alloc(0)), ...rest]).equals(bytes));
       assert.ok(
         rest.some(({ length }) => length === pieceSize),
@@ -98,7 +98,7 @@ describe('ReadAhead', () => {
     const ahead = new ReadAhead(readChunks(temp('a'), { chunkSize: 64 * kib, readAhead: 0 }), 64 * kib);
     assert.equal((await ahead.next())?.length, 64 * kib);
     truncateSync(temp('a'), mib);
-    await assert.rejects(takeAll(ahead), { code: 'archiveMismatch' });
+    await assert.rejects(readAll(ahead), { code: 'archiveMismatch' });
     await assert.rejects(ahead.next(), { code: 'archiveMismatch' });
     const missing = new ReadAhead(readChunks(temp('missing')), kib);
     await assert.rejects(missing.fill(), { code: 'fileAccess' }, 'fails before any request is sent to a server');

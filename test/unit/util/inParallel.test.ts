@@ -7,7 +7,7 @@ describe('inParallel', () => {
     let maxRunning = 0;
     const results = await inParallel([5, 1, 4, 2, 3], 2, async (item) => {
       maxRunning = Math.max(maxRunning, ++running);
-      for (let turn = 0; turn < item; turn++) await Promise.resolve();
+      for (let tick = 0; tick < item; tick++) await Promise.resolve();
       running--;
       return item * 10;
     });
@@ -23,16 +23,16 @@ describe('inParallel', () => {
   });
 
   it('starts no new items after a failure and throws once the running items have settled', async () => {
-    const begun: number[] = [];
+    const started: number[] = [];
     let ended = 0;
     const work = inParallel([0, 1, 2, 3], 2, async (item) => {
-      begun.push(item);
+      started.push(item);
       await Promise.resolve();
       if (item === 0) throw new Error('first');
       await new Promise(setImmediate);
       ended++;
     });
     await assert.rejects(work, { message: 'first' });
-    assert.deepEqual([begun, ended], [[0, 1], 1]);
+    assert.deepEqual([started, ended], [[0, 1], 1]);
   });
 });

@@ -4,50 +4,50 @@ import { Semaphore } from '../../../src/engine/util/semaphore';
 describe('Semaphore', () => {
   const setUp = (capacity: number) => {
     const semaphore = new Semaphore(capacity);
-    const begun: string[] = [];
+    const started: string[] = [];
     const begin = async (name: string, share?: number) => {
       const release = await semaphore.acquire(share);
-      begun.push(name);
+      started.push(name);
       return release;
     };
-    return { atMost: semaphore, begun, begin };
+    return { atMost: semaphore, begun: started, begin };
   };
   const settled = () => new Promise((resolve) => setImmediate(resolve));
 
   it('admits work by weight in FIFO order', async () => {
-    const { begun, begin } = setUp(10);
+    const { begun: started, begin } = setUp(10);
     const [first] = [await begin('a', 6), begin('b', 6), begin('c', 1)];
     await settled();
-    assert.deepEqual(begun, ['a']);
+    assert.deepEqual(started, ['a']);
     first();
     await settled();
-    assert.deepEqual(begun, ['a', 'b', 'c']);
+    assert.deepEqual(started, ['a', 'b', 'c']);
   });
 
   it('runs work alone if it exceeds the total capacity', async () => {
-    const { begun, begin } = setUp(10);
+    const { begun: started, begin } = setUp(10);
     const [first, large] = [await begin('a', 1), begin('large', 50)];
     void begin('b', 1);
     await settled();
-    assert.deepEqual(begun, ['a']);
+    assert.deepEqual(started, ['a']);
     first();
     const release = await large;
     await settled();
-    assert.deepEqual(begun, ['a', 'large']);
+    assert.deepEqual(started, ['a', 'large']);
     release();
     await settled();
-    assert.deepEqual(begun, ['a', 'large', 'b']);
+    assert.deepEqual(started, ['a', 'large', 'b']);
   });
 
   it('releases capacity only once if release is called repeatedly', async () => {
-    const { atMost: semaphore, begun, begin } = setUp(1);
+    const { atMost: semaphore, begun: started, begin } = setUp(1);
     const release = await begin('a');
     void begin('b');
     void begin('c');
     release();
     release();
     await settled();
-    assert.deepEqual(begun, ['a', 'b']);
+    assert.deepEqual(started, ['a', 'b']);
     assert.equal(semaphore.hasWaiting, true);
   });
 });

@@ -91,7 +91,7 @@ export class TarArchiveReader {
     this.tar.end();
     const { config, created } = this.streamOrFail();
     this.meta.check();
-    const contents = this.sumUp();
+    const contents = this.summarize();
     const { indexPlace, ahead } = this;
     return {
       format: 'v1',
@@ -111,7 +111,7 @@ export class TarArchiveReader {
     const path = written.replaceAll('\\', '/');
     if (this.paths.has(path)) throw damaged(`${path} appears twice`);
     this.paths.add(path);
-    if (path.startsWith('obs/')) this.sumUp();
+    if (path.startsWith('obs/')) this.summarize();
     return withPathInErrors(
       path,
       prefixErrors(path, () => this.sinkFor(path, size)),
@@ -160,7 +160,7 @@ export class TarArchiveReader {
     return this.stream;
   }
 
-  private sumUp(): Contents {
+  private summarize(): Contents {
     return (this.sums ??= this.contents.sum(this.streamOrFail().config));
   }
 

@@ -23,9 +23,9 @@ export async function deduplicateConfigurations(
   problems: ConfigurationProblem[];
 }> {
   const groups = new Map<string, FoundConfiguration[]>();
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   for (const each of found) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const key = entityKey(each);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [each]);
@@ -34,7 +34,7 @@ export async function deduplicateConfigurations(
   const configurations: SourceConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
   for (const key of [...groups.keys()].sort()) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const all = groups.get(key) ?? [];
     const files = all.filter(({ form }) => among === 'files' && isStandaloneFile(form));
     const [first, ...others] = files.length > 0 ? files : all;
@@ -52,8 +52,8 @@ export function isStandaloneFile(form: SourceConfiguration['form']): boolean {
 }
 
 function isSame(a: FoundConfiguration, b: FoundConfiguration): boolean {
-  const apart = dirname(a.file) !== dirname(b.file) || a.file === b.file;
-  return apart && differencesOf(a.config, b.config).length === 0;
+  const areSeparate = dirname(a.file) !== dirname(b.file) || a.file === b.file;
+  return areSeparate && differencesOf(a.config, b.config).length === 0;
 }
 
 function duplicateProblem(

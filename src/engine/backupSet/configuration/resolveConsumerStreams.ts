@@ -26,15 +26,15 @@ export async function resolveConsumerStreams(
   const problems = read.flatMap((each) => ('problem' in each ? [each.problem] : []));
   const parsed = read.filter((each): each is Parsed => 'parsed' in each);
   const streams = new Map<string, string | undefined>();
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   for (const each of [...siblings, ...read]) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     if ('problem' in each) streams.set(stem(each.file), undefined);
     else if (each.parsed.kind === 'stream') streams.set(stem(each.file), each.parsed.name);
   }
   const found: FoundConfiguration[] = [];
   for (const each of parsed) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const named = resolveStream(each, streams);
     if ('problem' in named) problems.push(named.problem);
     else found.push(named);
@@ -105,12 +105,12 @@ function missingStreamError(
   prefix: string | undefined,
   line?: number,
 ): ConfigurationError {
-  const why =
+  const reason =
     prefix === undefined
       ? `its folder has no stream file such as ${stem(file).split(separator)[0] ?? ''}.json`
       : `the stream file ${prefix}.json cannot be used`;
   const what =
-    `defines consumer ${JSON.stringify(consumer)}, but its stream is unknown: ${why}. ` +
+    `defines consumer ${JSON.stringify(consumer)}, but its stream is unknown: ${reason}. ` +
     `Add a valid stream file to the same folder.`;
   return new ConfigurationError('notABackup', file, what, line);
 }

@@ -42,16 +42,16 @@ export function assignConsumerNames(consumers: Iterable<string>): Map<string, st
 /** Returns whether a file name is that of a stream's configuration, as written by this or another tool. */
 export function isStreamFileName(file: string, stream: string): boolean {
   const part = file.slice('stream_'.length, -'.json'.length);
-  return streamFileName(part) === file && standsFor(part, stream, escapeStream);
+  return streamFileName(part) === file && matchesName(part, stream, escapeStream);
 }
 
 /** Returns whether `part`, which follows `_consumer_` in a file name, represents the consumer. */
 export function isConsumerPart(part: string, consumer: string): boolean {
-  return standsFor(part, consumer, escapeName);
+  return matchesName(part, consumer, escapeName);
 }
 
 /** Returns whether a part represents a name in any form: escaped, hashed, or verbatim as other tools write it. */
-function standsFor(part: string, name: string, escape: (name: string) => string): boolean {
+function matchesName(part: string, name: string, escape: (name: string) => string): boolean {
   if (part === name) return true;
   const escaped = escape(name);
   // Hash only if the part contains a hash, because hashing is the most expensive step.

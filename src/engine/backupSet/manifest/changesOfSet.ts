@@ -41,7 +41,7 @@ export interface SetChanges {
    * Archives that have the expected size but were not verified since they were last written. Maps each absolute path to
    * the reason.
    */
-  unproved: ReadonlyMap<string, string>;
+  unverified: ReadonlyMap<string, string>;
   /** Returns the stream that a file belongs to, given its path in the manifest. */
   streamOf: (path: string) => string | undefined;
 }
@@ -80,7 +80,7 @@ export async function changesOfSet(
     ),
     added,
     streamOf,
-    unproved: await findUnverifiedArchives(set, manifest, isLater),
+    unverified: await findUnverifiedArchives(set, manifest, isLater),
   };
 }
 
@@ -117,9 +117,9 @@ async function filesIn(set: string, visit?: (folder: string) => void): Promise<M
 
 async function stampOf(files: ReadonlyMap<string, FileState>): Promise<string> {
   const hash = createHash('sha256');
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   for (const [path, { stamp }] of files) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     hash.update(`${path}\0${stamp}\n`);
   }
   return hash.digest('hex');
@@ -165,9 +165,9 @@ async function findAdditions(
   const streams = new Set(manifest.streams.map(({ folder }) => folder));
   const foreign = new Set<string>();
   const added: string[] = [];
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   for (const path of paths) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     if (listed.has(path) || ignoredFileName.test(path.slice(path.lastIndexOf('/') + 1))) continue;
     const [top, name, inside] = path.split('/');
     if (top === dataFolder && inside !== undefined && !streams.has(name)) foreign.add(`${top}/${name}`);
@@ -185,11 +185,11 @@ async function findUnverifiedArchives(
   { streams, files }: Manifest,
   isLater: (path: string) => boolean,
 ): Promise<Map<string, string>> {
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   const verified = new Map(streams.map(({ folder, verified }) => [`${dataFolder}/${folder}`, verified]));
-  const unproved = new Map<string, string>();
+  const unverified = new Map<string, string>();
   for (const { path, size } of files) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const folder = path.slice(0, path.lastIndexOf('/'));
     if (!verified.has(folder) || path === `${folder}/${backupJsonName}`) continue;
     const reason =
@@ -198,7 +198,7 @@ async function findUnverifiedArchives(
         : verified.get(folder) === true
           ? undefined
           : 'Not verified.';
-    if (reason !== undefined) unproved.set(join(set, path), reason);
+    if (reason !== undefined) unverified.set(join(set, path), reason);
   }
-  return unproved;
+  return unverified;
 }

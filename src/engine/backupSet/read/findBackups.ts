@@ -185,8 +185,10 @@ async function* searchBelow(listing: FolderListing, depth: number, options: Sear
  * for its stream as the NATS CLI does. Otherwise each is a separate backup. Checks only the first few names.
  */
 async function isAccountFolder(below: FolderListingResult[], streamFolders: FolderListing[]): Promise<boolean> {
-  const alone = below.every((child) => isStreamListing(child) || (!('problem' in child) && isEmptyFolder(child)));
-  if (!alone || streamFolders.length === 0) return false;
+  const hasOnlyStreams = below.every(
+    (child) => isStreamListing(child) || (!('problem' in child) && isEmptyFolder(child)),
+  );
+  if (!hasOnlyStreams || streamFolders.length === 0) return false;
   const named = await inParallel(streamFolders.slice(0, 8), maxConcurrentFolders, async ({ path }) => {
     return (await readStreamFolder(path, basename(path))).name === basename(path);
   });

@@ -22,8 +22,8 @@ const maxConcurrentFiles = 16;
  * stream's archive.
  */
 export function archivesInFlatFolder(listing: FolderListing): number {
-  const lone = listing.files.filter((name) => streamNameOfStandaloneArchive(name) !== undefined).length;
-  if (lone > 0) return lone + (isStreamFolder(listing) ? 1 : 0);
+  const standaloneArchives = listing.files.filter((name) => streamNameOfStandaloneArchive(name) !== undefined).length;
+  if (standaloneArchives > 0) return standaloneArchives + (isStreamFolder(listing) ? 1 : 0);
   return isStreamFolder(listing) && listing.files.some(isConfigurationName) ? 1 : 0;
 }
 
@@ -33,8 +33,8 @@ export async function readFlatFolder(listing: FolderListing): Promise<BackupSour
   const read = await inParallel(listing.files.filter(isConfigurationName), maxConcurrentFiles, (name) =>
     readConfigurationFile(join(path, name)),
   );
-  const lone = listing.files.filter((name) => streamNameOfStandaloneArchive(name) !== undefined);
-  const streams = await inParallel(lone, maxConcurrentFiles, (name) =>
+  const standaloneArchives = listing.files.filter((name) => streamNameOfStandaloneArchive(name) !== undefined);
+  const streams = await inParallel(standaloneArchives, maxConcurrentFiles, (name) =>
     describeStandaloneArchive(join(path, name), read),
   );
   if (isStreamFolder(listing)) streams.push(await readStreamFolder(path, basename(path)));
@@ -49,10 +49,10 @@ export async function readFlatFolder(listing: FolderListing): Promise<BackupSour
 /** Reads a standalone archive and the configuration file next to it, if there is one. */
 export async function readStandaloneArchive(path: string): Promise<SourceStream> {
   const guess = streamNameOfStandaloneArchive(basename(path));
-  const beside = guess === undefined ? undefined : join(path, '..', streamFileName(guess));
+  const sibling = guess === undefined ? undefined : join(path, '..', streamFileName(guess));
   const listing = await listFolder(join(path, '..'));
-  const has = beside !== undefined && listing.files.includes(basename(beside));
-  return await describeStandaloneArchive(path, has ? [await readConfigurationFile(beside)] : []);
+  const has = sibling !== undefined && listing.files.includes(basename(sibling));
+  return await describeStandaloneArchive(path, has ? [await readConfigurationFile(sibling)] : []);
 }
 
 async function describeStandaloneArchive(path: string, read: readonly ReadConfiguration[]): Promise<SourceStream> {
@@ -67,21 +67,21 @@ async function describeStandaloneArchive(path: string, read: readonly ReadConfig
       throw new BackupError('archiveDamaged', text);
     }
     Object.assign(stream, { archivePath: path, archiveBytes: size });
-    const beside = read.find(({ file }) => basename(file) === streamFileName(guess));
-    if (beside === undefined) return stream;
-    at = beside.file;
-    const config = await configurationOf(beside);
+    const sibling = read.find(({ file }) => basename(file) === streamFileName(guess));
+    if (sibling === undefined) return stream;
+    at = sibling.file;
+    const config = await configurationOf(sibling);
     return { ...stream, name: config.stream, config: config.config };
   } catch (error) {
     return { ...stream, problem: toBackupError(error), problemPath: at };
   }
 }
 
-async function configurationOf(beside: ReadConfiguration): Promise<Extract<FoundConfiguration, { kind: 'stream' }>> {
-  const { found, problems } = await resolveConsumerStreams([beside]);
+async function configurationOf(sibling: ReadConfiguration): Promise<Extract<FoundConfiguration, { kind: 'stream' }>> {
+  const { found, problems } = await resolveConsumerStreams([sibling]);
   const [problem] = problems;
   if (problem !== undefined) throw problem.error;
   const stream = found.find((each) => each.kind === 'stream');
   if (stream?.kind === 'stream') return stream;
-  throw new BackupError('notABackup', `${beside.file} is not a stream configuration. Move it out of the folder.`);
+  throw new BackupError('notABackup', `${sibling.file} is not a stream configuration. Move it out of the folder.`);
 }

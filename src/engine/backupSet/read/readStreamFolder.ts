@@ -46,10 +46,10 @@ function onlyArchive(listing: FolderListing): string {
     throw new BackupError('notABackup', `${listing.path} is empty. ${cause}. Remove the folder.`);
   }
   if (format === undefined) {
-    const wanted = Object.values(archiveNames).join(' or ');
+    const expected = Object.values(archiveNames).join(' or ');
     throw new BackupError(
       'notABackup',
-      `${listing.path} does not contain an archive (${wanted}). The backup was not completed.`,
+      `${listing.path} does not contain an archive (${expected}). The backup was not completed.`,
     );
   }
   if (another !== undefined) {

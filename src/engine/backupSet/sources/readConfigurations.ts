@@ -40,10 +40,10 @@ export async function readConfigurations(source: string): Promise<ConfigurationS
 /** Reads a backup set, given its folder, its `config` or `data` folder, or a stream folder inside `data`. */
 async function readEnclosingSet(path: string): Promise<ConfigurationSource | undefined> {
   const [parent, name] = [dirname(path), basename(path)];
-  const whole =
+  const setSource =
     (await readSetSource(path)) ??
     (name === configFolder || name === dataFolder ? await readSetSource(parent) : undefined);
-  if (whole !== undefined) return whole;
+  if (setSource !== undefined) return setSource;
   if (basename(parent) !== dataFolder) return undefined;
   const part = await tryReadSet(dirname(parent), name);
   return part === undefined ? undefined : await buildSource('streamFolder', path, part);
@@ -97,8 +97,11 @@ function assertOneBackup(path: string, { found, archives, sets = [] }: Collected
   const named =
     newest.length > 3 ? `${newest.slice(0, 3).join(', ')} and ${newest.length - 3} more` : newest.join(', ');
   const what = sets.length === 1 ? 'a backup set' : `${sets.length} backup sets`;
-  const beside = others.length === 0 ? '' : ' and other configuration files';
-  throw new BackupError('notABackup', `${path} contains ${what} (${named})${beside}. Choose the one you want to use.`);
+  const othersNote = others.length === 0 ? '' : ' and other configuration files';
+  throw new BackupError(
+    'notABackup',
+    `${path} contains ${what} (${named})${othersNote}. Choose the one you want to use.`,
+  );
 }
 
 function noConfigurationError(listing: FolderListing): BackupError {

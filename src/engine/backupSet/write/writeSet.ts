@@ -56,7 +56,7 @@ export interface BackupSetWriter {
   /**
    * Creates the stream's data folder, which a worker can then write to with `openArchiveFile` and `writeBackupJson`.
    */
-  makeStreamFolder(stream: string): Promise<string>;
+  createStreamFolder(stream: string): Promise<string>;
   /**
    * Adds a file in the stream's folder to the manifest. The file must already be flushed, or be flushed later with
    * {@link flushStream}.
@@ -84,7 +84,7 @@ export interface BackupSetWriter {
   /** Removes everything that was written, including parent folders created for the set. Never throws. */
   discard(): Promise<void>;
   /** Probes the disk. Resolves promptly unless the disk is unresponsive. */
-  answers(): Promise<void>;
+  probeDisk(): Promise<void>;
 }
 
 /**
@@ -110,7 +110,7 @@ export async function createSet(options: NewSet): Promise<BackupSetWriter> {
 class SetWriter implements BackupSetWriter {
   private readonly configFiles = new Map<string, ManifestFile[]>();
   private readonly dataFiles = new Map<string, ManifestFile[]>();
-  private readonly madeFolders = new Set<string>();
+  private readonly createdFolders = new Set<string>();
   /** Streams whose folder could not be removed. */
   private readonly lockedStreams = new Set<string>();
 
@@ -145,9 +145,9 @@ class SetWriter implements BackupSetWriter {
     }
   }
 
-  async makeStreamFolder(stream: string): Promise<string> {
+  async createStreamFolder(stream: string): Promise<string> {
     const path = this.streamPath(stream);
-    await this.makeFolder(dataFolder);
+    await this.createFolder(dataFolder);
     await createPrivateFolder(path);
     this.dataFiles.set(stream, []);
     return path;
@@ -175,7 +175,7 @@ class SetWriter implements BackupSetWriter {
     }
     for (const stream of this.lockedStreams) await this.removeStream(stream);
     if (this.lockedStreams.size > 0) await this.moveAwayFromLocked();
-    if (this.dataFiles.size === 0 && this.madeFolders.delete(dataFolder)) await rmdir(join(this.path, dataFolder));
+    if (this.dataFiles.size === 0 && this.createdFolders.delete(dataFolder)) await rmdir(join(this.path, dataFolder));
     await writeManifest(this.path, {
       ...content,
       streams: await mapYielding(content.streams, (stream) => {
@@ -198,7 +198,7 @@ class SetWriter implements BackupSetWriter {
     return path;
   }
 
-  answers(): Promise<void> {
+  probeDisk(): Promise<void> {
     return this.heartbeat.beat();
   }
 
@@ -228,7 +228,7 @@ class SetWriter implements BackupSetWriter {
     await withFileErrors('move the backup set', next, async () => {
       await createPrivateFolder(join(next, dataFolder));
       const streams = [...this.dataFiles.keys()].map((stream) => relative(this.path, this.streamPath(stream)));
-      const others = [...this.madeFolders].filter((folder) => folder !== dataFolder);
+      const others = [...this.createdFolders].filter((folder) => folder !== dataFolder);
       for (const name of [...others, ...streams]) await renameWhenFree(join(this.path, name), join(next, name));
     });
     this.path = next;
@@ -252,19 +252,21 @@ class SetWriter implements BackupSetWriter {
     await inParallel([...this.dataFiles.keys()], maxConcurrentFlushes, (stream) =>
       flush(this.streamPath(stream), 'folder'),
     );
-    await inParallel([...this.madeFolders], maxConcurrentFlushes, (folder) => flush(join(this.path, folder), 'folder'));
+    await inParallel([...this.createdFolders], maxConcurrentFlushes, (folder) =>
+      flush(join(this.path, folder), 'folder'),
+    );
   }
 
   private async writeConfigFile(name: string, text: string): Promise<ManifestFile> {
-    await this.makeFolder(configFolder);
+    await this.createFolder(configFolder);
     const written = await writePrivateFile(join(this.path, configFolder, name), text);
     return { path: `${configFolder}/${name}`, ...written };
   }
 
-  private async makeFolder(name: string): Promise<void> {
-    if (this.madeFolders.has(name)) return;
+  private async createFolder(name: string): Promise<void> {
+    if (this.createdFolders.has(name)) return;
     await createPrivateFolder(join(this.path, name));
-    this.madeFolders.add(name);
+    this.createdFolders.add(name);
   }
 
   private streamPath(stream: string): string {

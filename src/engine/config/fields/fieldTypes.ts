@@ -132,7 +132,7 @@ function checkEnumValue(
   const known = Object.keys(choice).filter((word) => isAtLeast(version, choice[word] ?? 0));
   if (typeof value === 'string' && known.includes(value)) return undefined;
   const since = typeof value === 'string' && Object.hasOwn(choice, value) ? choice[value] : undefined;
-  const words = known.map((word) => `"${word}"`).join(', ');
-  if (since !== undefined) return `This value requires nats-server 2.${since} or later (10025). Use one of ${words}.`;
-  return `The server does not support this value (10025). Use one of ${words}.`;
+  const choices = known.map((word) => `"${word}"`).join(', ');
+  if (since !== undefined) return `This value requires nats-server 2.${since} or later (10025). Use one of ${choices}.`;
+  return `The server does not support this value (10025). Use one of ${choices}.`;
 }

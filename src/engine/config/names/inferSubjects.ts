@@ -21,10 +21,10 @@ async function findWidestPatterns(
   depth: number,
   isTaken: (subject: string) => boolean,
 ): Promise<string[]> {
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   const groups = new Map<string, (readonly string[])[]>();
   for (const tokens of subjects) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const start = tokens.slice(0, depth).join('.');
     const group = groups.get(start);
     if (group === undefined) groups.set(start, [tokens]);
@@ -32,7 +32,7 @@ async function findWidestPatterns(
   }
   const found: string[] = [];
   for (const [start, group] of groups) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const longer = group.filter((tokens) => tokens.length > depth);
     if (longer.length < group.length) found.push(start);
     if (longer.length === 0) continue;

@@ -22,17 +22,17 @@ function defaultOf({ type, default: missing, special = {}, usual }: Field): stri
   if (typeof type === 'object') return `\`${Object.keys(type.choice)[0]}\``;
   if (typeof missing === 'boolean') return String(missing);
   if (typeof missing !== 'number') return 'none';
-  const words = special[missing];
+  const description = special[missing];
   const others = Object.entries(special).filter(([value]) => value !== String(missing));
-  const same = others.filter(([, meaning]) => meaning === words).map(([value]) => `; ${value} is equivalent`);
+  const same = others.filter(([, meaning]) => meaning === description).map(([value]) => `; ${value} is equivalent`);
   const rest = others
-    .filter(([, meaning]) => meaning !== words)
+    .filter(([, meaning]) => meaning !== description)
     .map(([value, meaning]) => `; ${value} means ${meaning}`);
   // For a server-chosen default, use only its description and format field names as Markdown code.
   const first =
     usual === undefined
-      ? `${missing}${words === undefined ? '' : ` (${words})`}`
-      : String(words?.replace(/^the server's default: /, '').replace(/[a-z]+_[a-z]+/, '`$&`'));
+      ? `${missing}${description === undefined ? '' : ` (${description})`}`
+      : String(description?.replace(/^the server's default: /, '').replace(/[a-z]+_[a-z]+/, '`$&`'));
   return [first, ...same, ...rest].join('');
 }
 

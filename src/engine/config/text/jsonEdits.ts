@@ -26,16 +26,16 @@ export function copyMemberIntoText(
   let [node, value, shape]: [Node, JsonValue, Shape] = [root, from, order];
   for (const [index, key] of path.entries()) {
     const member = memberOf(node, key);
-    const wanted = memberValue(value, key);
-    if (wanted === undefined) return member === undefined ? text : edit.remove(node, member);
-    if (member === undefined) return edit.insert(node, String(key), wanted, shape);
+    const desired = memberValue(value, key);
+    if (desired === undefined) return member === undefined ? text : edit.remove(node, member);
+    if (member === undefined) return edit.insert(node, String(key), desired, shape);
     const present = member.type === 'property' ? member.children?.[1] : member;
     if (present === undefined) return text;
     // An array's shape describes its elements, so an index does not change the shape.
     shape = typeof key === 'string' ? (shape[key] ?? {}) : shape;
-    const shouldDescend = index + 1 < path.length && isContainerOf(present, wanted);
-    if (!shouldDescend) return edit.replace(present, String(key), wanted, shape);
-    [node, value] = [present, wanted];
+    const shouldDescend = index + 1 < path.length && isContainerOf(present, desired);
+    if (!shouldDescend) return edit.replace(present, String(key), desired, shape);
+    [node, value] = [present, desired];
   }
   return text;
 }
@@ -68,17 +68,17 @@ class Edit {
 
   insert(parent: Node, name: string, value: JsonValue, shape: Shape): string {
     const members = parent.children ?? [];
-    const wanted = inFieldOrder(value, shape[name] ?? {});
+    const desired = inFieldOrder(value, shape[name] ?? {});
     const [first] = members;
     if (first === undefined) {
-      const written = renderJson({ [name]: wanted }, indentAt(this.text, parent.offset), this.style, false);
+      const written = renderJson({ [name]: desired }, indentAt(this.text, parent.offset), this.style, false);
       return this.splice(parent.offset, endOf(parent), written);
     }
     const before = members.findLast((each) => comesBefore(nameOf(each), name, shape));
     const between = this.separator(parent, members, before ?? first);
     const inline = !between.includes('\n');
     const indent = /[ \t]*$/.exec(between)?.[0] ?? '';
-    const written = `${JSON.stringify(name)}${this.style.colon}${renderJson(wanted, indent, this.style, inline)}`;
+    const written = `${JSON.stringify(name)}${this.style.colon}${renderJson(desired, indent, this.style, inline)}`;
     if (before === undefined) return this.splice(first.offset, first.offset, written + between);
     return this.splice(endOf(before), endOf(before), between + written);
   }
@@ -130,10 +130,10 @@ class Edit {
  * Returns whether an existing property sorts before a new one. Known properties come first in their defined order,
  * followed by unknown ones in alphabetical order.
  */
-function comesBefore(present: string, wanted: string, shape: Shape): boolean {
+function comesBefore(present: string, desired: string, shape: Shape): boolean {
   const order = Object.keys(shape);
-  const [a, b] = [order.indexOf(present), order.indexOf(wanted)];
-  if (b < 0) return a >= 0 || present < wanted;
+  const [a, b] = [order.indexOf(present), order.indexOf(desired)];
+  if (b < 0) return a >= 0 || present < desired;
   return a >= 0 && a < b;
 }
 

@@ -28,44 +28,44 @@ import { streamUpdateRules } from './streams/streamUpdateRules';
 export type { RuleContext, ServerValidation } from './server/ruleContext';
 
 /**
- * Predicts how the server handles each changed field of an existing stream if `wanted` is sent as its complete
+ * Predicts how the server handles each changed field of an existing stream if `desired` is sent as its complete
  * configuration. An omitted field is treated as set to its default. Returns an empty array if nothing changes.
  */
-export function evaluateStreamUpdate(live: StreamConfig, wanted: StreamConfig, server: RuleContext): FieldChange[] {
-  return evaluate('stream', live, wanted, server);
+export function evaluateStreamUpdate(live: StreamConfig, desired: StreamConfig, server: RuleContext): FieldChange[] {
+  return evaluate('stream', live, desired, server);
 }
 
 /**
- * Predicts how the server handles each changed field of an existing consumer if `wanted` is sent as its complete
+ * Predicts how the server handles each changed field of an existing consumer if `desired` is sent as its complete
  * configuration.
  */
 export function evaluateConsumerUpdate(
   live: ConsumerConfig,
-  wanted: ConsumerConfig,
+  desired: ConsumerConfig,
   server: RuleContext,
 ): FieldChange[] {
-  return evaluate('consumer', live, wanted, server);
+  return evaluate('consumer', live, desired, server);
 }
 
-/** Returns the fields that the server rejects or ignores when a stream or consumer is created from `wanted`. */
-export function evaluateCreate(kind: ConfigurationKind, wanted: JsonObject, server: RuleContext): FieldChange[] {
-  return evaluate(kind, undefined, wanted, server).filter(({ verdict }) => verdict !== 'applies');
+/** Returns the fields that the server rejects or ignores when a stream or consumer is created from `desired`. */
+export function evaluateCreate(kind: ConfigurationKind, desired: JsonObject, server: RuleContext): FieldChange[] {
+  return evaluate(kind, undefined, desired, server).filter(({ verdict }) => verdict !== 'applies');
 }
 
 /**
  * Returns the fields that the server rejects or ignores when a stream or consumer is restored. Some rules apply only to
  * create requests.
  */
-export function evaluateRestore(kind: ConfigurationKind, wanted: JsonObject, server: RuleContext): FieldChange[] {
-  return evaluateCreate(kind, wanted, { ...server, restores: true });
+export function evaluateRestore(kind: ConfigurationKind, desired: JsonObject, server: RuleContext): FieldChange[] {
+  return evaluateCreate(kind, desired, { ...server, restores: true });
 }
 
 /**
  * Returns the configuration to send. Omits the server's own metadata, null fields, and unsupported fields that have
  * their default value.
  */
-export function configurationToSend<T extends JsonObject>(kind: ConfigurationKind, wanted: T, version: string): T {
-  const given = Object.entries(withoutServerMetadata(wanted)).filter(([, value]) => value !== null);
+export function configurationToSend<T extends JsonObject>(kind: ConfigurationKind, desired: T, version: string): T {
+  const given = Object.entries(withoutServerMetadata(desired)).filter(([, value]) => value !== null);
   return splitUnknownFields(kind, Object.fromEntries(given) as T, version).config;
 }
 
@@ -90,19 +90,19 @@ export function withoutUnknownInCluster<T extends JsonObject>(
  * Returns whether the server can decode every value. An undecodable value can crash the server: 2.9 to 2.11 crash on
  * `storage: "any"`.
  */
-export function isReadable(kind: ConfigurationKind, wanted: JsonObject, version: string): boolean {
-  return findTypeErrors(kind, wanted, version).length === 0;
+export function isReadable(kind: ConfigurationKind, desired: JsonObject, version: string): boolean {
+  return findTypeErrors(kind, desired, version).length === 0;
 }
 
 function evaluate(
   kind: ConfigurationKind,
   live: JsonObject | undefined,
-  wanted: JsonObject,
+  desired: JsonObject,
   server: RuleContext,
 ): FieldChange[] {
   const { config, unknown } = splitUnknownFields(
     kind,
-    configurationToSend(kind, wanted, server.version),
+    configurationToSend(kind, desired, server.version),
     server.version,
   );
   const known = omitPaths(
@@ -148,10 +148,10 @@ function withDefaults(kind: ConfigurationKind, live: JsonObject, version: string
 function findViolations(
   kind: ConfigurationKind,
   live: JsonObject | undefined,
-  wanted: JsonObject,
+  desired: JsonObject,
   server: RuleContext,
 ): Violation[] {
-  const input = { ...(live === undefined ? {} : { live }), wanted, server };
+  const input = { ...(live === undefined ? {} : { live }), desired, server };
   return rulesOf(kind, live === undefined, server).flatMap((rule) => rule(input) ?? []);
 }
 
@@ -262,30 +262,30 @@ function unknownChange(
   before: JsonObject,
   server: RuleContext,
 ): FieldChange {
-  const who =
+  const subject =
     since !== undefined
       ? `This field requires server 2.${since} or later`
       : until !== undefined
         ? `This field was removed in server 2.${until}`
         : `This field is unknown to servers 2.9 through 2.${minorOf(newestKnownVersion)}`;
-  const refused = isAtLeast(server.version, 12);
+  const rejected = isAtLeast(server.version, 12);
   // Only a newer server can have accepted the field. During a rolling upgrade, the leader responds while older servers
   // still host streams.
-  const isMixed = refused && since !== undefined && server.answer?.valid === true;
+  const isMixed = rejected && since !== undefined && server.answer?.valid === true;
   // The server's own validation takes precedence over the field table.
-  if (refused && server.answer !== undefined && !isMixed)
+  if (rejected && server.answer !== undefined && !isMixed)
     return applies({ field, from: valueAt(before, field), to: value });
   const what = isMixed
     ? `a replica on nats-server ${server.version} would go offline. Omit the field until the entire cluster is upgraded`
-    : refused
+    : rejected
       ? `nats-server ${server.version} rejects it (10025). Remove it`
       : `nats-server ${server.version} silently ignores it`;
   return {
     field,
     from: plainValue(valueAt(before, field)),
     to: plainValue(value),
-    verdict: refused ? 'refused' : 'ignored',
-    reason: `${who}; ${what}.`,
+    verdict: rejected ? 'refused' : 'ignored',
+    reason: `${subject}; ${what}.`,
   };
 }
 
@@ -306,7 +306,7 @@ function markViolations(
       .find((each) => each >= 0);
     const change = index === undefined ? undefined : marked[index];
     if (index !== undefined && change !== undefined) {
-      if (!isRefusal(change.verdict)) marked[index] = { ...change, verdict, reason };
+      if (!isRejection(change.verdict)) marked[index] = { ...change, verdict, reason };
       continue;
     }
     const field = fields[0] ?? '';
@@ -316,7 +316,7 @@ function markViolations(
   return marked;
 }
 
-function isRefusal(verdict: Verdict): boolean {
+function isRejection(verdict: Verdict): boolean {
   return verdict === 'refused' || verdict === 'probablyRefused';
 }
 

@@ -95,7 +95,7 @@ async function backUpWith(
     const result = await endSoonAfterAbort(
       fillSet(set, run),
       signal,
-      () => set.answers(),
+      () => set.probeDisk(),
       () => {
         const error = new BackupError('cancelled', unresponsiveDiskMessage(set.path));
         emit({ kind: 'message', level: 'warning', text: error.message });

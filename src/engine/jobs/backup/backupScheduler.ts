@@ -250,7 +250,7 @@ export class BackupScheduler {
   private async transfer(info: StreamInfo, consumers: boolean): Promise<Snapshot> {
     const { settings, checkMessages, chunkSize, windowSize, idleTimeoutMs } = this.request;
     const stream = info.config.name;
-    const folder = await this.set.makeStreamFolder(stream);
+    const folder = await this.set.createStreamFolder(stream);
     // The first chunk immediately follows the snapshot response, so the first progress event marks the snapshot time.
     let takenAt: Date | undefined;
     const task: BackupTask = {

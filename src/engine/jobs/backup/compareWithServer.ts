@@ -34,10 +34,10 @@ export async function compareWithServer(
   const { name } = backup.info.config;
   const announced = toStreamState(state);
   const unanswered: string[] = [];
-  const ask = <T>(sendRequest: () => Promise<T>) =>
+  const query = <T>(sendRequest: () => Promise<T>) =>
     server.requestWithRetry(sendRequest).catch((error: unknown) => void unanswered.push(messageOf(error)));
 
-  const after = await ask(async () => ({ stream: await api.findStream(name) }));
+  const after = await query(async () => ({ stream: await api.findStream(name) }));
   const live = after?.stream;
   if (after !== undefined) checkCompleteness(name, summary, announced, live?.state);
 
@@ -45,17 +45,17 @@ export async function compareWithServer(
   const omitted =
     isGone || !withConsumers
       ? { missingConsumers: [], offlineConsumers: [] }
-      : await findOmittedConsumers(backup, summary, live, () => ask(() => api.consumerListing(name)));
+      : await findOmittedConsumers(backup, summary, live, () => query(() => api.consumerListing(name)));
   const found = { ...omitted, ...(live && { live }) };
 
   const [because] = unanswered;
-  const figures = { announced: announced.messages };
+  const statistics = { announced: announced.messages };
   if (because !== undefined) {
-    return { ...found, compared: { ...figures, compared: 'notCompared', notComparedBecause: because } };
+    return { ...found, compared: { ...statistics, compared: 'notCompared', notComparedBecause: because } };
   }
   const differsBecause = explainDifference(config, summary, announced);
-  if (differsBecause === undefined) return { ...found, compared: { ...figures, compared: 'equal' } };
-  return { ...found, compared: { ...figures, compared: 'differs', differsBecause } };
+  if (differsBecause === undefined) return { ...found, compared: { ...statistics, compared: 'equal' } };
+  return { ...found, compared: { ...statistics, compared: 'differs', differsBecause } };
 }
 
 /**

@@ -21,13 +21,13 @@ export function countSubjectsAtRisk(
   const announced = toStreamState(state);
   const fewer = announced.messages - summary.messages - (summary.uncounted ?? 0);
   const hasRollups = config['allow_rollup_hdrs'] === true;
-  const atMost = (omitted: number): number =>
+  const upperBound = (omitted: number): number =>
     Math.max(0, Math.min(omitted, numberOf(state['num_subjects']) || omitted));
-  if (summary.format === 'v2') return hasRollups || limitOverwrites(config) ? atMost(fewer) : 0;
+  if (summary.format === 'v2') return hasRollups || limitOverwrites(config) ? upperBound(fewer) : 0;
   // A V1 archive keeps the records that a limit replaces, and it includes some newer messages, which hide omitted ones.
   if (!hasRollups) return 0;
-  if (snapshotSuspendsLimits) return atMost(fewer + Number(summary.lastSeq - announced.lastSeq));
-  return config['max_age'] || config['allow_msg_ttl'] === true ? 0 : atMost(fewer);
+  if (snapshotSuspendsLimits) return upperBound(fewer + Number(summary.lastSeq - announced.lastSeq));
+  return config['max_age'] || config['allow_msg_ttl'] === true ? 0 : upperBound(fewer);
 }
 
 function limitOverwrites(config: StreamConfig): boolean {

@@ -162,9 +162,14 @@ function responseDifferences(
 function rejectionError(item: PlannedConfiguration): BackupError {
   const { error, changes } = item.change;
   if (error !== undefined) return new BackupError(error.code, error.message, error);
-  const refused = changes.filter(({ verdict }) => verdict === 'refused');
-  const why = refused.map(({ field, reason }) => `${field}: ${reason ?? 'The server rejects this value.'}`).join(' ');
-  return new BackupError('notSupported', `${nameOf(item)} was not sent, because the server would reject it. ${why}`);
+  const rejected = changes.filter(({ verdict }) => verdict === 'refused');
+  const reasons = rejected
+    .map(({ field, reason }) => `${field}: ${reason ?? 'The server rejects this value.'}`)
+    .join(' ');
+  return new BackupError(
+    'notSupported',
+    `${nameOf(item)} was not sent, because the server would reject it. ${reasons}`,
+  );
 }
 
 /**

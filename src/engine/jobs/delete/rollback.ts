@@ -31,8 +31,8 @@ export async function assertRollbackPossible(
     throw unusableSafetyBackupError(stream, 'would fail to restore', planned.error.message);
 }
 
-export function unusableSafetyBackupError(stream: string, why: string, because = ''): BackupError {
-  const text = `Stream ${stream} is unchanged, because its safety backup ${why}. ${because}`;
+export function unusableSafetyBackupError(stream: string, reason: string, because = ''): BackupError {
+  const text = `Stream ${stream} is unchanged, because its safety backup ${reason}. ${because}`;
   return new BackupError('notSupported', text.trimEnd());
 }
 

@@ -104,7 +104,7 @@ function findStreamsAtRisk(reports: readonly RecoveryReport[], peer: string): St
   const found = new Map<string, StreamAtStake>();
   const backupTime = (stream?: StreamAtStake) => Date.parse(stream?.lastVerifiedBackup?.takenAt ?? '') || 0;
   for (const { context, account, streams } of reports) {
-    for (const stream of streams.flatMap((each) => atStake(context, each, peer) ?? [])) {
+    for (const stream of streams.flatMap((each) => atRisk(context, each, peer) ?? [])) {
       const key = JSON.stringify([account ?? { context }, stream.name]);
       const first = found.get(key);
       if (first === undefined) found.set(key, stream);
@@ -114,7 +114,7 @@ function findStreamsAtRisk(reports: readonly RecoveryReport[], peer: string): St
   return [...found.values()];
 }
 
-function atStake(context: string, stream: StreamRecovery, peer: string): StreamAtStake | undefined {
+function atRisk(context: string, stream: StreamRecovery, peer: string): StreamAtStake | undefined {
   const { name, peers, lastVerifiedBackup: backup, needsNewerServer } = stream;
   const lost = (loses: StreamAtStake['loses']) => ({
     ...{ context, name, loses },

@@ -68,9 +68,9 @@ function findRemovalError(
   }
   const { freeServer } = conditions;
   if (freeServer.state === 'met') return undefined;
-  const instead = `Add a server to the cluster, or reduce the stream's replica count.`;
+  const alternative = `Add a server to the cluster, or reduce the stream's replica count.`;
   if (freeServer.state === 'notMet')
-    return createRejection(`no other server can replace it. ${freeServer.seen} ${instead}`);
+    return createRejection(`no other server can replace it. ${freeServer.seen} ${alternative}`);
   // Up to 2.14, a removal that fails because no replacement server is available still drops the replica.
   if (force || serverRules(serverVersion).refusedRemovalKeepsPeer) return undefined;
   const loses = 'If none is available, the stream loses this replica permanently.';

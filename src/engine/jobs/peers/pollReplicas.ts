@@ -92,9 +92,9 @@ export async function pollReplicas(
 
 /** Returns the outcome for a stream that was changed but could not be checked afterward. */
 export function uncheckedReplicaOutcome(name: string, failure?: BackupError): ReplicaOutcome {
-  const why =
+  const reason =
     failure === undefined ? 'The stream was not checked.' : `The stream could not be checked. ${failure.message}`;
-  return { name, outcome: 'waiting', replicas: 0, current: 0, why };
+  return { name, outcome: 'waiting', replicas: 0, current: 0, why: reason };
 }
 
 async function readStreams(api: JetStreamApi, names: readonly string[]): Promise<[string, StreamInfo | undefined][]> {
@@ -120,8 +120,8 @@ function evaluateReplicas(name: string, info: StreamInfo | undefined, removed: s
   servers.recordStream(info);
   const peers = servers.peersOf(cluster).filter(({ server }) => server !== removed);
   const current = peers.filter(({ state }) => state === 'current').length;
-  const why = findWaitReason(peers, cluster);
-  if (why !== undefined) return { outcome: { name, outcome: 'waiting', replicas, current, why } };
+  const reason = findWaitReason(peers, cluster);
+  if (reason !== undefined) return { outcome: { name, outcome: 'waiting', replicas, current, why: reason } };
   if (peers.length === replicas) return { outcome: { name, outcome: 'current', replicas, current } };
   const lacksServer = peers.length < replicas;
   const other = lacksServer

@@ -44,12 +44,12 @@ export function removeServer(
       const removedAt = await removeAsPlanned(request, signal);
       emit({ kind: 'message', level: 'info', text: `${plan.peer} was removed from the cluster.` });
       const own = plan.atStake.filter(({ context }) => context === settings.context);
-      const atStake = new Map(own.map(({ name, loses }) => [name, loses]));
-      const names = [...new Set([...plan.moved, ...plan.shrunk, ...atStake.keys()])];
+      const atRisk = new Map(own.map(({ name, loses }) => [name, loses]));
+      const names = [...new Set([...plan.moved, ...plan.shrunk, ...atRisk.keys()])];
       const goal = { names, removed: plan.peer, stuck: plan.shrunk };
       const followed = await pollReplicas(api, watch, goal, emit, signal);
       const streams = await inParallel(followed, maxConcurrentApiRequests, async (outcome) => {
-        const loses = atStake.get(outcome.name);
+        const loses = atRisk.get(outcome.name);
         const isLost =
           loses === 'everything' || (loses !== undefined && (await hasLostAllMessages(api, outcome.name, removedAt)));
         return isLost ? toEmptyOutcome(outcome) : outcome;
@@ -72,8 +72,8 @@ async function hasLostAllMessages(api: JetStreamApi, stream: string, since: numb
 }
 
 function toEmptyOutcome({ name, replicas, current }: ReplicaOutcome): ReplicaOutcome {
-  const why = 'Its messages existed only on the removed server and are lost. The stream starts again empty.';
-  return { name, outcome: 'empty', replicas, current, why };
+  const reason = 'Its messages existed only on the removed server and are lost. The stream starts again empty.';
+  return { name, outcome: 'empty', replicas, current, why: reason };
 }
 
 /**

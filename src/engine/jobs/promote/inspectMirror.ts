@@ -80,7 +80,7 @@ export async function readMirrorStatus(api: JetStreamApi, stream: string, listin
 
 /** Returns the account's streams, excluding those in `names`. */
 export async function accountStreamsExcept(listing: StreamListing, names: readonly string[]): Promise<AccountStreams> {
-  return await AccountStreams.ofMany(
+  return await AccountStreams.fromStreams(
     assignedStreamsOf(listing).flatMap(({ config }) => (names.includes(config.name) ? [] : [config])),
   );
 }

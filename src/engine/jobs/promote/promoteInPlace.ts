@@ -7,7 +7,7 @@ import type { RunEvent } from '../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { withOverrides } from '../configuration/plan/overrides';
 import { runEvents } from '../run/runEvents';
-import { figuresOfState } from '../verify/archiveFigures';
+import { statisticsOfState } from '../verify/archiveFigures';
 import { deleteLostStream, type LossBasis } from '../delete/deleteLostStream';
 import { readMirrorStatus, accountStreamsExcept, type MirrorRequest } from './inspectMirror';
 import { decidePromotion, buildPromotionOverrides, type MirrorPromotionOptions } from './promotion';
@@ -51,8 +51,8 @@ async function promote(api: JetStreamApi, request: PromoteRequest, signal: Abort
     name: stream,
     restoredAs: stream,
     outcome: 'updated',
-    expected: figuresOfState(before.state),
-    actual: figuresOfState(after.state),
+    expected: statisticsOfState(before.state),
+    actual: statisticsOfState(after.state),
     compared: 'notCompared',
     notComparedBecause: 'The stream was updated in place, and its messages are unchanged.',
     differences: [],
@@ -90,12 +90,12 @@ async function replaceLost(
  * @throws BackupError `serverError`
  */
 async function assertServerAccepts(api: JetStreamApi, config: StreamConfig): Promise<void> {
-  const answer = await dryRunStream(api, config);
-  if (answer.valid) return;
+  const reply = await dryRunStream(api, config);
+  if (reply.valid) return;
   const text =
     `${config.name} was not promoted, because nats-server ${api.rules.version} rejects its new configuration: ` +
-    `${answer.text} (${answer.code}).`;
-  throw new BackupError('serverError', text, { serverCode: answer.code, option: 'subjects' });
+    `${reply.text} (${reply.code}).`;
+  throw new BackupError('serverError', text, { serverCode: reply.code, option: 'subjects' });
 }
 
 function taken(stream: string, { subject, taken, stream: other }: { subject: string; taken: string; stream: string }) {

@@ -84,9 +84,9 @@ export async function allStreams(
     streams.set(name, info);
     silent.delete(name);
   });
-  const notAsked = unknown.slice(maxIndividualQueries);
-  for (const name of notAsked) silent.add(name);
-  return { streams: [...streams.values()], silent, notQueried: notAsked };
+  const notQueried = unknown.slice(maxIndividualQueries);
+  for (const name of notQueried) silent.add(name);
+  return { streams: [...streams.values()], silent, notQueried };
 }
 
 /** Returns each stream as reported by its leader, or else by its first replica. */
@@ -106,14 +106,14 @@ function streamsFromReports(reports: readonly ServerReport[]): Map<string, Strea
  * @returns Undefined if no server responds.
  */
 export async function queryReplica(api: JetStreamApi, name: string): Promise<StreamInfo | 'notThere' | undefined> {
-  const asked = apiRequest(
+  const pendingReply = apiRequest(
     api.connection,
     ['STREAM', 'INFO', name],
     `Reading stream ${name}`,
     undefined,
     replyTimeoutMs,
   );
-  return await asked.then(toStreamInfo).catch((error: unknown) => {
+  return await pendingReply.then(toStreamInfo).catch((error: unknown) => {
     if (isCancelled(error)) throw error;
     return isBackupError(error) && error.code === 'streamNotFound' ? 'notThere' : undefined;
   });

@@ -69,10 +69,10 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
     const streams = listed.streams.map((info) => elected?.get(info.config.name) ?? info);
     // If a server other than the connected one handles the API, only its API prefix is known.
     const home = own[0]?.name ?? (api.isHandledLocally ? api.server.serverName : settings.apiPrefix);
-    const serversAt = async (time: Date, heard: readonly StreamInfo[]) => {
+    const serversAt = async (time: Date, infos: readonly StreamInfo[]) => {
       const servers = new SeenServers(own, time.getTime());
       if (api.isHandledLocally || !api.clustered) servers.markResponding(home);
-      await mapYielding(heard, (info) => servers.recordStream(info, elected?.has(info.config.name)));
+      await mapYielding(infos, (info) => servers.recordStream(info, elected?.has(info.config.name)));
       return servers;
     };
     const servers = await serversAt(at, streams);
@@ -156,13 +156,13 @@ function onlyInBackups(
 
 function describeOmissions(
   listing: StreamListing | undefined,
-  notAsked: readonly string[],
+  notQueried: readonly string[],
   isAnonymous: boolean,
 ): string[] {
-  const unsure =
+  const uncertain =
     'A stream may be missing from this report, because streams were created or deleted during the listing.';
   const many =
-    `Not queried individually: ${countOf(notAsked.length, 'unresponsive stream')}. ` +
+    `Not queried individually: ${countOf(notQueried.length, 'unresponsive stream')}. ` +
     'Use a system account context to get the state of all streams.';
   const others = isAnonymous
     ? 'Streams without a backup are omitted, because the account of this context could not be determined.'
@@ -170,7 +170,7 @@ function describeOmissions(
   const unlisted = `Streams cannot be listed because the meta group has no leader. ${others}`;
   return [
     ...(listing === undefined ? [unlisted] : []),
-    ...(listing?.unsure ? [unsure] : []),
-    ...(notAsked.length > 0 ? [many] : []),
+    ...(listing?.unsure ? [uncertain] : []),
+    ...(notQueried.length > 0 ? [many] : []),
   ];
 }

@@ -62,13 +62,13 @@ function freeServer(stream: SeenStream, picture: RecoveryPicture): RecoveryCondi
   if (!allServers) {
     return { state: 'notKnown', seen: 'A system account context is required to list the other servers.' };
   }
-  const refused = reasons.map(({ server, reason }) => `${server.name} ${reason}`).join(', ');
+  const rejected = reasons.map(({ server, reason }) => `${server.name} ${reason}`).join(', ');
   return {
     state: 'notMet',
     seen:
-      refused === ''
+      rejected === ''
         ? 'Every responding server already has a replica.'
-        : `No other server can host a replica: ${refused}.`,
+        : `No other server can host a replica: ${rejected}.`,
   };
 }
 
@@ -81,8 +81,8 @@ function findPlacementObstacle(
   const members = quorumOfMeta?.peers;
   if (members?.every(({ server }) => server !== name)) return 'is not in the meta group';
   const home = servers.find((each) => peers.some(({ server }) => server === each.name))?.cluster;
-  const wanted = placement.cluster || home;
-  if (cluster !== undefined && wanted !== undefined && cluster !== wanted) return `is in cluster ${cluster}`;
+  const required = placement.cluster || home;
+  if (cluster !== undefined && required !== undefined && cluster !== required) return `is in cluster ${cluster}`;
   const lacking = storage && (placement.tags ?? []).find((tag) => !hasTag(tags, tag));
   if (lacking !== undefined) return `does not match the placement tag ${lacking}`;
   const freeBytes = storage && storage.limit - storage.used;
@@ -92,9 +92,9 @@ function findPlacementObstacle(
 /**
  * Matches a placement tag as servers do: case-insensitively, with `!ssd` meaning that the server must not have the tag.
  */
-function hasTag(tags: readonly string[], wanted: string): boolean {
+function hasTag(tags: readonly string[], required: string): boolean {
   const has = (tag: string) => tags.some((each) => each.toLowerCase() === tag.toLowerCase());
-  return wanted.startsWith('!') ? !has(wanted.slice(1)) : has(wanted);
+  return required.startsWith('!') ? !has(required.slice(1)) : has(required);
 }
 
 function peersRemoved({ peers }: SeenStream, { quorumOfMeta }: RecoveryPicture): RecoveryCondition {

@@ -80,10 +80,10 @@ export async function findLeftByRestores(
     const after = await collectEvidence(api, await again(), { ...filter, names: new Set(before.keys()) });
     await untilAborted(listened, signal, 'Checking streams');
     restores.assertSubscribed();
-    const still = [...after].filter(([name, { lastSeq }]) => {
+    const unchanged = [...after].filter(([name, { lastSeq }]) => {
       return lastSeq <= (before.get(name)?.lastSeq ?? 0n) && !restores.isInProgress(name);
     });
-    return new Map(still.map(([name, { left }]) => [name, left]));
+    return new Map(unchanged.map(([name, { left }]) => [name, left]));
   } finally {
     restores.stop();
   }
@@ -94,14 +94,14 @@ async function collectEvidence(
   { listing, servers }: AccountObservation,
   { names, failures }: LeftoverFilter,
 ): Promise<Map<string, LeftoverEvidence>> {
-  const isWanted = (name: string) => names?.has(name) !== false;
+  const isRequested = (name: string) => names?.has(name) !== false;
   const evidence = new Map<string, LeftoverEvidence>();
   for (const info of listing.streams) {
     const { name } = info.config;
-    const left = isWanted(name) ? classifyEmptyStream(info, servers, failures?.get(name)) : undefined;
+    const left = isRequested(name) ? classifyEmptyStream(info, servers, failures?.get(name)) : undefined;
     if (left !== undefined) evidence.set(name, { left, lastSeq: 0n });
   }
-  const unlisted = listing.missing.filter((name) => isWanted(name) && listing.keptOffline?.[name] === undefined);
+  const unlisted = listing.missing.filter((name) => isRequested(name) && listing.keptOffline?.[name] === undefined);
   await inParallel(unlisted.slice(0, maxIndividualQueries), maxConcurrentApiRequests, async (name) => {
     const info = await queryReplica(api, name);
     // Consumers are assigned only after a restore completes, so a stream with consumers is not a leftover.

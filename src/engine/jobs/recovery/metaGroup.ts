@@ -80,8 +80,8 @@ export function metaQuorumOf({ own, others }: ServerGroups, servers: SeenServers
   const isLed = leader !== undefined && servers.isOnline(leader);
   // Up to 2.14, only the leader lists the other members.
   const known = servers.peersOf(seen);
-  const answering = own.map((report) => ({ server: report.name, state: 'current' as const }));
-  const peers = replicas.length > 0 ? known : answering;
+  const responding = own.map((report) => ({ server: report.name, state: 'current' as const }));
+  const peers = replicas.length > 0 ? known : responding;
   const online = peers.filter((peer) => !isOffline(peer)).length;
   return {
     held: isLed && online >= needed,

@@ -86,8 +86,8 @@ function configurationStep({ origin, originIs }: SeenMirror, as: string): Guided
     `${as} has the mirror's consumers and limits. The positions of the consumers of ${origin} are lost, ` +
     'so check where each consumer starts.';
   if (as !== origin || originIs === 'elsewhere') {
-    const there = originIs === 'elsewhere' ? ' in its original location' : '';
-    return { text: `Give ${as} the consumers and the limits that ${origin} had${there}.`, why };
+    const locationNote = originIs === 'elsewhere' ? ' in its original location' : '';
+    return { text: `Give ${as} the consumers and the limits that ${origin} had${locationNote}.`, why };
   }
   return {
     text: `Restore the consumers and limits of ${as} from its configuration files or a backup.`,

@@ -97,10 +97,10 @@ export class SeenServers {
     if (leader !== undefined && byLeader) this.recordSighting(leader, { online: true });
     for (const replica of replicas) {
       const silentFor = Number(replica.active);
-      const isAway = byLeader && isUnresponsiveReplica(replica);
-      const isHeard = byLeader && replica.current && !isAway;
+      const isUnresponsive = byLeader && isUnresponsiveReplica(replica);
+      const isResponsive = byLeader && replica.current && !isUnresponsive;
       this.recordSighting(serverNameOf(replica), {
-        ...(replica.offline || isAway ? { offline: true } : isHeard ? { online: true } : {}),
+        ...(replica.offline || isUnresponsive ? { offline: true } : isResponsive ? { online: true } : {}),
         ...(byLeader && silentFor > 0 ? { lastHeard: this.at - silentFor / 1e6 } : {}),
       });
     }

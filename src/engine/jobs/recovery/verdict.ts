@@ -222,10 +222,10 @@ function assessUnreachable(
   };
   const mirror = mirrors.find(isReachable);
   if (mirror !== undefined) {
-    const atOnce = serverRules(serverVersion).supportsMirrorPromotion
+    const promotionNote = serverRules(serverVersion).supportsMirrorPromotion
       ? ', or promote the mirror in place, which is immediate'
       : '';
-    const why = `${start}. Otherwise, copy its mirror ${mirror} as ${name}${atOnce}. There is no verified backup.`;
+    const why = `${start}. Otherwise, copy its mirror ${mirror} as ${name}${promotionNote}. There is no verified backup.`;
     return {
       verdict: 'restoreFromMirror',
       why,

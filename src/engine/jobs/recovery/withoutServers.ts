@@ -28,8 +28,8 @@ export async function withoutServers(report: RecoveryReport, names: readonly str
     servers: report.servers.map((server) => (lost.has(server.name) ? { ...server, online: false } : server)),
     ...(meta && { quorumOfMeta: { ...meta, held, ...(peers && { peers }) } }),
   };
-  const streams = await mapYielding(report.streams, (judged): SeenStream => {
-    const stream: StreamRecovery = { ...judged, peers: judged.peers.map(peerWithout) };
+  const streams = await mapYielding(report.streams, (evaluated): SeenStream => {
+    const stream: StreamRecovery = { ...evaluated, peers: evaluated.peers.map(peerWithout) };
     if (stream.leader !== undefined && lost.has(stream.leader)) delete stream.leader;
     // Remove the previous status's command, because the new status may have none.
     delete stream.command;

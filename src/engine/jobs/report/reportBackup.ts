@@ -25,8 +25,8 @@ export function reportBackup(result: BackupResult): RunReport {
     return { status: 'cancelled', details, summary: `The backup was canceled. ${kept}` };
   }
   if (directory === undefined) {
-    const why = streams.length === 0 ? 'The account has no streams.' : 'The backup failed.';
-    return { status: 'failed', details, summary: `${why} ${kept}` };
+    const reason = streams.length === 0 ? 'The account has no streams.' : 'The backup failed.';
+    return { status: 'failed', details, summary: `${reason} ${kept}` };
   }
   if (complete.length < streams.length || mayLackStreams !== undefined) {
     return { status: 'incomplete', details, summary: `The backup is incomplete. ${kept}` };
@@ -54,6 +54,6 @@ function detailsOf(stream: StreamBackupResult): string[] {
 function summarizeTotals(streams: readonly StreamBackupResult[]): string {
   const count = countOf(streams.length, 'stream');
   if (streams.every(({ outcome }) => outcome === 'configurationOnly')) return `Saved the configuration of ${count}`;
-  const sumOf = (figure: 'messages' | 'bytes') => streams.reduce((sum, stream) => sum + stream[figure], 0);
+  const sumOf = (field: 'messages' | 'bytes') => streams.reduce((sum, stream) => sum + stream[field], 0);
   return `Backed up and verified ${count} (${countOf(sumOf('messages'), 'message')}, ${formatBytes(sumOf('bytes'))})`;
 }

@@ -25,9 +25,9 @@ export function reportVerification(result: VerifyResult): RunReport {
     return { status: 'incomplete', details, summary: `The backup is intact but incomplete: ${source}` };
   }
   const messages = archives.reduce((sum, archive) => sum + archive.messages, 0);
-  const figures =
+  const statistics =
     archives.length === 0
       ? 'configuration only'
       : `${countOf(archives.length, 'stream')}, ${countOf(messages, 'message')}`;
-  return { status: 'ok', details, summary: `The backup is intact (${figures}): ${source}` };
+  return { status: 'ok', details, summary: `The backup is intact (${statistics}): ${source}` };
 }

@@ -72,9 +72,9 @@ export class ServerLock {
         end = await this.acquire(what, onWait);
       },
       release: async () => {
-        const giveBack = end;
+        const releaseLock = end;
         end = undefined;
-        await giveBack?.();
+        await releaseLock?.();
       },
     };
   }
@@ -111,7 +111,7 @@ export class ServerLock {
     const key = createHash('sha256').update(`${info.serverId} ${settings.apiPrefix}`).digest('hex').slice(0, 16);
     const folder = join(this.folder, key);
     try {
-      const giveBack = await acquireLock(folder, this.signal, () => {
+      const releaseLock = await acquireLock(folder, this.signal, () => {
         const text = `${what} is waiting for another operation on this computer that is restoring, creating or deleting streams on ${info.serverName}.`;
         this.emit({ kind: 'message', level: 'info', text });
         onWait();
@@ -122,7 +122,7 @@ export class ServerLock {
         lastCheckedAt = performance.now();
         return await hasLockWaiter(folder);
       };
-      return { release: giveBack, shouldRelease: isDue };
+      return { release: releaseLock, shouldRelease: isDue };
     } catch (error) {
       if (isCancelled(error)) throw error;
       const text = `${what} is continuing without waiting for other operations on this computer: ${messageOf(error)}`;

@@ -53,7 +53,7 @@ export class ServerWatch {
   private missedBeats = 0;
   private pendingPing: Promise<boolean> | undefined;
   private isClosed = false;
-  private readonly beats: NodeJS.Timeout;
+  private readonly heartbeatTimer: NodeJS.Timeout;
   private readonly removeAbortListener: () => void;
   private readonly ended: Promise<false>;
 
@@ -63,7 +63,7 @@ export class ServerWatch {
     private unreachableTimeoutMs: number,
     graceMs: number,
   ) {
-    this.beats = setInterval(() => this.beat(), heartbeatIntervalMs);
+    this.heartbeatTimer = setInterval(() => this.handleHeartbeat(), heartbeatIntervalMs);
     let graceTimer: NodeJS.Timeout | undefined;
     this.removeAbortListener = onAbort(signal, () => {
       this.unreachableTimeoutMs = unreachableAfterCancelTimeoutMs;
@@ -72,7 +72,7 @@ export class ServerWatch {
     this.ended = connection.closed.then(() => {
       this.isClosed = true;
       clearTimeout(graceTimer);
-      clearInterval(this.beats);
+      clearInterval(this.heartbeatTimer);
       return false;
     });
   }
@@ -132,7 +132,7 @@ export class ServerWatch {
     await this.connection.close();
   }
 
-  private beat(): void {
+  private handleHeartbeat(): void {
     this.missedBeats += 1;
     if (this.missedBeats * heartbeatIntervalMs > this.unreachableTimeoutMs) {
       this.abort();
@@ -167,9 +167,9 @@ export class ServerWatch {
   private async ping(): Promise<boolean> {
     try {
       // A ping that is pending when the connection closes never settles.
-      const answered = await Promise.race([this.connection.flush().then(() => true), this.ended]);
-      if (answered) this.recordActivity();
-      return answered;
+      const hasResponded = await Promise.race([this.connection.flush().then(() => true), this.ended]);
+      if (hasResponded) this.recordActivity();
+      return hasResponded;
     } catch {
       return false;
     }

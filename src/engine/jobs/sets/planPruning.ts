@@ -30,7 +30,7 @@ export interface PrunePlan {
   /** One catalog for each folder and context. */
   catalogs: Catalog[];
   /** The restore points that are kept on the assumption that they are good. */
-  relied: RestorePoint[];
+  reliedOn: RestorePoint[];
 }
 
 /**
@@ -60,10 +60,10 @@ export async function readCatalogs(request: PruneRequest, signal?: AbortSignal):
 export async function planCatalogs({ rule }: PruneRequest, catalogs: Catalog[]): Promise<PrunePlan> {
   const findOperation = createOperationLookup();
   const sets = new Map<string, PrunedSet>();
-  let relied: RestorePoint[] = [];
+  let reliedOn: RestorePoint[] = [];
   for (const catalog of catalogs) {
     const plan = await applyRetention(catalog, rule);
-    relied = [...relied, ...plan.relied];
+    reliedOn = [...reliedOn, ...plan.relied];
     for (const [set, decision] of [...plan.decisions].sort(([a], [b]) => b.started - a.started)) {
       // One folder can be inside another. A set is kept if either of them needs it.
       if (sets.get(set.directory)?.action === 'keep') continue;
@@ -71,7 +71,7 @@ export async function planCatalogs({ rule }: PruneRequest, catalogs: Catalog[]):
       sets.set(set.directory, toPrunedSet(set, final));
     }
   }
-  return { sets: [...sets.values()], catalogs, relied };
+  return { sets: [...sets.values()], catalogs, reliedOn };
 }
 
 /** Returns a decision to keep a set that cannot be removed at present. */

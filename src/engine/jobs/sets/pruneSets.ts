@@ -70,7 +70,7 @@ async function prune(request: Request, releases: Release[], emit: Emit, signal: 
   for (const set of plan.sets)
     sets.push(isRemoved(set) && !signal.aborted ? { ...set, ...(await remove(request, set)) } : set);
   const removed = new Set(sets.filter(({ outcome = 'failed' }) => outcome !== 'failed').map((set) => set.directory));
-  for (const catalog of plan.catalogs) await tidyUp(catalog, removed, request.reader);
+  for (const catalog of plan.catalogs) await cleanUpAfterPrune(catalog, removed, request.reader);
   return sets;
 }
 
@@ -99,7 +99,10 @@ async function planVerified(
 }
 
 /** Returns the kept restore points of the streams that would lose one. */
-function findJustifying({ sets, catalogs, relied }: PrunePlan, isRemoved: (set: PrunedSet) => boolean): RestorePoint[] {
+function findJustifying(
+  { sets, catalogs, reliedOn: relied }: PrunePlan,
+  isRemoved: (set: PrunedSet) => boolean,
+): RestorePoint[] {
   const directories = new Set(sets.filter(isRemoved).map(({ directory }) => directory));
   const removed = catalogs.flatMap(({ input }) => input.sets).filter(({ directory }) => directories.has(directory));
   const keyOf = ({ set, stream }: RestorePoint) => `${set.context}\n${stream}`;
@@ -123,7 +126,11 @@ async function remove(request: Request, { directory }: PrunedSet): Promise<Omit<
  * Updates the catalog's files after a prune. Two restore points can look like a reset once the steps between them are
  * removed, so such apparent resets are accepted.
  */
-async function tidyUp(catalog: Catalog, removed: ReadonlySet<string>, { verifications }: CatalogReader): Promise<void> {
+async function cleanUpAfterPrune(
+  catalog: Catalog,
+  removed: ReadonlySet<string>,
+  { verifications }: CatalogReader,
+): Promise<void> {
   const { context, sets } = catalog.input;
   const folders = new Set(sets.filter((set) => removed.has(set.directory)).map((set) => dirname(set.directory)));
   if (folders.size === 0) return;

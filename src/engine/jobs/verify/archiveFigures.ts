@@ -20,7 +20,7 @@ export function verifyTaskOf({ name, folder, archivePath, config, sha256, proble
 }
 
 /** Returns the expected statistics of a restored stream: the archive's contents plus the consumers that it omitted. */
-export function figuresOf(summary: ArchiveSummary, missingConsumers = 0): StreamFigures {
+export function statisticsOf(summary: ArchiveSummary, missingConsumers = 0): StreamFigures {
   return {
     messages: summary.messages,
     bytes: summary.bytes,
@@ -31,9 +31,9 @@ export function figuresOf(summary: ArchiveSummary, missingConsumers = 0): Stream
 }
 
 /** Returns the statistics of a stream as reported by a server. */
-export function figuresOfState(state: StreamState, consumers = state.consumerCount): StreamFigures {
+export function statisticsOfState(state: StreamState, consumers = state.consumerCount): StreamFigures {
   const { messages, bytes, firstSeq, lastSeq } = state;
   return { messages, bytes, firstSeq: String(firstSeq), lastSeq: String(lastSeq), consumers };
 }
 
-export const noFigures: StreamFigures = { messages: 0, bytes: 0, firstSeq: '0', lastSeq: '0', consumers: 0 };
+export const emptyStatistics: StreamFigures = { messages: 0, bytes: 0, firstSeq: '0', lastSeq: '0', consumers: 0 };

@@ -25,16 +25,16 @@ export function checkAgainstManifest(entry: ManifestStream, summary: ArchiveSumm
         ['last sequence', entry.lastSeq, String(summary.lastSeq)],
       ] as const)
     : [];
-  const figures = [
+  const statistics = [
     ...counted,
     ['format', entry.format, summary.format],
     ['consumers', entry.consumers, summary.consumers.length],
     ['archive bytes', entry.archiveBytes, summary.archiveBytes],
     ['uncompressed bytes', entry.uncompressedBytes, summary.uncompressedBytes],
   ] as const;
-  const differing = figures.filter(([, said, found]) => said !== found);
+  const differing = statistics.filter(([, formatValue, found]) => formatValue !== found);
   if (differing.length === 0) return;
-  const text = differing.map(([what, said, found]) => `${what} ${said} instead of ${found}`).join(', ');
+  const text = differing.map(([what, formatValue, found]) => `${what} ${formatValue} instead of ${found}`).join(', ');
   throw new BackupError('archiveMismatch', `The manifest does not match the archive of stream ${entry.name}: ${text}.`);
 }
 
@@ -67,9 +67,9 @@ export function checkAgainstState(stream: string, state: JsonObject, summary: Ar
  * @throws BackupError `archiveMismatch` if `backup.json` belongs to another archive.
  */
 export function checkAgainstDeclared(stream: string, state: JsonObject, { declared = {} }: ArchiveSummary): void {
-  const said = (value: JsonObject[string]) => (typeof value === 'object' ? undefined : value?.toString());
+  const formatValue = (value: JsonObject[string]) => (typeof value === 'object' ? undefined : value?.toString());
   for (const [name, value] of Object.entries(declared)) {
-    const [own, beside] = [said(value), said(state[name])];
+    const [own, beside] = [formatValue(value), formatValue(state[name])];
     if (own === undefined || beside === undefined || own === beside) continue;
     const text =
       `The backup.json of stream ${stream} does not match the archive next to it: ${name} is ${beside} in backup.json ` +

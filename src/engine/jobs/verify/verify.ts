@@ -50,8 +50,15 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
   if (notBackedUp.length > 0) emit({ kind: 'message', level: 'warning', text: incompleteness(source, notBackedUp) });
   const gaps = source.kind === 'set' ? gapsOf(source) : [];
   for (const text of gaps) emit({ kind: 'message', level: 'warning', text });
-  const whole = all.length === 0;
-  const result = { whole, source: source.path, archives, problems, notBackedUp, ...(gaps.length > 0 && { gaps }) };
+  const isIntact = all.length === 0;
+  const result = {
+    whole: isIntact,
+    source: source.path,
+    archives,
+    problems,
+    notBackedUp,
+    ...(gaps.length > 0 && { gaps }),
+  };
   await recordVerification(source, result, request.verifications ?? new VerificationLog());
   return result;
 }
@@ -113,7 +120,7 @@ function gapsOf({ manifest }: BackupSource): string[] {
 }
 
 function incompleteness({ path, manifest }: BackupSource, notBackedUp: string[]): string {
-  const asked = manifest?.streams.length ?? 0;
-  const held = asked - notBackedUp.length;
-  return `${path} is incomplete: it contains ${held} of ${countOf(asked, 'stream')}. Not backed up: ${notBackedUp.join(', ')}.`;
+  const requestedCount = manifest?.streams.length ?? 0;
+  const held = requestedCount - notBackedUp.length;
+  return `${path} is incomplete: it contains ${held} of ${countOf(requestedCount, 'stream')}. Not backed up: ${notBackedUp.join(', ')}.`;
 }

@@ -19,7 +19,7 @@ import { RunMeter } from '../run/runMeter';
 import { WorkerPool } from '../../transfer/threads/workerPool';
 import { scheduleVerification } from './scheduleVerification';
 import type { VerifyRequest } from './verifyRequest';
-import { figuresOf, noFigures, verifyTaskOf } from './archiveFigures';
+import { statisticsOf, emptyStatistics, verifyTaskOf } from './archiveFigures';
 import { countOf } from '../../util/countOf';
 
 type Emit = (event: RunEvent<VerifyResult>) => void;
@@ -58,16 +58,16 @@ class ArchivesVerifier {
     const base = { stream: stream.name, path: at };
     try {
       const summary = await this.read(stream, isSmall);
-      const { messages, bytes, firstSeq, lastSeq } = figuresOf(summary);
+      const { messages, bytes, firstSeq, lastSeq } = statisticsOf(summary);
       const problems = this.compare(stream, summary);
       const consumers = summary.consumers.length;
       if (problems.length === 0) this.reportIntact(stream, summary);
-      const figures = { format: summary.format, messages, bytes, firstSeq, lastSeq, consumers };
-      return { ...base, ...figures, ...notRestorableField(stream.name, summary), problems };
+      const statistics = { format: summary.format, messages, bytes, firstSeq, lastSeq, consumers };
+      return { ...base, ...statistics, ...notRestorableField(stream.name, summary), problems };
     } catch (thrown) {
       const error = isCancelled(thrown) ? notRead(stream.name) : toBackupError(thrown);
       const problems = [problemAt(this.source.path, stream.problemPath ?? at, error)];
-      return { ...base, ...noFigures, problems };
+      return { ...base, ...emptyStatistics, problems };
     } finally {
       this.emit({ kind: 'progress', progress: this.meter.end(stream.name) });
     }
@@ -108,8 +108,8 @@ class ArchivesVerifier {
 
   private reportIntact({ name, state, manifestEntry }: SourceStream, summary: ArchiveSummary): void {
     const { messages, bytes, firstSeq, lastSeq, consumers } = summary;
-    const figures = `${countOf(messages, 'message')}, ${formatBytes(bytes)}, sequences ${firstSeq} to ${lastSeq}`;
-    const text = `Stream ${name} is intact: ${figures}, ${countOf(consumers.length, 'consumer')}`;
+    const statistics = `${countOf(messages, 'message')}, ${formatBytes(bytes)}, sequences ${firstSeq} to ${lastSeq}`;
+    const text = `Stream ${name} is intact: ${statistics}, ${countOf(consumers.length, 'consumer')}`;
     this.emit({ kind: 'message', level: 'info', text });
     const { notRestorable } = notRestorableField(name, summary);
     if (notRestorable !== undefined) this.emit({ kind: 'message', level: 'warning', text: notRestorable });

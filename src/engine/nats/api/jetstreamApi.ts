@@ -130,9 +130,9 @@ export class JetStreamApi {
     const names = () => this.allConsumerNames(stream);
     const find = (consumer: string) => this.findConsumer(stream, consumer);
     // A consumer whose servers are known to be offline is listed with its configuration, but without a name.
-    const answered = listed.filter(({ name }) => name !== '');
+    const responded = listed.filter(({ name }) => name !== '');
     const offline = listed.filter(({ name }) => name === '').map(({ config }) => config);
-    const { entries, missing, unsure } = await this.completeListing(pages, answered, ({ name }) => name, names, find);
+    const { entries, missing, unsure } = await this.completeListing(pages, responded, ({ name }) => name, names, find);
     const unresponsive = withoutEphemeral(missing, offline);
     // A consumer that is deleted during the listing does not respond either.
     const assigned = unresponsive.length === 0 ? undefined : await names().catch(() => undefined);

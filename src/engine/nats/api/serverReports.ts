@@ -152,8 +152,8 @@ function includeReportingServer({ leader, replicas, ...rest }: ClusterInfo, serv
   if (leader === undefined) return { ...rest, replicas };
   // Up to 2.14 only the meta leader lists the other peers.
   if (leader === server || replicas.length === 0) return { ...rest, leader, replicas };
-  const itself = { name: server, current: true, offline: false, active: 0, lag: 0 };
-  return { ...rest, leader, replicas: [itself, ...replicas.filter(({ name }) => name !== leader)] };
+  const ownReplica = { name: server, current: true, offline: false, active: 0, lag: 0 };
+  return { ...rest, leader, replicas: [ownReplica, ...replicas.filter(({ name }) => name !== leader)] };
 }
 
 /** Yields all replies to one request. Ends shortly after `isComplete` returns true, or after 5 seconds. */

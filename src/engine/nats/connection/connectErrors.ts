@@ -34,10 +34,10 @@ export function toLostError(error: unknown, settings: ConnectionSettings, server
     error === undefined || error === null
       ? { code: undefined, cause: 'the server closed it or became unreachable', next: '' }
       : diagnose(error, settings);
-  const refused = code === 'unauthorized' || code === 'timeout' ? code : 'connectionLost';
-  const advice = refused === 'unauthorized' ? next : 'Check the server and the network, then try again.';
+  const errorCode = code === 'unauthorized' || code === 'timeout' ? code : 'connectionLost';
+  const advice = errorCode === 'unauthorized' ? next : 'Check the server and the network, then try again.';
   const message = `Context "${settings.context}": the connection to ${server} was lost: ${cause}. ${advice}`;
-  return new BackupError(refused === 'timeout' ? 'connectionLost' : refused, message, { cause: error });
+  return new BackupError(errorCode === 'timeout' ? 'connectionLost' : errorCode, message, { cause: error });
 }
 
 /** Combines the failures of all servers into one error, with the most informative first. */

@@ -100,16 +100,16 @@ export class MessagesInPlace {
     const isPlain = line[0] === 0x4d;
     if (!isPlain && line[0] !== 0x48) return false;
     // Split only on these characters, because a name may contain other whitespace.
-    const words = line.toString('utf8').match(/[^ \t\r\n]+/g) ?? [];
-    const size = Number(words.at(-1));
+    const tokens = line.toString('utf8').match(/[^ \t\r\n]+/g) ?? [];
+    const size = Number(tokens.at(-1));
     // Forward a malformed line, so that the client reports the error.
     if (!Number.isSafeInteger(size) || size < 0) return false;
     this.remainingBytes = size;
-    const [, subject = '', id = ''] = words;
+    const [, subject = '', id = ''] = tokens;
     const take = isPlain ? this.handlers.get(id) : undefined;
     if (take === undefined) return false;
     if (size > maxMessageBytes) throw new Error(`the server announced an oversized message of ${size} bytes`);
-    this.message = { take, subject, reply: words.length > 4 ? words[3] : undefined, size };
+    this.message = { take, subject, reply: tokens.length > 4 ? tokens[3] : undefined, size };
     if (size === 0) this.consumeFragment(this.message, line.subarray(0, 0));
     return true;
   }

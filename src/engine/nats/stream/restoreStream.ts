@@ -109,7 +109,7 @@ export async function restoreStream(
   const what = `Restoring stream ${upload.stream}`;
   const failure = new FailureTracker(connection, what, signal);
   const idleTimeoutMs = upload.idleTimeoutMs ?? defaultIdleTimeoutMs;
-  const farewellMs = upload.farewellMs ?? defaultAbortReplyTimeoutMs;
+  const abortReplyTimeoutMs = upload.farewellMs ?? defaultAbortReplyTimeoutMs;
   const window = new UploadWindow(connection, { ...rules.restoreWindow, idleTimeoutMs }, what);
   failure.watchSubjects(window.replySubject);
   const pending: { answer?: Promise<Subject>; subject?: Subject | undefined } = {};
@@ -133,7 +133,7 @@ export async function restoreStream(
       const since = performance.now();
       await turn();
       if (performance.now() - since > maxEarlyRequestAgeMs) {
-        await abortRestore(connection, subject, step, what, farewellMs);
+        await abortRestore(connection, subject, step, what, abortReplyTimeoutMs);
         subject = await sendRequest();
       }
     }
@@ -147,15 +147,15 @@ export async function restoreStream(
     const error = toBackupError(thrown);
     window.stop(error);
     if (pending.subject === undefined && pending.answer !== undefined && error.code === 'cancelled') {
-      const subject = await waitForLateReply(pending.answer, farewellMs, listener);
+      const subject = await waitForLateReply(pending.answer, abortReplyTimeoutMs, listener);
       if (subject !== undefined) {
         pending.subject = subject;
         reached('accepted');
       }
     }
     if (pending.subject !== undefined) {
-      const refusal = await abortRestore(connection, pending.subject, step, what, farewellMs);
-      if (refusal !== undefined) listener.refused(refusal);
+      const rejection = await abortRestore(connection, pending.subject, step, what, abortReplyTimeoutMs);
+      if (rejection !== undefined) listener.refused(rejection);
     }
     throw explainRestoreError(error, upload.stream);
   } finally {
@@ -199,12 +199,12 @@ async function abortRestore(
  * anyway, and a cluster reserves the name for it. Only the reply shows whether the reservation belongs to this restore.
  */
 async function waitForLateReply(
-  answer: Promise<Subject>,
+  reply: Promise<Subject>,
   timeoutMs: number,
   listener: RestoreListener,
 ): Promise<Subject | undefined> {
   try {
-    return await withTimeout(answer, timeoutMs, () => new BackupError('timeout', 'The server is busy.'));
+    return await withTimeout(reply, timeoutMs, () => new BackupError('timeout', 'The server is busy.'));
   } catch (error) {
     if (isBackupError(error) && error.serverCode !== undefined) listener.refused(error);
     return undefined;
@@ -232,7 +232,7 @@ function requestRestore(
   const request = connection.apiSubject('STREAM', 'RESTORE', upload.stream);
   const inbox = connection.newInbox();
   failure.watchSubjects(request, inbox);
-  const answer = new Promise<Subject>((resolve, reject) => {
+  const reply = new Promise<Subject>((resolve, reject) => {
     const unsubscribe = connection.subscribe(inbox, (error, message) => {
       try {
         if (error !== null) throw toNatsError(error, what);
@@ -252,7 +252,7 @@ function requestRestore(
   });
   const body = stringifyJson({ config: upload.config, state: upload.state });
   connection.publish(request, body, inbox);
-  return answer;
+  return reply;
 }
 
 function requestTimeoutError(what: string): BackupError {
@@ -308,10 +308,10 @@ class FailureTracker {
   constructor(connection: ServerConnection, what: string, signal: AbortSignal | undefined) {
     this.addCleanup(onAbort(signal, () => this.fail(new BackupError('cancelled', `${what} was canceled.`))));
     this.addCleanup(
-      connection.onPermissionError((refusal, subject) => {
+      connection.onPermissionError((rejection, subject) => {
         // Other transfers may share the connection.
         if (!this.own.has(subject)) return;
-        this.fail(new BackupError('permissionDenied', `${what}: ${refusal.message}`, { cause: refusal }));
+        this.fail(new BackupError('permissionDenied', `${what}: ${rejection.message}`, { cause: rejection }));
       }),
     );
     this.addCleanup(

@@ -131,12 +131,12 @@ class SnapshotReceiver {
     void this.sink.failed.then((error) => this.fail(error));
     // A request or acknowledgment that is denied gets no reply. The server reports the permission error separately.
     const own: string[] = [request, reply, deliver];
-    const refused = this.connection.onPermissionError((refusal, subject) => {
+    const removeRejectionListener = this.connection.onPermissionError((rejection, subject) => {
       // Other transfers may share the connection.
       const isOwn = own.includes(subject) || (this.ackPrefix !== '' && subject.startsWith(this.ackPrefix));
-      if (isOwn) this.fail(this.toPermissionError(refusal));
+      if (isOwn) this.fail(this.toPermissionError(rejection));
     });
-    this.subscriptions.push(refused);
+    this.subscriptions.push(removeRejectionListener);
     this.idleTimer = setInterval(() => this.checkIdle(), 500);
     this.connection.publish(request, this.requestBody(deliver), reply);
   }
@@ -267,8 +267,8 @@ class SnapshotReceiver {
    */
   private areExportsMissing(): boolean {
     const { chunk, bytes } = sendingWindow(this.rules, this.request);
-    const sentLittle = this.chunks * chunk <= bytes + chunk;
-    return this.request.imported === true && sentLittle && this.pace.secondsBehind < 2;
+    const hasSentFewChunks = this.chunks * chunk <= bytes + chunk;
+    return this.request.imported === true && hasSentFewChunks && this.pace.secondsBehind < 2;
   }
 
   /** Returns the likely cause of late acknowledgments, based on local observations. */
@@ -314,9 +314,9 @@ class SnapshotReceiver {
     );
   }
 
-  private toPermissionError(refusal: BackupError): BackupError {
-    return new BackupError('permissionDenied', `Backing up stream ${this.stream}: ${refusal.message}`, {
-      cause: refusal,
+  private toPermissionError(rejection: BackupError): BackupError {
+    return new BackupError('permissionDenied', `Backing up stream ${this.stream}: ${rejection.message}`, {
+      cause: rejection,
     });
   }
 

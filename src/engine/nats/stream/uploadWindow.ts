@@ -76,8 +76,8 @@ export class UploadWindow {
     this.isProbing = true;
     while (!isAcknowledged()) {
       await this.send(subject, probe, () => (this.isProbing = false));
-      const answered = this.until(() => isAcknowledged() || this.waiting.size === 0);
-      await settledWithin(answered, this.limit.chunks > 2 ? probes.afterSilenceMs : probes.latestMs);
+      const acknowledged = this.until(() => isAcknowledged() || this.waiting.size === 0);
+      await settledWithin(acknowledged, this.limit.chunks > 2 ? probes.afterSilenceMs : probes.latestMs);
       if (isAcknowledged() || this.waiting.size > 0) continue;
       if (performance.now() - begin > probes.waitsMs) this.fail(this.abandonedError());
       await delay(probes.afterRefusalMs);
@@ -86,7 +86,7 @@ export class UploadWindow {
 
   /** Publishes one chunk as soon as the window has room for it. */
   async send(subject: Subject, chunk: Uint8Array, acknowledged: (size: number) => void): Promise<void> {
-    await this.until(() => this.hasRoomFor(chunk.length));
+    await this.until(() => this.hasCapacityFor(chunk.length));
     const token = String(++this.sequence);
     if (this.waiting.size === 0) this.lastActivity = performance.now();
     this.waiting.set(token, { size: chunk.length, acknowledged });
@@ -101,13 +101,13 @@ export class UploadWindow {
 
   /** Sends the end marker after the chunks in flight, and resolves with the server's reply. */
   async sendEnd(subject: Subject, timeoutMs: number): Promise<Uint8Array> {
-    const answer = new Promise<Uint8Array>((resolve) => (this.resolveEnd = resolve));
+    const reply = new Promise<Uint8Array>((resolve) => (this.resolveEnd = resolve));
     this.connection.publish(subject, new Uint8Array(0), subjectBelow(this.inbox, 'end'));
     const late = () => {
       const text = `${this.what}: the server did not finish the restore within ${Math.round(timeoutMs / 60_000)} min.`;
       return new BackupError('timeout', text);
     };
-    return withTimeout(Promise.race([answer, this.failed()]), timeoutMs, late);
+    return withTimeout(Promise.race([reply, this.failed()]), timeoutMs, late);
   }
 
   /** Fails the upload. Chunks that are waiting for space in the window are never sent. */
@@ -121,7 +121,7 @@ export class UploadWindow {
     this.unsubscribe();
   }
 
-  private hasRoomFor(size: number): boolean {
+  private hasCapacityFor(size: number): boolean {
     if (this.errorReplyTimer !== undefined) return false;
     if (this.waiting.size === 0) return true;
     return this.waiting.size < this.limit.chunks && this.bytesWaiting + size <= this.limit.bytes;

@@ -60,15 +60,15 @@ export class BackupReceiver {
     try {
       await this.snapshot(task, archive, signal);
     } catch (error) {
-      if (!archive.isOutgrown) throw error;
+      if (!archive.hasOverflowed) throw error;
       this.grown.add(task.stream);
       return undefined;
     }
     const announced = archive.announced();
     return await this.writes.run(async () => {
       throwIfAborted(signal, `The backup of stream ${stream}`);
-      const whole = { stream, folder: task.folder, bytes: archive.toBytes(), announced };
-      const { summary, files } = await this.thread.write(whole, signal);
+      const buffered = { stream, folder: task.folder, bytes: archive.toBytes(), announced };
+      const { summary, files } = await this.thread.write(buffered, signal);
       return { summary, ...announced, chunks: archive.chunkCount, files, isFlushed: false };
     });
   }

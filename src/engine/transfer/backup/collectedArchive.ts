@@ -15,7 +15,7 @@ export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
   readonly waiting = 0;
   private readonly chunks: Uint8Array<ArrayBuffer>[] = [];
   /** Whether the stream has grown too large since it was listed, and must be streamed to disk instead. */
-  isOutgrown = false;
+  hasOverflowed = false;
   bytes = 0;
 
   constructor(
@@ -31,13 +31,13 @@ export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
 
   /** Returns the complete archive in a new buffer. */
   toBytes(): Uint8Array<ArrayBuffer> {
-    const whole = new Uint8Array(this.bytes);
+    const combined = new Uint8Array(this.bytes);
     let at = 0;
     for (const chunk of this.chunks) {
-      whole.set(chunk, at);
+      combined.set(chunk, at);
       at += chunk.length;
     }
-    return whole;
+    return combined;
   }
 
   get room(): number {
@@ -49,11 +49,11 @@ export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
     this.onAnnounced();
   }
 
-  /** @throws BackupError if the archive becomes too large; see {@link isOutgrown} */
+  /** @throws BackupError if the archive becomes too large; see {@link hasOverflowed} */
   chunk(bytes: Uint8Array): void {
     this.bytes += bytes.length;
-    this.isOutgrown = this.bytes > maxBytes;
-    if (this.isOutgrown)
+    this.hasOverflowed = this.bytes > maxBytes;
+    if (this.hasOverflowed)
       throw new BackupError('internal', `Stream ${this.stream} has grown too large to buffer in memory.`);
     this.chunks.push(new Uint8Array(bytes));
   }

@@ -10,7 +10,7 @@ import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 import { RateLimiter } from '../../progress';
 import { ByteRing } from '../threads/byteRing';
 import { FlushThread } from './flushThread';
-import type { FromSpool, SpooledArchive, SpoolRequest, SpoolProgress, ToSpool, WholeArchive } from './spoolProtocol';
+import type { FromSpool, SpooledArchive, SpoolRequest, SpoolProgress, ToSpool, BufferedArchive } from './spoolProtocol';
 import { progressIntervalMs } from '../threads/workerProtocol';
 
 /**
@@ -39,7 +39,7 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
         void finished.then(() => spool?.abort()).then(() => send({ type: 'aborted' }));
         break;
       case 'whole':
-        send(writeWholeArchive(message.id, message.archive));
+        send(writeBufferedArchive(message.id, message.archive));
         break;
     }
   });
@@ -54,7 +54,7 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
 }
 
 /** Verifies and writes an archive that was received into memory. */
-function writeWholeArchive(id: number, { stream, folder, bytes, announced }: WholeArchive): FromSpool {
+function writeBufferedArchive(id: number, { stream, folder, bytes, announced }: BufferedArchive): FromSpool {
   try {
     const verifier = createArchiveVerifier({ stream });
     verifier.write(bytes);

@@ -16,7 +16,7 @@ export interface SpoolRequest {
 }
 
 /** A small archive that was received completely into memory. */
-export interface WholeArchive {
+export interface BufferedArchive {
   stream: string;
   /** The stream's own data folder, which exists and is empty. */
   folder: string;
@@ -40,7 +40,7 @@ export type ToSpool =
   /** Sent after the ring was dropped. The archive is discarded. */
   | { type: 'abort' }
   /** An in-memory archive to write. Several may be queued. */
-  | { type: 'whole'; id: number; archive: WholeArchive };
+  | { type: 'whole'; id: number; archive: BufferedArchive };
 
 export type FromSpool =
   | { type: 'progress'; progress: SpoolProgress }

@@ -5,9 +5,9 @@ import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 import { untilAborted } from '../../util/abort';
 import { settledWithin } from '../../util/withTimeout';
 import { ByteRing } from '../threads/byteRing';
-import type { FromSpool, SpooledArchive, SpoolRequest, SpoolProgress, ToSpool, WholeArchive } from './spoolProtocol';
+import type { FromSpool, SpooledArchive, SpoolRequest, SpoolProgress, ToSpool, BufferedArchive } from './spoolProtocol';
 import { startThread } from '../threads/startThread';
-import { WholeArchives } from './wholeArchives';
+import { BufferedArchiveWriter } from './wholeArchives';
 
 /**
  * Grace period for a write in progress after cancellation. A write that takes longer is abandoned, along with its
@@ -23,7 +23,7 @@ const fullRingTimeoutMs = 60_000;
  */
 export class SpoolThread {
   private worker: Worker | undefined;
-  private readonly whole = new WeakMap<Worker, WholeArchives>();
+  private readonly bufferedWriters = new WeakMap<Worker, BufferedArchiveWriter>();
 
   /** @param workerFile Script that the thread runs. */
   constructor(private readonly workerFile: string) {}
@@ -40,10 +40,10 @@ export class SpoolThread {
    *
    * @throws BackupError if verification or writing fails
    */
-  async write(archive: WholeArchive, signal: AbortSignal): Promise<SpooledArchive> {
+  async write(archive: BufferedArchive, signal: AbortSignal): Promise<SpooledArchive> {
     const worker = this.start();
-    const archives = this.whole.get(worker) ?? new WholeArchives(worker);
-    this.whole.set(worker, archives);
+    const archives = this.bufferedWriters.get(worker) ?? new BufferedArchiveWriter(worker);
+    this.bufferedWriters.set(worker, archives);
     const written = archives.write(archive);
     try {
       return await untilAborted(written, signal, `The backup of stream ${archive.stream}`);
@@ -167,8 +167,8 @@ export class Spool {
   };
 
   private readonly handleExit = (cause: unknown): void => {
-    const why = cause instanceof Error ? `: ${cause.message}` : '.';
-    const text = `Stream ${this.order.stream}: the thread that writes its archive exited unexpectedly${why}`;
+    const reason = cause instanceof Error ? `: ${cause.message}` : '.';
+    const text = `Stream ${this.order.stream}: the thread that writes its archive exited unexpectedly${reason}`;
     this.resolveFailed(new BackupError('internal', text, { cause }));
     this.resolveAborted();
   };

@@ -1,6 +1,6 @@
 import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError } from '../../errors';
-import type { FromSpool, SpooledArchive, ToSpool, WholeArchive } from './spoolProtocol';
+import type { FromSpool, SpooledArchive, ToSpool, BufferedArchive } from './spoolProtocol';
 
 interface PendingWrite {
   resolve: (archive: SpooledArchive) => void;
@@ -8,7 +8,7 @@ interface PendingWrite {
 }
 
 /** Tracks the small archives that are queued for the spool thread. */
-export class WholeArchives {
+export class BufferedArchiveWriter {
   private readonly waiting = new Map<number, PendingWrite>();
   private id = 0;
 
@@ -23,7 +23,7 @@ export class WholeArchives {
    *
    * @throws BackupError if verification or writing fails
    */
-  async write(archive: WholeArchive): Promise<SpooledArchive> {
+  async write(archive: BufferedArchive): Promise<SpooledArchive> {
     const id = ++this.id;
     const written = new Promise<SpooledArchive>((resolve, reject) => this.waiting.set(id, { resolve, reject }));
     const message: ToSpool = { type: 'whole', id, archive };
@@ -39,8 +39,8 @@ export class WholeArchives {
     else waiting?.reject(fromPlainError(message.error));
   }
 
-  private rejectAll(why: string, cause?: unknown): void {
-    const error = new BackupError('internal', `The thread that writes small archives exited unexpectedly${why}`, {
+  private rejectAll(reason: string, cause?: unknown): void {
+    const error = new BackupError('internal', `The thread that writes small archives exited unexpectedly${reason}`, {
       cause,
     });
     for (const { reject } of this.waiting.values()) reject(error);

@@ -61,7 +61,9 @@ async function buildArchive(
     const snapshot: MessageSource = () => filterEntries(original(), ({ seq }) => seq > 0n);
     const tail: MessageSource = () => readEntries(readChunks(spool.path, { signal }));
     const merged = await mergeMessages(task.config, snapshot, tail);
-    const messages = task.stream.startsWith('OBJ_') ? await withWholeObjects(task, connection, merged, tail) : merged;
+    const messages = task.stream.startsWith('OBJ_')
+      ? await withCompleteObjects(task, connection, merged, tail)
+      : merged;
     const measured = await measureState(messages(), last, task.config.storage);
     assertWithinLimits(task.config, measured);
     return await rewriteArchive(task, original(), messages(), measured);
@@ -90,7 +92,7 @@ function assertWithinLimits(config: StreamConfig, state: JsonObject): void {
   }
 }
 
-async function withWholeObjects(
+async function withCompleteObjects(
   task: TailTask,
   connection: ServerConnection,
   merged: MessageSource,

@@ -52,8 +52,8 @@ export class ByteRing {
     for (let done = 0; done < bytes.length;) {
       if (!this.waitUntil(() => this.used < this.capacity || this.is(dropped), timeoutMs)) return false;
       if (this.is(dropped)) return true;
-      const room = Math.min(this.capacity - this.used, this.capacity - this.at, sliceBytes);
-      const piece = bytes.subarray(done, done + room);
+      const freeBytes = Math.min(this.capacity - this.used, this.capacity - this.at, sliceBytes);
+      const piece = bytes.subarray(done, done + freeBytes);
       const start = this.at % wordBytes;
       this.slice.set(piece, start);
       this.slice.copy(this.data, this.at, start, start + piece.length);

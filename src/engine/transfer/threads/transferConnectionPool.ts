@@ -53,9 +53,9 @@ export class TransferConnectionPool {
   }
 
   private dial(key: string, settings: ConnectionSettings): PoolEntry {
-    const life = new AbortController();
-    const opening = connectServer(settings, { purpose: 'transfer', signal: life.signal });
-    const entry = { key, opening, life, users: 0 };
+    const lifetime = new AbortController();
+    const opening = connectServer(settings, { purpose: 'transfer', signal: lifetime.signal });
+    const entry = { key, opening, life: lifetime, users: 0 };
     this.entries.add(entry);
     const forget = () => void this.entries.delete(entry);
     opening.then((connection) => connection.closed).then(forget, forget);
@@ -63,7 +63,7 @@ export class TransferConnectionPool {
   }
 }
 
-async function closeEntry({ opening, life }: PoolEntry): Promise<void> {
-  life.abort();
+async function closeEntry({ opening, life: lifetime }: PoolEntry): Promise<void> {
+  lifetime.abort();
   await opening.then((connection) => connection.close()).catch(() => undefined);
 }

@@ -95,7 +95,7 @@ export class WorkerPool {
    * a worker can die while idle.
    */
   private workerFor(task: TransferTask): TransferWorker {
-    const free = [...this.all].filter((worker) => worker.alive && worker.hasRoomFor(task));
+    const free = [...this.all].filter((worker) => worker.alive && worker.hasCapacityFor(task));
     return free.find((worker) => worker.tasks > 0) ?? free[0] ?? this.spawn();
   }
 
@@ -153,7 +153,7 @@ class TransferWorker {
     return this.pending.size;
   }
 
-  hasRoomFor(task: TransferTask): boolean {
+  hasCapacityFor(task: TransferTask): boolean {
     if (this.tasks === 0) return true;
     const maxTasks = task.kind === 'verify' ? maxVerificationsPerWorker : maxSmallTransfersPerWorker;
     return (

@@ -75,10 +75,10 @@ export class BackupPrompts {
     if (streams === undefined) {
       return data ? t('Backing up account {0}', context) : t('Backing up the configuration of account {0}', context);
     }
-    const what = nameOrCount(streams);
+    const streamsLabel = nameOrCount(streams);
     return data
-      ? t('Backing up {0} from {1}', what, context)
-      : t('Backing up the configuration of {0} from {1}', what, context);
+      ? t('Backing up {0} from {1}', streamsLabel, context)
+      : t('Backing up the configuration of {0} from {1}', streamsLabel, context);
   }
 
   titleOfSeveral(choices: readonly BackupChoice[]): string {

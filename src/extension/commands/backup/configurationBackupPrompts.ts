@@ -48,25 +48,25 @@ export class ConfigurationBackupPrompts {
    * Removes the files of deleted streams and consumers after confirmation. Only the listed files are removed, even if
    * more have become obsolete while the dialog was open.
    */
-  private async removeGone(request: FolderBackup, gone: readonly GoneFile[]): Promise<void> {
+  private async removeGone(request: FolderBackup, staleFiles: readonly GoneFile[]): Promise<void> {
     const question = t(
       'Remove {0} for streams or consumers that no longer exist in {1}?',
-      countOf(gone.length, 'file'),
+      countOf(staleFiles.length, 'file'),
       request.context,
     );
-    const names = gone.map(({ name }) => escapeInvisible(name)).join('\n');
+    const names = staleFiles.map(({ name }) => escapeInvisible(name)).join('\n');
     if (await confirm(question, `${names}\n\n${t('Folder: {0}', request.directory)}`, t('Remove')))
-      await this.backUpOne(request, gone);
+      await this.backUpOne(request, staleFiles);
   }
 
   private reportResult(context: string, result: BackupConfigurationResult, removeGone: () => unknown): void {
-    const { directory, written, gone, failed } = result;
+    const { directory, written, gone: staleFiles, failed } = result;
     const actions: Action[] = [
       ...(written.length === 0 ? [] : [{ title: t('Open Changed Files'), run: () => openFiles(directory, written) }]),
       ...(isInGit() && written.length + result.removed.length > 0
         ? [{ title: t('Show Source Control'), run: () => commands.executeCommand('workbench.view.scm') }]
         : []),
-      ...(gone.length === 0 ? [] : [{ title: t('Remove Obsolete Files…'), run: removeGone }]),
+      ...(staleFiles.length === 0 ? [] : [{ title: t('Remove Obsolete Files…'), run: removeGone }]),
       ...(failed.length === 0 ? [] : [this.notifier.showLog()]),
     ];
     const summary = summarizeConfigurationBackup(context, result);
@@ -77,7 +77,7 @@ export class ConfigurationBackupPrompts {
 
 /** Summarizes the written files, the files of deleted streams and consumers, and the causes of failures. */
 function summarizeConfigurationBackup(context: string, result: BackupConfigurationResult): string {
-  const { directory, written, unchanged, removed, gone, failed } = result;
+  const { directory, written, unchanged, removed, gone: staleFiles, failed } = result;
   const folder = workspace.asRelativePath(directory);
   const parts = [
     written.length === 0
@@ -90,12 +90,12 @@ function summarizeConfigurationBackup(context: string, result: BackupConfigurati
           folder,
         ),
     removed.length === 0 ? '' : t('Removed {0} for deleted streams or consumers.', countOf(removed.length, 'file')),
-    gone.length === 0
+    staleFiles.length === 0
       ? ''
       : t(
           'Found {0} for streams or consumers that no longer exist on the server: {1}.',
-          countOf(gone.length, 'file'),
-          shortList(gone),
+          countOf(staleFiles.length, 'file'),
+          shortList(staleFiles),
         ),
     ...failed.slice(0, 3).map(({ error }) => error.message),
     failed.length > 3 ? t('Not shown: {0}.', countOf(failed.length - 3, 'more failure')) : '',

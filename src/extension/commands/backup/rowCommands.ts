@@ -1,6 +1,6 @@
 import { commands, env, Uri } from 'vscode';
 import { BackupError, filesOfStream, removeAbandoned } from '../../../engine';
-import type { BackupRowVerb } from '../../ids';
+import type { BackupRowCommandName } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { confirm } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
@@ -8,7 +8,7 @@ import type { RowCommand } from '../options/command';
 import type { SelectedStream, Selection } from '../options/selection';
 
 /** Creates the commands for rows of the Backups view that have no options form. */
-export function backupRowCommands(sets: BackupSets): Readonly<Record<BackupRowVerb, RowCommand>> {
+export function backupRowCommands(sets: BackupSets): Readonly<Record<BackupRowCommandName, RowCommand>> {
   return {
     closeBackupFolder: async ({ paths }) => {
       for (const path of paths) await sets.closeFolder(path);

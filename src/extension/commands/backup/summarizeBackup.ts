@@ -71,7 +71,7 @@ function describeBackedUp({ streams, seconds }: BackupResult): string {
   const succeeded = streams.filter(({ outcome }) => outcome === 'backedUp');
   if (succeeded.length === 0) return '';
   const requested = streams.filter(({ outcome }) => outcome !== 'configurationOnly');
-  const sumOf = (figure: 'messages' | 'bytes') => succeeded.reduce((sum, stream) => sum + stream[figure], 0);
+  const sumOf = (field: 'messages' | 'bytes') => succeeded.reduce((sum, stream) => sum + stream[field], 0);
   return t(
     'Backed up and verified {0}: {1}, {2}, in {3} s.',
     streamsOf(succeeded.length, requested.length),

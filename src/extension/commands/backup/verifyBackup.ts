@@ -80,7 +80,7 @@ function reportResult(result: VerifyResult, source: string, notifier: Notifier):
  */
 function describeIntactBackup(name: string, { archives, notBackedUp, gaps = [] }: VerifyResult): string {
   const messages = archives.reduce((sum, archive) => sum + archive.messages, 0);
-  const figures =
+  const statistics =
     archives.length === 0
       ? t('configuration files only')
       : `${countOf(archives.length, 'stream')}, ${countOf(messages, 'message')}`;
@@ -90,5 +90,5 @@ function describeIntactBackup(name: string, { archives, notBackedUp, gaps = [] }
       ? ''
       : ` ${t('The backup is incomplete ({0} of {1}). Missing: {2}.', archives.length, countOf(requested, 'stream'), notBackedUp.join(', '))}`;
   const more = gaps.length > 1 ? [t('See the log for details.')] : [];
-  return [t('{0} is intact: {1}.', name, figures) + lost, ...gaps.slice(0, 1), ...more].join(' ');
+  return [t('{0} is intact: {1}.', name, statistics) + lost, ...gaps.slice(0, 1), ...more].join(' ');
 }

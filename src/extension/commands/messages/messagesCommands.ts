@@ -1,6 +1,6 @@
 import type { MessageQuery } from '../../../engine';
 import { isSubjectFilter } from '../../../engine/helpers';
-import type { MessagesVerb } from '../../ids';
+import type { MessagesCommandName } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
@@ -8,8 +8,8 @@ import type { RowCommand } from '../options/command';
 import { parseMessagePosition } from './parseMessagePosition';
 
 /** Creates the commands that navigate, filter and format a messages document. */
-export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesVerb, RowCommand>> {
-  const turn = async (shown: ShownMessages, position: Omit<MessageQuery, 'limit' | 'subject'>) => {
+export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesCommandName, RowCommand>> {
+  const goToPage = async (shown: ShownMessages, position: Omit<MessageQuery, 'limit' | 'subject'>) => {
     const { subject, limit } = shown.query;
     const query = { limit, ...(subject === undefined ? {} : { subject }), ...position };
     await pages.showPage(shown, query);
@@ -22,13 +22,13 @@ export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesV
   return {
     showOlderMessages: onPage(async (shown) => {
       const [first] = shown.page.messages;
-      if (shown.page.hasOlder) await turn(shown, first === undefined ? {} : { before: first.seq });
+      if (shown.page.hasOlder) await goToPage(shown, first === undefined ? {} : { before: first.seq });
     }),
     showNewerMessages: onPage(async (shown) => {
       const last = shown.page.messages.at(-1);
-      if (shown.page.hasNewer) await turn(shown, { from: (last?.seq ?? 0n) + 1n });
+      if (shown.page.hasNewer) await goToPage(shown, { from: (last?.seq ?? 0n) + 1n });
     }),
-    showNewestMessages: onPage((shown) => turn(shown, {})),
+    showNewestMessages: onPage((shown) => goToPage(shown, {})),
     filterMessages: onPage(async (shown) => {
       const subject = await askText(t('Filter by Subject'), {
         prompt: t('Enter a subject (wildcards * and > are allowed), or leave empty to show all messages'),
@@ -51,7 +51,7 @@ export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesV
           parseMessagePosition(text) === undefined ? t('Enter a valid sequence number or time.') : undefined,
       });
       const found = position === undefined ? undefined : parseMessagePosition(position);
-      if (found !== undefined) await turn(shown, found);
+      if (found !== undefined) await goToPage(shown, found);
     }),
     toggleMessageBytes: onPage(async (shown) => {
       pages.setForm(shown, shown.form === 'bytes' ? 'readable' : 'bytes');

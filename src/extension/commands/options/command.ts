@@ -1,8 +1,8 @@
-import type { OptionsOf, ResultOf, Verb } from '../../ids';
+import type { OptionsOf, ResultOf, ApiCommandName } from '../../ids';
 import type { Selection } from './selection';
 
 /** A command of the extension, with a programmatic and an interactive entry point. */
-export interface Command<V extends Verb> {
+export interface Command<V extends ApiCommandName> {
   /**
    * Runs the command with the given options, without any prompts or dialogs.
    *
@@ -20,7 +20,7 @@ export interface Command<V extends Verb> {
 }
 
 /** All commands by name. An API method without a command is a compile error. */
-export type CommandTable = { readonly [V in Verb]: Command<V> };
+export type CommandTable = { readonly [V in ApiCommandName]: Command<V> };
 
 /** A command that acts on a tree item and has no programmatic form with options. */
 export type RowCommand = (selection: Selection) => Promise<void>;

@@ -1,5 +1,5 @@
 import { BackupError } from '../../../engine';
-import type { PlanVerb } from '../../ids';
+import type { PlanCommandName } from '../../ids';
 import { openPlanDiffs } from '../../services/documents/planDiffs';
 import type { PlanPage, PlanPages } from '../../services/documents/planPages';
 import { t } from '../../ui/l10n';
@@ -8,7 +8,10 @@ import type { ConfigurationPrompts } from './configurationPrompts';
 import type { Selection } from '../options/selection';
 
 /** Creates the commands that act on a plan document. */
-export function planCommands(pages: PlanPages, prompts: ConfigurationPrompts): Readonly<Record<PlanVerb, RowCommand>> {
+export function planCommands(
+  pages: PlanPages,
+  prompts: ConfigurationPrompts,
+): Readonly<Record<PlanCommandName, RowCommand>> {
   const onPage =
     (action: (page: PlanPage) => unknown): RowCommand =>
     async (selection) => {

@@ -8,15 +8,15 @@ import { countVerdicts, verdictText, worstFirst } from '../../ui/verdicts';
  * Formats a recovery report as Markdown for sharing: the totals, then each stream with its recovery status and the
  * reason.
  */
-export function recoveryMarkdown(report: RecoveryReport, supposed: readonly string[]): string {
+export function recoveryMarkdown(report: RecoveryReport, simulatedLostServers: readonly string[]): string {
   const { context, at, serverVersion, streams, servers, quorumOfMeta: meta, notKnown, onlyInBackups = [] } = report;
   const lines = [
     `# ${t('Recovery report for {0}', escapeMarkdown(context))}`,
     '',
     t('Assessed at {0}, nats-server {1}. {2}.', at, serverVersion, countVerdicts(streams) || t('No streams')),
-    ...(supposed.length === 0
+    ...(simulatedLostServers.length === 0
       ? []
-      : ['', t('**This report simulates the loss of {0}.**', joinWithAnd(supposed.map(escapeMarkdown)))]),
+      : ['', t('**This report simulates the loss of {0}.**', joinWithAnd(simulatedLostServers.map(escapeMarkdown)))]),
     ...(meta === undefined
       ? []
       : ['', meta.held ? t('The meta group has a quorum.') : t('The meta group has no quorum.')]),

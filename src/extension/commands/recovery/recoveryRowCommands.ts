@@ -1,7 +1,7 @@
 import { window, workspace } from 'vscode';
 import { BackupError } from '../../../engine';
 import { stringifyJson } from '../../../engine/helpers';
-import type { RecoveryRowVerb } from '../../ids';
+import type { RecoveryRowCommandName } from '../../ids';
 import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
 import { pickMany, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
@@ -14,7 +14,7 @@ import type { SystemContexts } from './systemContexts';
 export function recoveryRowCommands(
   recoveries: Recoveries,
   systems: SystemContexts,
-): Readonly<Record<RecoveryRowVerb, RowCommand>> {
+): Readonly<Record<RecoveryRowCommandName, RowCommand>> {
   return {
     chooseSystemContext: async (selection) => {
       const context = onlyContext(selection) ?? recoveries.shown?.context;

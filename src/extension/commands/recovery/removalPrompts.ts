@@ -71,7 +71,7 @@ export class RemovalPrompts {
     const streams = planned.filter(({ error }) => error === undefined);
     const refused = planned.flatMap(({ error }) => error ?? []);
     if (streams.length === 0) throw refused[0] ?? new BackupError('internal', t('No stream was selected.'));
-    const what = nameOrCount(streams.map(({ name }) => name));
+    const streamsLabel = nameOrCount(streams.map(({ name }) => name));
     const detail = [
       streams.length === 1
         ? t('Another server will replace it. Other data on {0} is not affected.', peer)
@@ -80,12 +80,16 @@ export class RemovalPrompts {
       ...refused.map(({ message }) => message),
     ];
     if (
-      !(await confirm(t('Remove {0} from {1}?', peer, what), detail.map(escapeInvisible).join('\n'), t('Remove Peer…')))
+      !(await confirm(
+        t('Remove {0} from {1}?', peer, streamsLabel),
+        detail.map(escapeInvisible).join('\n'),
+        t('Remove Peer…'),
+      ))
     )
       return;
     const step = typedNameStep(peer, t('Type the name of the server to confirm.'));
-    if (!(await askSteps(t('Remove {0} from {1}', peer, what), () => [step]))) return;
-    const permit = await this.writes.permit(context, t('Remove {0} from {1}', peer, what));
+    if (!(await askSteps(t('Remove {0} from {1}', peer, streamsLabel), () => [step]))) return;
+    const permit = await this.writes.permit(context, t('Remove {0} from {1}', peer, streamsLabel));
     if (permit === undefined) return;
     this.reportResult((await this.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
   }
@@ -129,9 +133,12 @@ export class RemovalPrompts {
 
 /** Prompts for one of the offline servers, or returns it directly if there is only one. */
 async function choosePeer(report: RecoveryReport, streams: readonly string[] | undefined): Promise<string | undefined> {
-  const among = report.streams.filter(({ name }) => streams?.includes(name) ?? true).flatMap(({ peers }) => peers);
-  const isOfThese = (server: string) => streams === undefined || among.some((peer) => peer.server === server);
-  const offline = report.servers.filter(({ name, online }) => !online && isOfThese(name));
+  const selectedPeers = report.streams
+    .filter(({ name }) => streams?.includes(name) ?? true)
+    .flatMap(({ peers }) => peers);
+  const hostsSelectedStream = (server: string) =>
+    streams === undefined || selectedPeers.some((peer) => peer.server === server);
+  const offline = report.servers.filter(({ name, online }) => !online && hostsSelectedStream(name));
   const [only] = offline;
   if (only === undefined) {
     const text = t('All servers of {0} are online. Stop a server before you remove it.', report.context);

@@ -37,14 +37,14 @@ export class ExistingStreams {
     const listed = { names: new Set([...streams.map(({ config }) => config.name), ...unanswered]), unanswered };
     const choices: ExistingChoice[] = [];
     for (const source of sources) {
-      const choice = await this.chooseOf(context, source, listed);
+      const choice = await this.chooseAction(context, source, listed);
       if (choice === undefined) return undefined;
       choices.push(choice);
     }
     return choices;
   }
 
-  private async chooseOf(
+  private async chooseAction(
     context: string,
     from: RestoreSource,
     listed: { names: ReadonlySet<string>; unanswered: readonly string[] },
@@ -87,17 +87,17 @@ function lostQuestion(context: string, lost: readonly string[]): string {
 }
 
 function lostChoices(lost: readonly string[]): Choice<Answer>[] {
-  const isOne = lost.length === 1;
+  const isSingleStream = lost.length === 1;
   return [
     {
-      label: isOne
+      label: isSingleStream
         ? t('Delete the lost stream and restore from backup…')
         : t('Delete the lost streams and restore from backup…'),
       detail: t('No backup will be taken first. If the servers still have their data, start them instead.'),
       value: 'replace',
     },
     {
-      label: isOne ? t('Leave it unchanged') : t('Leave them unchanged'),
+      label: isSingleStream ? t('Leave it unchanged') : t('Leave them unchanged'),
       detail: t('The streams become available again if their servers come back online.'),
       value: 'leave',
     },
@@ -139,7 +139,7 @@ function choicesOf(
             ),
     value: 'replace',
   };
-  const beside: Choice<Answer> = {
+  const newNameChoice: Choice<Answer> = {
     label: t('Restore under a new name…'),
     detail: t('Lets you inspect older data. The existing stream is not changed.'),
     value: 'beside',
@@ -154,7 +154,7 @@ function choicesOf(
     ...(missing.length === 0 ? [] : [leave]),
     update,
     replace,
-    ...(isOnly ? [beside] : []),
+    ...(isOnly ? [newNameChoice] : []),
     ...(passing ? [] : [compare]),
   ];
 }

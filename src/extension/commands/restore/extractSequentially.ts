@@ -1,6 +1,6 @@
 import type { CancellationToken } from 'vscode';
 import { BackupError, type ExtractedStream } from '../../../engine';
-import type { Verb } from '../../ids';
+import type { ApiCommandName } from '../../ids';
 import { runSequentially } from '../../services/runs/cancellation';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -17,7 +17,7 @@ interface DoneText {
  * Extracts the sources sequentially. Reports the streams processed so far even if a later source fails or is canceled.
  */
 export async function extractSequentially(
-  verb: Verb,
+  commandName: ApiCommandName,
   sources: readonly RestoreSource[],
   extract: (source: RestoreSource, token: CancellationToken) => Promise<{ streams: readonly ExtractedStream[] }>,
   done: DoneText,
@@ -29,12 +29,17 @@ export async function extractSequentially(
       extracted.push(...(await extract(source, token)).streams);
     });
   } finally {
-    if (extracted.length > 0) reportExtracted(verb, extracted, done, notifier);
+    if (extracted.length > 0) reportExtracted(commandName, extracted, done, notifier);
   }
 }
 
 /** Reports the outcome of an extraction or export. */
-function reportExtracted(verb: Verb, streams: readonly ExtractedStream[], done: DoneText, notifier: Notifier): void {
+function reportExtracted(
+  commandName: ApiCommandName,
+  streams: readonly ExtractedStream[],
+  done: DoneText,
+  notifier: Notifier,
+): void {
   const failed = streams.flatMap(({ outcome, error }) => (outcome === 'failed' && error !== undefined ? [error] : []));
   const extracted = streams.filter(({ outcome }) => outcome === 'extracted');
   const [first] = extracted;
@@ -49,5 +54,5 @@ function reportExtracted(verb: Verb, streams: readonly ExtractedStream[], done: 
   const [error] = failed;
   if (error === undefined) return;
   const more = failed.length > 1 ? ` ${t('{0} failed.', countOf(failed.length - 1, 'more stream'))}` : '';
-  notifier.error(verb, new BackupError(error.code, `${error.message}${more}`));
+  notifier.error(commandName, new BackupError(error.code, `${error.message}${more}`));
 }

@@ -99,7 +99,7 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
  * extraction itself reports a directory that is in use.
  */
 async function confirmStopped({ path }: ServerStore): Promise<boolean> {
-  const { openBy, doubt } = await findFolderUsers(path);
+  const { openBy, uncertainty: doubt } = await findFolderUsers(path);
   if (doubt === undefined || openBy.length > 0) return true;
   const prompt = t('{0} Make sure that no server is using {1}, then type "{2}".', doubt, path, stoppedWord);
   return await askSteps(title, () => [typedNameStep(stoppedWord, prompt)]);

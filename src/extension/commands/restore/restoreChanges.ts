@@ -65,22 +65,26 @@ export class RestoreChanges {
    *
    * @returns Undefined if the user cancels or chooses to edit the configuration in an editor.
    */
-  async ask(restore: ChangeableRestore): Promise<RestoreChange | undefined> {
+  async promptForChange(restore: ChangeableRestore): Promise<RestoreChange | undefined> {
     const [only, ...others] = restore.streams;
     const single = only !== undefined && others.length === 0 ? only : undefined;
-    const what = await pickOne<ChangeKind>(t('Restore into {0}', restore.context), t('What do you want to change?'), [
-      ...(single === undefined ? [] : [nameChoice]),
-      placementChoice,
-      ...(restore.streams.some(({ outputs }) => outputs === 'active') ? [disableOutputsChoice] : []),
-      ...(single === undefined || restore.choices.some(({ passing }) => passing) ? [] : [configurationChoice]),
-    ]);
-    if (what === undefined) return undefined;
-    if (what === 'disableOutputs') return { ...restore.change, inactive: true };
-    if (what === 'placement') return await this.askPlacement(restore);
+    const changeKind = await pickOne<ChangeKind>(
+      t('Restore into {0}', restore.context),
+      t('What do you want to change?'),
+      [
+        ...(single === undefined ? [] : [nameChoice]),
+        placementChoice,
+        ...(restore.streams.some(({ outputs }) => outputs === 'active') ? [disableOutputsChoice] : []),
+        ...(single === undefined || restore.choices.some(({ passing }) => passing) ? [] : [configurationChoice]),
+      ],
+    );
+    if (changeKind === undefined) return undefined;
+    if (changeKind === 'disableOutputs') return { ...restore.change, inactive: true };
+    if (changeKind === 'placement') return await this.askPlacement(restore);
     if (single?.upload === undefined) return undefined;
     const { upload, outputs } = single;
     const backedUp = upload.source.config;
-    if (what === 'name') return await this.askName(restore.context, backedUp, restore.change);
+    if (changeKind === 'name') return await this.askName(restore.context, backedUp, restore.change);
     const { overrides } = restore.change;
     const draft = outputs === 'inactive' ? withOutputs(upload.config, backedUp, overrides) : upload.config;
     await this.edit(restore, backedUp, draft);
@@ -197,7 +201,7 @@ export function planEditedRestore(
     context: string,
     choices: readonly ExistingChoice[],
     change: RestoreChange,
-    isWanted: () => boolean,
+    isStillNeeded: () => boolean,
   ) => Promise<RestoreResult | undefined>,
 ): DraftPlanner {
   return async (request, edited, isLatest) => {

@@ -127,25 +127,27 @@ export class RestorePrompts {
    * Plans each backup separately, asks for one confirmation, and runs all plans as one restore. The user can change the
    * restore repeatedly, and each change creates a new plan.
    *
-   * @param isWanted Returns whether the plan should still be shown when it is ready.
+   * @param isStillNeeded Returns whether the plan should still be shown when it is ready.
    * @returns Undefined if the user cancels.
    */
   async restoreFrom(
     context: string,
     choices: readonly ExistingChoice[],
     change: RestoreChange = unchanged,
-    isWanted = () => true,
+    isStillNeeded = () => true,
   ): Promise<RestoreResult | undefined> {
     const planned = await this.plan(context, choices, change);
     const [first] = planned;
-    if (first === undefined || !isWanted()) return undefined;
+    if (first === undefined || !isStillNeeded()) return undefined;
     const parts = planned.map(({ from, plan }) => ({ from, streams: plan.streams }));
     const answer = await decide(context, parts, first.plan);
     if (answer === 'keepOutputs') return await this.restoreFrom(context, choices, { ...change, inactive: false });
     if (answer === 'change') {
       const { source } = first.request;
       const streams = parts.flatMap(({ streams: ofPart }) => ofPart);
-      const newChange = await withBackNavigation(() => this.changes.ask({ context, source, streams, change, choices }));
+      const newChange = await withBackNavigation(() =>
+        this.changes.promptForChange({ context, source, streams, change, choices }),
+      );
       return newChange === undefined ? undefined : await this.restoreFrom(context, choices, newChange);
     }
     if (answer === undefined) return undefined;

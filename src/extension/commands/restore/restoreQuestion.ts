@@ -30,13 +30,13 @@ export function restoreQuestion(context: string, parts: readonly RestorePart[]):
   );
   if (restorable.length === 0)
     return { text: t('Nothing can be restored into {0}.', context), detail, restorable: false, deletes: false };
-  const what = nameOrCount(restorable.map(nameOf));
+  const streamsLabel = nameOrCount(restorable.map(nameOf));
   const messages = restorable.reduce((sum, { expected }) => sum + expected.messages, 0);
   const bytes = restorable.reduce((sum, { expected }) => sum + expected.bytes, 0);
   const verified = parts.length === 1 ? t('The backup is verified.') : t('The backups are verified.');
   const text = t(
     'Restore {0} into {1}? {2}, {3}. {4}',
-    what,
+    streamsLabel,
     context,
     countOf(messages, 'message'),
     formatBytes(bytes),

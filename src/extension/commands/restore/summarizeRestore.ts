@@ -36,15 +36,15 @@ export function summarizeRestore(context: string, result: RestoreResult, formatP
 function outcomeOf(context: string, { streams, seconds }: RestoreResult): string[] {
   const restored = streams.filter(({ outcome }) => outcome === 'restored');
   if (restored.length === 0) return [t('Nothing was restored into {0}.', context)];
-  const lacking = streams.filter(({ outcome }) => outcome === 'failed' || outcome === 'cancelled');
-  const isCancelled = lacking.some(({ outcome }) => outcome === 'cancelled');
+  const unrestored = streams.filter(({ outcome }) => outcome === 'failed' || outcome === 'cancelled');
+  const isCancelled = unrestored.some(({ outcome }) => outcome === 'cancelled');
   const messages = restored.reduce((sum, stream) => sum + (stream.actual?.messages ?? 0), 0);
   const what =
-    lacking.length === 0
+    unrestored.length === 0
       ? nameOrCount(restored.map(({ restoredAs }) => restoredAs))
-      : streamsOf(restored.length, restored.length + lacking.length);
+      : streamsOf(restored.length, restored.length + unrestored.length);
   return [
-    isCancelled ? t('The restore was canceled.') : lacking.length > 0 ? t('The restore is incomplete.') : '',
+    isCancelled ? t('The restore was canceled.') : unrestored.length > 0 ? t('The restore is incomplete.') : '',
     t('Restored {0} into {1}: {2} in {3} s.', what, context, countOf(messages, 'message'), seconds.toFixed(1)),
     restored.every(({ compared }) => compared === 'equal')
       ? t('The restored state was read back and matches the backup.')

@@ -70,21 +70,23 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
       const directories = toRemove.map(({ directory }) => directory);
       const chosen = await pickMany(title, question, choices, directories);
       if (chosen === undefined) return;
-      let agreed: Promise<boolean | undefined> | undefined;
+      let confirmation: Promise<boolean | undefined> | undefined;
       const mayDelete = async () =>
-        (await (agreed ??= withBackNavigation(() => confirmPermanentDeletion(chosen)))) === true;
+        (await (confirmation ??= withBackNavigation(() => confirmPermanentDeletion(chosen)))) === true;
       const { sets: pruned } = await keeper.prune(
         { ...where, rule },
         (directory) => chosen.includes(directory),
         mayDelete,
       );
       const deletedCount = pruned.filter(({ outcome = 'failed' }) => outcome !== 'failed').length;
-      const spared = pruned.filter(({ action, directory }) => action === 'keep' && chosen.includes(directory)).length;
+      const keptCount = pruned.filter(
+        ({ action, directory }) => action === 'keep' && chosen.includes(directory),
+      ).length;
       const summary = t('Deleted {0} and kept {1}.', countOf(deletedCount, 'backup'), pruned.length - deletedCount);
-      if (spared > 0) {
+      if (keptCount > 0) {
         const text = t(
           'Kept {0} that you selected, because a newer backup is damaged or no longer exists.',
-          countOf(spared, 'backup'),
+          countOf(keptCount, 'backup'),
         );
         notifier.warn(`${text} ${summary}`, notifier.showLog());
       } else if (deletedCount > 0) notifier.info(summary);

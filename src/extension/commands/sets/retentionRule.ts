@@ -5,7 +5,7 @@ import { t } from '../../ui/l10n';
 const kinds = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
 
 /** Keyword for each part of a rule, as in `last 3, daily 7`. */
-const words: Readonly<Record<(typeof kinds)[number], string>> = {
+const kindLabels: Readonly<Record<(typeof kinds)[number], string>> = {
   keepLast: 'last',
   daily: 'daily',
   weekly: 'weekly',
@@ -21,8 +21,8 @@ const presets: readonly Choice<RetentionRule>[] = [
     description: examples.year,
     value: { keepLast: 3, daily: 7, weekly: 4, monthly: 12 },
   },
-  { label: t('The last 10'), description: `${words.keepLast} 10`, value: { keepLast: 10 } },
-  { label: t('The last 3'), description: `${words.keepLast} 3`, value: { keepLast: 3 } },
+  { label: t('The last 10'), description: `${kindLabels.keepLast} 10`, value: { keepLast: 10 } },
+  { label: t('The last 3'), description: `${kindLabels.keepLast} 3`, value: { keepLast: 3 } },
 ];
 
 /** Prompts for a retention rule. Returns undefined if the user cancels. */
@@ -55,7 +55,7 @@ function readRule(text: string): RetentionRule | undefined {
   const rule: RetentionRule = {};
   for (const part of text.toLowerCase().split(',')) {
     const [, word, count] = /^\s*([a-z]+)\s+([1-9]\d{0,3})\s*$/.exec(part) ?? [];
-    const kind = kinds.find((each) => words[each] === word);
+    const kind = kinds.find((each) => kindLabels[each] === word);
     if (kind === undefined || rule[kind] !== undefined) return undefined;
     rule[kind] = Number(count);
   }

@@ -18,7 +18,7 @@ import { FolderWatch } from '../folderWatch';
 import type { OpenedFolders } from './openedFolders';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
-import { Conditions, placeOf } from './conditions';
+import { Conditions, streamLocationOf } from './conditions';
 import { mayConcern } from '../isWithin';
 import { SetChecks } from './setChecks';
 import { SetOutlines } from './setOutlines';
@@ -66,7 +66,7 @@ export class BackupSets implements Disposable {
   readonly onDidChange: Event<void> = this.emitter.event;
   private readonly revealEmitter = new EventEmitter<string>();
   /** Fires with a path that the view should reveal. */
-  readonly onDidAskToShow: Event<string> = this.revealEmitter.event;
+  readonly onDidRequestReveal: Event<string> = this.revealEmitter.event;
   readonly verifications = new Verifications();
   private readonly summaries = new SetSummaryCache();
   private readonly outlines = new SetOutlines(this.summaries);
@@ -235,7 +235,7 @@ export class BackupSets implements Disposable {
     if (changes === undefined && !source.isOutline) for (const { folder } of source.streams) this.watch.visit(folder);
     const conditions = new Map(
       await inParallel(source.streams, maxConcurrentFileChecks, async (stream) => {
-        return [placeOf(stream), await this.conditions.ofStream(source, stream)] as const;
+        return [streamLocationOf(stream), await this.conditions.ofStream(source, stream)] as const;
       }),
     );
     const whole = await this.conditions.outside(source);
@@ -284,18 +284,19 @@ export class BackupSets implements Disposable {
     const time = kind === 'set' ? Date.parse(found.summary.started) : await lastWritten(path);
     if (kind !== 'streamFolder') {
       const added = this.checks.of(path)?.added.length ?? 0;
-      return { ...found, time, condition: await this.conditionOfWhole(found), ...(added > 0 ? { added } : {}) };
+      return { ...found, time, condition: await this.readOverallCondition(found), ...(added > 0 ? { added } : {}) };
     }
     const { source, conditions } = await this.inspect(path);
     const stream = source.streams[0];
-    const condition = (stream && conditions.get(placeOf(stream))) ?? (await this.conditions.ofWhole(found));
+    const condition =
+      (stream && conditions.get(streamLocationOf(stream))) ?? (await this.conditions.readOverall(found));
     return { ...found, time, condition, ...(stream === undefined ? {} : { stream }) };
   }
 
-  private async conditionOfWhole(found: FoundBackup): Promise<Condition> {
+  private async readOverallCondition(found: FoundBackup): Promise<Condition> {
     const problemText = this.problemsByPath.get(found.path);
     if (problemText !== undefined && found.kind !== 'damaged') return { state: 'damaged', reason: problemText };
-    return await this.conditions.ofWhole(found);
+    return await this.conditions.readOverall(found);
   }
 
   /** Records a problem that only an inspection finds, so that the set's own row shows it too. */

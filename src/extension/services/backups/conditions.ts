@@ -40,13 +40,13 @@ export class Conditions {
     this.healths.clear();
   }
 
-  async ofWhole(found: FoundBackup): Promise<Condition> {
+  async readOverall(found: FoundBackup): Promise<Condition> {
     if (found.kind === 'damaged') return { state: 'damaged', reason: found.problem.message };
     if (found.kind !== 'set') return (await this.verifications.find(found.path)) ?? notVerified;
     const { damage, unverified, verifiedAt } = await this.healthOf(found.path);
     if (damage.size > 0) return damaged([...damage.values()].flat());
     const [open] = unverified;
-    if (open !== undefined) return { state: 'notVerified', reason: `${placeIn(open[0])}: ${open[1]}` };
+    if (open !== undefined) return { state: 'notVerified', reason: `${archiveLocationOf(open[0])}: ${open[1]}` };
     const { verified, outcomes } = found.summary;
     if (verifiedAt.size > 0 && verifiedAt.size >= outcomes.backedUp) {
       return verifiedCondition([...verifiedAt.values()].reduce((a, b) => Math.min(a, b)));
@@ -56,10 +56,14 @@ export class Conditions {
 
   async ofStream(source: BackupSource, stream: SourceStream): Promise<Condition> {
     if (stream.problem !== undefined) return { state: 'damaged', reason: stream.problem.message };
-    const place = placeOf(stream);
-    if (source.manifest === undefined) return (await this.verifications.find(place)) ?? notVerified;
+    const streamLocation = streamLocationOf(stream);
+    if (source.manifest === undefined) return (await this.verifications.find(streamLocation)) ?? notVerified;
     const { damage, unverified, verifiedAt } = await this.healthOf(setFolderOf(source));
-    const [problems, time, reason] = [damage.get(stream.name), verifiedAt.get(place), unverified.get(place)];
+    const [problems, time, reason] = [
+      damage.get(stream.name),
+      verifiedAt.get(streamLocation),
+      unverified.get(streamLocation),
+    ];
     if (problems !== undefined) return damaged(problems);
     if (time !== undefined) return verifiedCondition(time);
     if (reason !== undefined) return { state: 'notVerified', reason };
@@ -84,7 +88,7 @@ export class Conditions {
 }
 
 /** Returns the path that identifies a stream's data. One folder can hold several archives. */
-export function placeOf({ archivePath, folder }: SourceStream): string {
+export function streamLocationOf({ archivePath, folder }: SourceStream): string {
   return archivePath ?? folder;
 }
 
@@ -103,6 +107,6 @@ function damaged(reasons: readonly string[]): Condition {
 }
 
 /** Returns the last two segments of an archive's path: the stream's folder and the file. */
-function placeIn(archive: string): string {
+function archiveLocationOf(archive: string): string {
   return `${basename(dirname(archive))}/${basename(archive)}`;
 }

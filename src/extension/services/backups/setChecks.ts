@@ -17,7 +17,7 @@ export const noChanges: SetChanges = {
   problems: [],
   byStream: new Map(),
   added: [],
-  unproved: new Map(),
+  unverified: new Map(),
   streamOf: () => undefined,
 };
 
@@ -98,21 +98,21 @@ export class SetChecks implements Disposable {
   private async checkAll(): Promise<void> {
     const sets = new Set([...this.sets.values()].flat());
     for (const set of this.results.keys()) if (!sets.has(set)) this.drop(set);
-    const began = performance.now();
+    const startedAt = performance.now();
     let hasChanged = false;
     for (const set of sets) {
       if (this.ended) return;
       const known = this.results.get(set);
       const since = Math.max(
         this.changed.get(set) ?? -Infinity,
-        began - Math.max(recheckIntervalMs, this.roundMs / maxTimeFraction),
+        startedAt - Math.max(recheckIntervalMs, this.roundMs / maxTimeFraction),
       );
       if (known !== undefined && known.at > since) continue;
       // The reason for a failed check is stored as the set's problem.
       await this.read(set).catch(() => undefined);
       hasChanged ||= differ(known?.changes, this.of(set));
     }
-    this.roundMs = Math.max(performance.now() - began, this.roundMs / 2);
+    this.roundMs = Math.max(performance.now() - startedAt, this.roundMs / 2);
     if (hasChanged && !this.ended) this.emitter.fire();
   }
 
@@ -154,6 +154,6 @@ function differ(before: SetChanges | undefined, now: SetChanges | undefined): bo
 
 /** Serializes everything that the set's row shows. */
 function displayKeyOf(changes: SetChanges | undefined): string {
-  const { problems = [], added = [], unproved = [] } = changes ?? {};
+  const { problems = [], added = [], unverified: unproved = [] } = changes ?? {};
   return JSON.stringify([problems.map(({ problem }) => problem.message), added, [...unproved]]);
 }

@@ -28,20 +28,20 @@ export class Verifications {
   /**
    * Stores a verification result.
    *
-   * @param what Path of an archive, or of a backup's folder for a result that covers the entire backup.
+   * @param cacheKey Path of an archive, or of a backup's folder for a result that covers the entire backup.
    * @param files Absolute paths of the files that the result depends on. They do not need to exist.
    */
-  async remember(what: string, condition: Condition, files: readonly string[]): Promise<void> {
-    this.remembered.set(what, { condition, stamps: await stampsOf(files) });
+  async remember(cacheKey: string, condition: Condition, files: readonly string[]): Promise<void> {
+    this.remembered.set(cacheKey, { condition, stamps: await stampsOf(files) });
   }
 
-  async find(what: string): Promise<Condition | undefined> {
-    const found = this.remembered.get(what);
+  async find(cacheKey: string): Promise<Condition | undefined> {
+    const found = this.remembered.get(cacheKey);
     if (found === undefined) return undefined;
     const now = await stampsOf([...found.stamps.keys()]);
     if ([...found.stamps].every(([file, stamp]) => now.get(file) === stamp)) return found.condition;
     // Another verification may have stored a newer result during the check.
-    if (this.remembered.get(what) === found) this.remembered.delete(what);
+    if (this.remembered.get(cacheKey) === found) this.remembered.delete(cacheKey);
     return undefined;
   }
 }

@@ -47,7 +47,7 @@ export class BackupVerifier {
 
   private async remember(result: VerifyResult): Promise<void> {
     await Promise.all(result.archives.map((archive) => this.rememberArchive(result.source, archive)));
-    await this.rememberWhole(result);
+    await this.rememberOverallResult(result);
   }
 
   private async rememberArchive(source: string, { path, problems }: VerifiedArchive): Promise<void> {
@@ -57,7 +57,7 @@ export class BackupVerifier {
     await this.sets.verifications.remember(path, conditionOf(found), files);
   }
 
-  private async rememberWhole({ source, whole, archives, problems }: VerifyResult): Promise<void> {
+  private async rememberOverallResult({ source, whole, archives, problems }: VerifyResult): Promise<void> {
     const found = withoutCancellations([...archives.flatMap((archive) => archive.problems), ...problems]);
     if (found.length === 0 && !whole) return;
     const files = whole ? archives.map(({ path }) => path) : found.map(({ file }) => join(source, file));

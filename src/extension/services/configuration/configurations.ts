@@ -38,7 +38,7 @@ export class Configurations {
     private readonly resolve: ResolveSettings,
     private readonly backupFolder: () => string,
     private readonly workerFile: string,
-    private readonly undoPlaces: UndoFolders,
+    private readonly undoFolders: UndoFolders,
     private readonly settings: Settings,
   ) {}
 
@@ -99,7 +99,7 @@ export class Configurations {
    */
   async needsUndoFolder({ context, items, sources }: ConfigurationPlan): Promise<boolean> {
     if (!items.some(({ change }) => change.action === 'update')) return false;
-    return (await this.undoPlaces.find(context, pathsOf(sources))) === undefined;
+    return (await this.undoFolders.find(context, pathsOf(sources))) === undefined;
   }
 
   /**
@@ -118,7 +118,7 @@ export class Configurations {
   ): Promise<RestoreConfigurationResult> {
     const undoFolder =
       backupFolder === undefined
-        ? await this.undoPlaces.findOrDefault(context, pathsOf(plan.sources))
+        ? await this.undoFolders.findOrDefault(context, pathsOf(plan.sources))
         : undoFolderOf(backupFolder, context);
     const request = { settings: await this.resolve(context), confirmed, undoFolder };
     const title = t('Applying configuration to {0}', context);

@@ -173,7 +173,7 @@ function changedNames(before: readonly ContextEntry[], after: readonly ContextEn
     if (old.get(entry.name) !== contentOf(entry)) names.add(entry.name);
     old.delete(entry.name);
   }
-  for (const gone of old.keys()) names.add(gone);
+  for (const removedName of old.keys()) names.add(removedName);
   return names;
 }
 

@@ -41,7 +41,7 @@ export class SharedConnection {
   private opening: Promise<ServerConnection> | undefined;
   /** API client for the current connection. It is reset on reconnect, because a different server may respond. */
   private apiPromise: Promise<JetStreamApi> | undefined;
-  private life = new AbortController();
+  private lifetime = new AbortController();
   private uses = 0;
   private idleTimer: NodeJS.Timeout | undefined;
 
@@ -68,7 +68,7 @@ export class SharedConnection {
    */
   connect(quietly = false): Promise<ServerConnection> {
     if (this.state.kind === 'disconnected') return Promise.reject(this.state.error);
-    this.opening ??= this.open(this.life, quietly);
+    this.opening ??= this.open(this.lifetime, quietly);
     return this.opening;
   }
 
@@ -80,11 +80,11 @@ export class SharedConnection {
    */
   async api(quietly = false): Promise<JetStreamApi> {
     const connection = await this.connect(quietly);
-    const asked = (this.apiPromise ??= JetStreamApi.open(connection));
+    const pendingApi = (this.apiPromise ??= JetStreamApi.open(connection));
     try {
-      return await asked;
+      return await pendingApi;
     } catch (error) {
-      if (this.apiPromise === asked) this.apiPromise = undefined;
+      if (this.apiPromise === pendingApi) this.apiPromise = undefined;
       throw error;
     }
   }
@@ -93,25 +93,25 @@ export class SharedConnection {
   async close(): Promise<void> {
     clearTimeout(this.idleTimer);
     this.timesClosed += 1;
-    const { opening, life } = this;
+    const { opening, lifetime } = this;
     this.opening = undefined;
-    this.life = new AbortController();
+    this.lifetime = new AbortController();
     this.setState({ kind: 'closed' });
-    life.abort();
+    lifetime.abort();
     await opening?.then(
       (connection) => connection.close(),
       () => undefined,
     );
   }
 
-  private async open(life: AbortController, quietly: boolean): Promise<ServerConnection> {
+  private async open(lifetime: AbortController, quietly: boolean): Promise<ServerConnection> {
     if (!quietly) this.setState({ kind: 'connecting' });
     // Events from a connection that has since been closed must not change the current state.
-    const isCurrent = () => this.life === life;
+    const isCurrent = () => this.lifetime === lifetime;
     try {
-      const settings = await this.options.settings(life.signal);
+      const settings = await this.options.settings(lifetime.signal);
       const onStatus = (status: ConnectionStatus) => isCurrent() && this.handleStatus(status);
-      const connection = await connectServer(settings, { purpose: 'shared', signal: life.signal, onStatus });
+      const connection = await connectServer(settings, { purpose: 'shared', signal: lifetime.signal, onStatus });
       if (isCurrent()) this.setState({ kind: 'connected' });
       return connection;
     } catch (thrown) {

@@ -50,9 +50,10 @@ export function unreadableConfigurationText(
   { context, stream, consumer, inWords }: LiveConfiguration,
   problem: string,
 ): string {
-  const what = consumer === undefined ? t('stream {0}', stream) : t('consumer {0} of stream {1}', consumer, stream);
+  const targetLabel =
+    consumer === undefined ? t('stream {0}', stream) : t('consumer {0} of stream {1}', consumer, stream);
   const lines = [
-    t('The configuration of {0} in context {1} cannot be read.', escapeInvisible(what), context),
+    t('The configuration of {0} in context {1} cannot be read.', escapeInvisible(targetLabel), context),
     escapeInvisible(problem),
   ];
   return lines.map((line) => `${inWords ? '' : '// '}${line}\n`).join('');

@@ -49,7 +49,7 @@ interface LiveDocument {
   form: string;
   asking?: Promise<void>;
   /** Time at which the last request completed. */
-  askedAt: number;
+  fetchedAt: number;
 }
 
 /**
@@ -104,7 +104,7 @@ export class LiveDocuments implements Disposable {
       answer: { problem: t('It has not been loaded yet.') },
       text: '',
       form: '',
-      askedAt: 0,
+      fetchedAt: 0,
     };
     this.open.set(uri.toString(), document);
     this.updateWatchers();
@@ -150,9 +150,9 @@ export class LiveDocuments implements Disposable {
   private query(document: LiveDocument): Promise<void> {
     document.asking ??= this.fetchResponse(document.of).then((answer) => {
       // A document never causes a protected context to connect, so keep what was read earlier.
-      const keep = 'unasked' in answer && document.askedAt > 0;
+      const keep = 'unasked' in answer && document.fetchedAt > 0;
       if (!keep) document.answer = answer;
-      document.askedAt = Date.now();
+      document.fetchedAt = Date.now();
       delete document.asking;
     });
     return document.asking;
@@ -210,7 +210,9 @@ export class LiveDocuments implements Disposable {
     const visible = this.visibleDocuments();
     this.lastVisible = new Set(visible);
     const now = Date.now();
-    await this.readAgain(visible.filter((document) => !before.has(document) && now - document.askedAt > maxFreshAgeMs));
+    await this.readAgain(
+      visible.filter((document) => !before.has(document) && now - document.fetchedAt > maxFreshAgeMs),
+    );
     this.schedulePoll();
   }
 

@@ -49,10 +49,10 @@ export class ResultPages implements Disposable {
     const at = new Date();
     const path = `/${t('Information for {0}', what).replaceAll('/', '∕')}`;
     const uri = Uri.from({ scheme: uriSchemes.result, path, query: String(at.getTime()) });
-    const lacking = result.streams.filter(
+    const unrestored = result.streams.filter(
       ({ outcome, actual }) => (outcome === 'failed' || outcome === 'cancelled') && actual === undefined,
     );
-    const page = { uri, context, from, streams, lacking, at };
+    const page = { uri, context, from, streams, lacking: unrestored, at };
     this.store(page);
     await this.show(page, { preserveFocus: true });
     return page;

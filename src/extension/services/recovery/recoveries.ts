@@ -103,9 +103,10 @@ export class Recoveries implements Disposable {
     const { shown } = this;
     if (shown?.context !== report.context || shown.supposed.length > 0) return;
     // Skip an unchanged report, because rendering a row again closes its open context menu.
-    const said = fingerprintOf(report);
-    if (shown.error === undefined && shown.report !== undefined && said === this.renderedFingerprint) return;
-    this.renderedFingerprint = said;
+    const reportFingerprint = fingerprintOf(report);
+    if (shown.error === undefined && shown.report !== undefined && reportFingerprint === this.renderedFingerprint)
+      return;
+    this.renderedFingerprint = reportFingerprint;
     this.seen = report;
     this.shown = { context: report.context, report, supposed: [] };
     this.changes.fire();

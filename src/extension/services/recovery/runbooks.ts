@@ -109,8 +109,8 @@ export class Runbooks implements Disposable {
   /** Waits for the given time, or until a refresh is requested for the context. */
   private async pause(context: string, ms: number, signal: AbortSignal): Promise<void> {
     const done = new AbortController();
-    const listener = this.requests.onDidRequest((what) => {
-      if (what.context === undefined || what.context === context) done.abort();
+    const listener = this.requests.onDidRequest((refreshRequest) => {
+      if (refreshRequest.context === undefined || refreshRequest.context === context) done.abort();
     });
     await delay(ms, undefined, { signal: AbortSignal.any([signal, done.signal]) }).catch(() => undefined);
     listener.dispose();

@@ -34,7 +34,7 @@ export interface CopyRequest extends Pick<
 export class Copies {
   constructor(
     private readonly transfers: Transfers,
-    private readonly places: UndoFolders,
+    private readonly undoFolders: UndoFolders,
   ) {}
 
   /**
@@ -75,13 +75,13 @@ export class Copies {
     use: (saved: BackupResult) => Promise<T>,
     token?: CancellationToken,
   ): Promise<T> {
-    const what = nameOrCount(streams);
+    const streamsLabel = nameOrCount(streams);
     const saved = await this.transfers.backup(
       {
-        ...{ context, streams, backupFolder: this.places.safetyFolder() },
+        ...{ context, streams, backupFolder: this.undoFolders.safetyFolder() },
         ...{ data: true, consumers: true, checkMessages: false, keepPartial: false, safety: 'copy' },
       },
-      t('Reading {0} from {1}', what, context),
+      t('Reading {0} from {1}', streamsLabel, context),
       token,
     );
     const { directory } = saved;

@@ -21,19 +21,19 @@ export class FailedRestores {
   /** Returns the failed restores of a context, keyed by stream name. */
   of(context: string): Map<string, FailedRestore> {
     const contextEntries = this.entries().filter((entry) => entry.context === context);
-    return new Map(contextEntries.map(({ stream, began, ended }) => [stream, { began, ended }]));
+    return new Map(contextEntries.map(({ stream, began: startedAt, ended }) => [stream, { began: startedAt, ended }]));
   }
 
   /**
    * Records what a restore left behind. A successful restore clears the record of an earlier failure. Never throws, so
    * that a full local disk does not change the outcome of a restore.
    */
-  async record(context: string, began: Date, { streams }: RestoreResult): Promise<void> {
+  async record(context: string, startedAt: Date, { streams }: RestoreResult): Promise<void> {
     const tried = streams.filter(({ outcome }) => outcome !== 'skipped' && outcome !== 'updated');
     if (tried.length === 0) return;
     const names = new Set(tried.map(({ restoredAs }) => restoredAs));
     const others = this.entries().filter((entry) => entry.context !== context || !names.has(entry.stream));
-    const times = { began: began.toISOString(), ended: new Date().toISOString() };
+    const times = { began: startedAt.toISOString(), ended: new Date().toISOString() };
     // A restore that the server acknowledged is a regular stream. A leftover that is not confirmed to come from this
     // restore may belong to another client.
     const withLeftovers = tried.filter(

@@ -39,7 +39,7 @@ export class Operations implements Disposable {
     private readonly requests: RefreshRequests,
     private readonly resolveContext: ResolveSettings,
     private readonly installation: Installation,
-    private readonly places: UndoFolders,
+    private readonly undoFolders: UndoFolders,
   ) {
     this.subscription = requests.onDidRequest(() => void this.reload());
   }
@@ -95,7 +95,7 @@ export class Operations implements Disposable {
   }
 
   private async read(): Promise<void> {
-    const { operations, problems } = await findOperations(this.places.safetyFolder());
+    const { operations, problems } = await findOperations(this.undoFolders.safetyFolder());
     if (this.isDisposed) return;
     clearTimeout(this.timer);
     if (operations.some(({ isRunning }) => isRunning))
@@ -114,7 +114,7 @@ export class Operations implements Disposable {
     const { workerFile, version: toolVersion } = this.installation;
     return {
       ...{ workerFile, toolVersion, settings: await this.resolveContext(context) },
-      ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.places.safetyFolder() },
+      ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.undoFolders.safetyFolder() },
     };
   }
 }

@@ -27,13 +27,13 @@ export class Removals {
     private readonly requests: RefreshRequests,
     private readonly resolve: (context: string) => Promise<ConnectionSettings>,
     private readonly installation: Installation,
-    private readonly undoPlaces: UndoFolders,
+    private readonly undoFolders: UndoFolders,
     private readonly connections: Connections,
   ) {}
 
   /** Plans a deletion on the connection that the views use, so that the plan is for the server that the user sees. */
   async plan(context: string, options: RemovalOptions): Promise<RemovalPlan> {
-    const safetyFolder = this.undoPlaces.safetyFolder();
+    const safetyFolder = this.undoFolders.safetyFolder();
     return await this.connections.use(context, (api) => planRemoval(api, { ...options, safetyFolder }));
   }
 
@@ -42,8 +42,8 @@ export class Removals {
     const { workerFile, version: toolVersion } = this.installation;
     const request = {
       ...{ ...options, workerFile, toolVersion, settings: await this.resolve(context) },
-      ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.undoPlaces.safetyFolder() },
-      otherLocations: this.undoPlaces.backupLocations(context),
+      ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.undoFolders.safetyFolder() },
+      otherLocations: this.undoFolders.backupLocations(context),
     };
     const names = nameOrCount(options.streams);
     const title =

@@ -45,7 +45,7 @@ export class Transfers {
     private readonly requests: RefreshRequests,
     private readonly resolve: ResolveSettings,
     private readonly installation: Installation,
-    private readonly undoPlaces: UndoFolders,
+    private readonly undoFolders: UndoFolders,
     private readonly failedRestores: FailedRestores,
   ) {}
 
@@ -91,7 +91,7 @@ export class Transfers {
 
   /** @throws BackupError if the plan cannot be created. */
   async planRestore(requested: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
-    const request = { ...(await this.fullRequest(requested)), safetyFolder: this.undoPlaces.safetyFolder() };
+    const request = { ...(await this.fullRequest(requested)), safetyFolder: this.undoFolders.safetyFolder() };
     const title = t('Verifying the backup for {0}', requested.context);
     return await this.runner.run(title, (signal) => planRestore(request, signal), token);
   }
@@ -107,15 +107,15 @@ export class Transfers {
     plan: RestorePlan,
     token?: CancellationToken,
   ): Promise<RestoreResult> {
-    const undoFolder = await this.undoPlaces.findOrDefault(context, [of.source]);
-    const safetyFolder = this.undoPlaces.safetyFolder();
+    const undoFolder = await this.undoFolders.findOrDefault(context, [of.source]);
+    const safetyFolder = this.undoFolders.safetyFolder();
     const toolVersion = this.installation.version;
     const request = {
       ...(await this.fullRequest({ ...of, context })),
       undoFolder,
       safetyFolder,
       toolVersion,
-      otherLocations: this.undoPlaces.backupLocations(context),
+      otherLocations: this.undoFolders.backupLocations(context),
     };
     const count = plan.streams.filter(({ action }) => action !== 'skip' && action !== 'refused').length;
     const title = t('Restoring {0} into {1}', countOf(count, 'stream'), context);

@@ -43,7 +43,7 @@ export class FollowedSchedule implements Disposable {
   private readonly onDisk: ScheduledBackup;
   private readonly checks = new CoalescingRunner();
   private readonly end = new AbortController();
-  private askedAt = 0;
+  private lastPromptedAt = 0;
   /** Whether the user has confirmed the backup. Valid only for the next check. */
   private isAllowed = false;
   /** A failure that could not be recorded on disk. */
@@ -78,7 +78,7 @@ export class FollowedSchedule implements Disposable {
       this.show({ ...state, phase: 'asking' });
       return this.promptForPermission();
     }
-    this.askedAt = 0;
+    this.lastPromptedAt = 0;
     this.show({ ...state, phase: 'running' });
     const report = await this.run();
     const after = await this.read();
@@ -144,8 +144,8 @@ export class FollowedSchedule implements Disposable {
 
   private promptForPermission(): void {
     const { context, hours } = this.schedule;
-    if (Date.now() - this.askedAt < hours * hourMs) return;
-    this.askedAt = Date.now();
+    if (Date.now() - this.lastPromptedAt < hours * hourMs) return;
+    this.lastPromptedAt = Date.now();
     const allow = () => {
       this.isAllowed = true;
       this.check();

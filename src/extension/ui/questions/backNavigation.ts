@@ -12,7 +12,7 @@ interface AnsweredPrompt {
 interface PromptHistory {
   /** Answers from before the user went back. They remain valid, so their prompts are not shown again. */
   given: readonly AnsweredPrompt[];
-  readonly asked: AnsweredPrompt[];
+  readonly answered: AnsweredPrompt[];
   /** The prompt that the user went back to, with its previous answer. */
   readonly returnedTo?: AnsweredPrompt;
   /** Whether back navigation has ended, because something happened that prompting again cannot undo. */
@@ -36,16 +36,16 @@ class BackNavigationSignal extends Error {
  */
 export async function withBackNavigation<T>(ask: () => Promise<T>): Promise<T> {
   if (current() !== undefined) return await ask();
-  let chain: PromptHistory = { given: [], asked: [], isEnded: false };
+  let chain: PromptHistory = { given: [], answered: [], isEnded: false };
   for (;;) {
     const attempt = chain;
     try {
       return await chains.run(attempt, ask);
     } catch (error) {
-      const last = attempt.asked.findLastIndex(isQuestion);
-      const returnedTo = attempt.asked[last];
+      const last = attempt.answered.findLastIndex(isQuestion);
+      const returnedTo = attempt.answered[last];
       if (!(error instanceof BackNavigationSignal) || error.chain !== attempt || returnedTo === undefined) throw error;
-      chain = { given: attempt.asked.slice(0, last), asked: [], returnedTo, isEnded: false };
+      chain = { given: attempt.answered.slice(0, last), answered: [], returnedTo, isEnded: false };
     } finally {
       attempt.isEnded = true;
     }
@@ -59,7 +59,7 @@ export function endBackNavigation(): void {
 }
 
 export function canGoBack(): boolean {
-  return current()?.asked.some(isQuestion) ?? false;
+  return current()?.answered.some(isQuestion) ?? false;
 }
 
 /**
@@ -89,12 +89,12 @@ export function previousAnswer(question: string): unknown {
 }
 
 export function rememberAnswer(question: string, answer: unknown): void {
-  current()?.asked.push({ question, answer });
+  current()?.answered.push({ question, answer });
 }
 
 /** Discards the last answer, because its prompt is about to be shown again. */
 export function forgetAnswer(): void {
-  current()?.asked.pop();
+  current()?.answered.pop();
 }
 
 /** Prompts with a system dialog, which has no Back button. Closing the dialog returns to the previous prompt. */
@@ -113,7 +113,7 @@ export async function askInDialog<T>(question: string, ask: () => Promise<T | un
  */
 export async function confirmInDialog<T>(text: string, ask: () => Promise<T | undefined>): Promise<T | undefined> {
   const answer = (replayedAnswer(text) as T | undefined) ?? (await ask());
-  if (answer !== undefined) current()?.asked.push({ question: text, answer, isSkippedOnBack: true });
+  if (answer !== undefined) current()?.answered.push({ question: text, answer, isSkippedOnBack: true });
   return answer;
 }
 

@@ -38,10 +38,10 @@ export async function backupRows(sets: BackupSets, folder: BackupFolder, parent?
   return rows.flat();
 }
 
-type WholeBackup = Exclude<ListedBackup, { kind: 'partial' | 'configurationFolder' | 'undoFolder' }>;
+type CompleteBackup = Exclude<ListedBackup, { kind: 'partial' | 'configurationFolder' | 'undoFolder' }>;
 
 /** A backup, with its streams as children. */
-abstract class BackupRow<Backup extends WholeBackup> extends Row {
+abstract class BackupRow<Backup extends CompleteBackup> extends Row {
   override readonly source: string;
   override readonly path: string;
 
@@ -121,7 +121,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
   }
 }
 
-type OtherKind = Exclude<WholeBackup['kind'], 'set'>;
+type OtherKind = Exclude<CompleteBackup['kind'], 'set'>;
 
 const writtenBy: Readonly<Record<OtherKind, string>> = {
   accountFolder: t('the NATS CLI (account backup)'),
@@ -131,7 +131,7 @@ const writtenBy: Readonly<Record<OtherKind, string>> = {
 };
 
 /** A backup folder written by the NATS CLI, or an unreadable backup. */
-class OtherRow extends BackupRow<Exclude<WholeBackup, { kind: 'set' }>> {
+class OtherRow extends BackupRow<Exclude<CompleteBackup, { kind: 'set' }>> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
     const { path, condition } = this.backup;
     const description = phrase(this.age, this.describeContents());

@@ -15,7 +15,7 @@ import {
 import { formatBytes, mapYielding } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/backupSets';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { placeOf } from '../../services/backups/conditions';
+import { streamLocationOf } from '../../services/backups/conditions';
 import type { Condition } from '../../services/backups/verifications';
 import { phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -33,7 +33,7 @@ export async function streamRows(sets: BackupSets, backup: ListedBackup, parent:
   const { source, conditions, whole, changes } = await sets.open(backup.path);
   const held = await mapYielding(
     source.streams,
-    (stream) => new StreamWithDataRow(parent, source, stream, conditions.get(placeOf(stream)), changes),
+    (stream) => new StreamWithDataRow(parent, source, stream, conditions.get(streamLocationOf(stream)), changes),
   );
   const others = (source.manifest?.streams ?? [])
     .filter(({ outcome }) => source.kind === 'set' && outcome !== 'backedUp')
@@ -65,7 +65,8 @@ class StreamWithDataRow extends Row {
     // If two archives contain the same stream, the name is ambiguous, so the row identifies the archive by its
     // location.
     const isDuplicate = (each: SourceStream) => each !== content && each.name === content.name;
-    this.source = content.problem !== undefined && backup.streams.some(isDuplicate) ? placeOf(content) : backup.path;
+    this.source =
+      content.problem !== undefined && backup.streams.some(isDuplicate) ? streamLocationOf(content) : backup.path;
     this.stream = content.name;
     this.path = content.folder;
     this.state = condition?.state ?? 'notVerified';
@@ -75,7 +76,7 @@ class StreamWithDataRow extends Row {
     const { name, manifestEntry } = this.content;
     const isIncomplete = manifestEntry?.error !== undefined && this.state !== 'damaged';
     const item = {
-      id: `stream:${placeOf(this.content)}`,
+      id: `stream:${streamLocationOf(this.content)}`,
       label: name,
       description: describeStreamCounts(this.content),
       icon: isIncomplete ? icons.incomplete : icons[this.state],
@@ -107,7 +108,12 @@ class StreamWithDataRow extends Row {
 
   protected override async load(): Promise<Row[]> {
     const { name, folder } = this.content;
-    const rows = await fileRows(this, this.backup, { name, folder, place: placeOf(this.content) }, this.changes);
+    const rows = await fileRows(
+      this,
+      this.backup,
+      { name, folder, place: streamLocationOf(this.content) },
+      this.changes,
+    );
     const problem = await this.findUnreportedProblem();
     return problem === undefined ? rows : [new ErrorRow(this, problem), ...rows];
   }

@@ -43,7 +43,7 @@ export function createBackupsView(sets: BackupSets): Disposable {
   // A full refresh clears the selection, so do not interrupt a multiple selection just to update ages.
   const timer = setInterval(() => view.visible && tree.selected.length <= 1 && sets.refresh(), refreshIntervalMs);
   owned.add({ dispose: () => clearInterval(timer) });
-  owned.add(sets.onDidAskToShow((path) => void show(view, tree, sets, path)));
+  owned.add(sets.onDidRequestReveal((path) => void show(view, tree, sets, path)));
   owned.add(followListed(sets, (listed) => (view.badge = badgeOf(listed))));
   return owned;
 }

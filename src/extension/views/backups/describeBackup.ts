@@ -58,15 +58,16 @@ function streamCountsOf({ manifestEntry, state }: SourceStream): { messages: num
 
 /** Formats a stream's counts as `500 messages · 44 KiB`. Falls back to the archive size if they are unknown. */
 export function describeStreamCounts(stream: SourceStream): string {
-  const figures = streamCountsOf(stream);
-  if (figures === undefined) return stream.archiveBytes > 0 ? t('{0} archive', formatBytes(stream.archiveBytes)) : '';
+  const streamCounts = streamCountsOf(stream);
+  if (streamCounts === undefined)
+    return stream.archiveBytes > 0 ? t('{0} archive', formatBytes(stream.archiveBytes)) : '';
   const { announced = 0, compared, error } = stream.manifestEntry ?? {};
   // Messages published during the backup can make the count exceed the announced one. Show both counts only for a
   // shortfall.
   const messages =
-    announced > figures.messages
-      ? t('{0} of {1}', groupDigits(figures.messages), countOf(announced, 'message'))
-      : countOf(figures.messages, 'message');
+    announced > streamCounts.messages
+      ? t('{0} of {1}', groupDigits(streamCounts.messages), countOf(announced, 'message'))
+      : countOf(streamCounts.messages, 'message');
   const notCompared = compared === 'notCompared' ? t('not compared with the server') : '';
-  return phrase(messages, formatBytes(figures.bytes), notCompared, error === undefined ? '' : t('incomplete'));
+  return phrase(messages, formatBytes(streamCounts.bytes), notCompared, error === undefined ? '' : t('incomplete'));
 }

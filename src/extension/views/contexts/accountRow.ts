@@ -16,7 +16,7 @@ export class AccountRow extends Row {
   }
 
   /** Updates the account information and returns whether the row must be rendered again. */
-  learn(account: AccountInfo): boolean {
+  applyInfo(account: AccountInfo): boolean {
     return this.hasChangedBy(() => (this.account = account));
   }
 

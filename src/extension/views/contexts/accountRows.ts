@@ -68,12 +68,12 @@ export class AccountRows {
   async read(api: JetStreamApi): Promise<void> {
     const { context } = this.parent;
     this.services.lastBackups.follow(context);
-    const { account, listing } = await this.reader.read(api, (first) => this.learnFirst(first));
+    const { account, listing } = await this.reader.read(api, (first) => this.applyFirstPage(first));
     if (listing.status === 'rejected' && account.status === 'rejected') throw account.reason;
     if (this.ended) return;
-    if (listing.status === 'fulfilled') await this.learnStreams(listing.value, account, api);
+    if (listing.status === 'fulfilled') await this.applyStreams(listing.value, account, api);
     else this.refusal = this.errorRow(listing.reason);
-    this.learnAccount(account, api);
+    this.applyAccount(account, api);
   }
 
   /**
@@ -88,12 +88,12 @@ export class AccountRows {
     const problem = problemOf(account) ?? problemOf(listing);
     if (problem !== undefined) throw problem;
     if (this.ended) return [];
-    const streams = listing?.status === 'fulfilled' ? await this.learnStreams(listing.value, account, api) : [];
-    return [...this.learnAccount(account, api), ...streams];
+    const streams = listing?.status === 'fulfilled' ? await this.applyStreams(listing.value, account, api) : [];
+    return [...this.applyAccount(account, api), ...streams];
   }
 
   /** Shows the first streams of a large account, with a progress row in place of the account row. */
-  private learnFirst({ streams, total }: FirstStreamPage): void {
+  private applyFirstPage({ streams, total }: FirstStreamPage): void {
     if (this.ended || total <= maxStreamsInOneStep) return;
     this.hasFirstRows = true;
     const { parent, services } = this;
@@ -102,9 +102,9 @@ export class AccountRows {
     this.showFirst([new InfoRow(parent, t('Listing {0}…', countOf(total, 'stream')), 'loading~spin'), ...rows]);
   }
 
-  private learnAccount(account: AccountReading['account'], { connection }: JetStreamApi): Row[] {
+  private applyAccount(account: AccountReading['account'], { connection }: JetStreamApi): Row[] {
     const { account: row } = this;
-    if (row instanceof AccountRow) return account.status === 'fulfilled' && row.learn(account.value) ? [row] : [];
+    if (row instanceof AccountRow) return account.status === 'fulfilled' && row.applyInfo(account.value) ? [row] : [];
     if (row !== undefined && account.status === 'rejected') return [];
     this.account =
       account.status === 'fulfilled'
@@ -113,7 +113,7 @@ export class AccountRows {
     return [this.parent];
   }
 
-  private async learnStreams(
+  private async applyStreams(
     listing: StreamListing,
     account: AccountReading['account'],
     { rules, clustered }: JetStreamApi,
@@ -125,7 +125,7 @@ export class AccountRows {
     const outdated: Row[] = [];
     const rows = await mapYielding(infosOf(listing), ([name, info]): [string, StreamRow] => {
       const row = before.get(name);
-      if (row?.learn(info) === true) changed.push(row);
+      if (row?.applyInfo(info) === true) changed.push(row);
       else if (row?.isOutdated === true) outdated.push(row);
       return [name, row ?? new StreamRow(this.parent, this.services, context, name, info)];
     });

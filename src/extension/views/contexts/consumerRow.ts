@@ -27,7 +27,7 @@ export class ConsumerRow extends Row {
   }
 
   /** Updates the consumer information and returns whether the row must be rendered again. */
-  learn(info: ConsumerInfo): boolean {
+  applyInfo(info: ConsumerInfo): boolean {
     return this.hasChangedBy(() => (this.info = info));
   }
 
@@ -48,7 +48,10 @@ export class ConsumerRow extends Row {
 
   override tooltip(): MarkdownString {
     const { drift } = this;
-    return consumerTooltip(this.info, { changes: changeLines(drift), notes: [this.trouble(), noteOf(drift)] });
+    return consumerTooltip(this.info, {
+      changes: changeLines(drift),
+      notes: [this.findReplicaProblem(), noteOf(drift)],
+    });
   }
 
   private get isPush(): boolean {
@@ -56,14 +59,14 @@ export class ConsumerRow extends Row {
   }
 
   private get mark(): Mark | undefined {
-    return this.trouble() ?? markOf(this.drift);
+    return this.findReplicaProblem() ?? markOf(this.drift);
   }
 
   private get drift() {
     return this.allDrift.of(this.context, { stream: this.stream, consumer: this.consumer });
   }
 
-  private trouble(): ReplicaProblem | undefined {
+  private findReplicaProblem(): ReplicaProblem | undefined {
     const { cluster } = this.info;
     return cluster === undefined ? undefined : findGroupReplicaProblem(cluster, cluster.replicas.length + 1);
   }

@@ -48,14 +48,14 @@ export class ConsumerRows {
    *
    * @returns The rows to render again, or the stream's row if its children changed.
    */
-  learn({ info, consumers }: Awaited<ReturnType<ConsumerRows['ask']>>): Row[] {
-    const replicas = this.learnReplicas(info);
+  applyInfo({ info, consumers }: Awaited<ReturnType<ConsumerRows['ask']>>): Row[] {
+    const replicas = this.applyReplicas(info);
     if (consumers === undefined) return replicas;
     this.drift.streamListed(this.parent.context, info, consumers);
     const before = this.consumers ?? new Map<string, ConsumerRow>();
     const changed = consumers.flatMap((consumer) => {
       const row = before.get(consumer.name);
-      return row?.learn(consumer) === true ? [row] : [];
+      return row?.applyInfo(consumer) === true ? [row] : [];
     });
     if (
       this.consumers !== undefined &&
@@ -68,10 +68,10 @@ export class ConsumerRows {
     return [this.parent];
   }
 
-  private learnReplicas({ cluster, config }: StreamInfo): Row[] {
+  private applyReplicas({ cluster, config }: StreamInfo): Row[] {
     const { replicas } = this;
     if (cluster !== undefined && replicas !== undefined)
-      return replicas.learn(cluster, config.num_replicas) ? [replicas] : [];
+      return replicas.applyInfo(cluster, config.num_replicas) ? [replicas] : [];
     if (cluster === undefined && replicas === undefined) return [];
     this.replicas = cluster && new ReplicasRow(this.parent, cluster, config.num_replicas);
     return [this.parent];

@@ -51,16 +51,16 @@ export class ContextRow extends Row {
     const { file } = this.entry;
     const item = new TreeItem(this.context, TreeItemCollapsibleState.Collapsed);
     item.id = this.context;
-    const look =
+    const rowAppearance =
       file === undefined
         ? damagedFile
         : connectionAppearanceOf(this.connections.stateOf(this.context), this.protection);
-    const state = this.problem === undefined ? look.text : t('not up to date');
+    const state = this.problem === undefined ? rowAppearance.text : t('not up to date');
     const address = file && publicUrl(file.url ?? '');
     const schedule = this.services.schedules?.stateOf(this.context);
     const next = schedule && describeNextBackup(schedule);
     const isWarned = file !== undefined && hasWarning(schedule);
-    item.iconPath = isWarned ? warningIcon : look.icon;
+    item.iconPath = isWarned ? warningIcon : rowAppearance.icon;
     item.description = phrase(
       this.selected ? t('selected') : '',
       // The warning replaces the lock icon, and its reason must be visible in a narrow view.
@@ -132,7 +132,7 @@ export class ContextRow extends Row {
    */
   async update(api: JetStreamApi, hasStreamChanges: boolean, open: ReadonlySet<string>): Promise<void> {
     const { account } = this;
-    if (this.error !== undefined) return await this.tryAgain(api, this.error);
+    if (this.error !== undefined) return await this.retryRead(api, this.error);
     if (account === undefined || account.rows.length === 0) return;
     const changed = await account.readAgain(api, hasStreamChanges).catch(onlyBackupError);
     if (this.account !== account) return;
@@ -164,7 +164,7 @@ export class ContextRow extends Row {
   }
 
   /** Reloads the row after an error once the account responds. Permission errors are not retried. */
-  private async tryAgain(api: JetStreamApi, error: BackupError): Promise<void> {
+  private async retryRead(api: JetStreamApi, error: BackupError): Promise<void> {
     if (error.code === 'permissionDenied') return;
     await api.accountInfo();
     if (this.error !== error) return;

@@ -39,8 +39,8 @@ export class ContextsTree extends RowTree {
   }
 
   /** Refreshes the children of a context that has been listed. */
-  readonly update: UpdateContext = async (context, streams, api, told) =>
-    await this.rows.get(context)?.update(api, told, streams);
+  readonly update: UpdateContext = async (context, streams, api, hasAdvisory) =>
+    await this.rows.get(context)?.update(api, hasAdvisory, streams);
 
   override dispose(): void {
     this.listeners.dispose();

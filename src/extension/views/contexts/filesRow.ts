@@ -195,12 +195,12 @@ function summaryOf(report: DriftReport): string {
   const states = [...report.states.values()];
   const differing = states.filter(({ kind }) => kind === 'differs').length;
   const without = withoutFile(report).length;
-  const gone = onlyStreams(report).length;
+  const onlyInFilesCount = onlyStreams(report).length;
   const unusable = report.problems.length;
   const text = phrase(
     differing === 1 ? t('1 differs') : differing > 1 ? t('{0} differ', groupDigits(differing)) : '',
     without > 0 ? t('{0} without a file', groupDigits(without)) : '',
-    gone > 0 ? t('{0} not on the server', groupDigits(gone)) : '',
+    onlyInFilesCount > 0 ? t('{0} not on the server', groupDigits(onlyInFilesCount)) : '',
     unusable > 0 ? t('{0} unusable', countOf(unusable, 'file')) : '',
   );
   return text === '' ? t('in sync') : text;

@@ -18,7 +18,7 @@ export class ReplicasRow extends Row {
   }
 
   /** Updates the cluster information and returns whether the row and its children must be rendered again. */
-  learn(cluster: ClusterInfo, count = 1): boolean {
+  applyInfo(cluster: ClusterInfo, count = 1): boolean {
     return this.hasChangedBy(() => Object.assign(this, { cluster, count }));
   }
 

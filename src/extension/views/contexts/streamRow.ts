@@ -96,8 +96,11 @@ export class StreamRow extends Row {
    */
   override async children(): Promise<readonly Row[]> {
     const notes = await super.children();
-    const gone = this.services.drift.consumersOnlyInFiles(this.context, this.stream);
-    return [...(this.childRows?.rows ?? notes), ...gone.map((file) => new FileOnlyRow(this, this.context, file))];
+    const onlyInFiles = this.services.drift.consumersOnlyInFiles(this.context, this.stream);
+    return [
+      ...(this.childRows?.rows ?? notes),
+      ...onlyInFiles.map((file) => new FileOnlyRow(this, this.context, file)),
+    ];
   }
 
   /** Returns the row of a consumer, if the consumers have been listed. */
@@ -117,7 +120,7 @@ export class StreamRow extends Row {
    *
    * @returns Whether the row must be rendered again.
    */
-  learn(info: StreamInfo | undefined): boolean {
+  applyInfo(info: StreamInfo | undefined): boolean {
     // The children depend on whether the stream responded.
     if ((info === undefined) !== (this.info === undefined)) this.forget();
     return this.hasChangedBy(() => {
@@ -129,18 +132,18 @@ export class StreamRow extends Row {
   /** Refreshes an expanded stream and renders the rows that changed. */
   async update(api: JetStreamApi): Promise<void> {
     const { childRows: below } = this;
-    if (this.hasFailed) return await this.tryAgain(api);
+    if (this.hasFailed) return await this.retryRead(api);
     if (below === undefined) return;
     const found = await below.ask(api);
     if (this.childRows !== below) return;
-    const own = this.learn(found.info) ? [this] : [];
-    for (const row of [...own, ...below.learn(found)]) this.services.redraw(row);
+    const own = this.applyInfo(found.info) ? [this] : [];
+    for (const row of [...own, ...below.applyInfo(found)]) this.services.redraw(row);
   }
 
   private get mark(): Mark | undefined {
-    const trouble = this.info === undefined ? unavailableStreamProblem : findStreamReplicaProblem(this.info);
+    const replicaProblem = this.info === undefined ? unavailableStreamProblem : findStreamReplicaProblem(this.info);
     // Failures take precedence over drift.
-    return resetMark(this.backup) ?? trouble ?? markOf(this.drift);
+    return resetMark(this.backup) ?? replicaProblem ?? markOf(this.drift);
   }
 
   private get drift() {
@@ -169,7 +172,7 @@ export class StreamRow extends Row {
     // A stream that responds directly but is missing from the listing belongs to a failed or running restore.
     if (this.info === undefined && (await this.isStillMissing()))
       return [new InfoRow(this, describePartialStream(found.info))];
-    below.learn(found);
+    below.applyInfo(found);
     // Keep the stream's row consistent with its children.
     if (this.hasChangedBy(() => (this.info = found.info))) this.services.redraw(this);
     this.childRows = below;
@@ -184,7 +187,7 @@ export class StreamRow extends Row {
   }
 
   /** Reloads the row after an error once the stream responds. */
-  private async tryAgain(api: JetStreamApi): Promise<void> {
+  private async retryRead(api: JetStreamApi): Promise<void> {
     await api.streamInfo(this.stream);
     if (!this.hasFailed) return;
     this.forget();

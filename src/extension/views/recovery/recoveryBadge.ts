@@ -32,8 +32,8 @@ export function recoveryBadge(
   for (const [context, names] of overdue) {
     const isAssessed = context === assessed && counted.size > 0;
     const count = isAssessed ? [...names].filter((name) => !counted.has(name)).length : names.size;
-    const what = countOf(count, isAssessed ? 'other stream' : 'stream');
-    counts.push({ count, text: t('{0} in {1} overdue for a backup', what, context) });
+    const countText = countOf(count, isAssessed ? 'other stream' : 'stream');
+    counts.push({ count, text: t('{0} in {1} overdue for a backup', countText, context) });
   }
   const nonZero = counts.filter(({ count }) => count > 0);
   const value = nonZero.reduce((sum, { count }) => sum + count, 0);

@@ -10,7 +10,7 @@ import { createBigStream } from '../../../support/streams/bigStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 /** Transfer rate at which the archive's only chunk takes one second. */
 const bytesPerSecond = 200 * 1024;
 
@@ -35,10 +35,10 @@ describe('a restore with a brief connection loss @full', () => {
   it('ends when the server aborts the restore if the last chunk was in flight', async () => {
     await withClient(server.url, async (nc) => {
       const request = restoreRequest(plainSettings(relay.url), set);
-      const plan = (await finishRun(planRestore(request, never))).result;
+      const plan = (await finishRun(planRestore(request, neverAborted))).result;
       void relay.passed(relay.sent + relay.received + 100 * 1024).then(() => relay.drop());
       const infoRequests = nc.subscribe('$JS.API.STREAM.INFO.SMALL', { callback: () => undefined });
-      const [stream] = (await finishRun(uploadStreams(request, plan, never))).result.streams;
+      const [stream] = (await finishRun(uploadStreams(request, plan, neverAborted))).result.streams;
       assert.equal(stream?.error?.code, 'connectionLost', stream?.error?.message);
       // The server is polled twice per second for up to one minute.
       assert.ok(infoRequests.getReceived() > 10, 'the server was polled until it aborted the restore');
@@ -52,13 +52,15 @@ describe('a restore with a brief connection loss @full', () => {
       const request = backupRequest(plainSettings(server.url), folder('tiny'), { streams: ['TINY'] });
       const source = (await runBackup(request)).result.directory ?? '';
       await jsm.streams.delete('TINY');
-      const plan = (await finishRun(planRestore(restoreRequest(plainSettings(server.url), source), never))).result;
+      const plan = (await finishRun(planRestore(restoreRequest(plainSettings(server.url), source), neverAborted)))
+        .result;
       // The reply is in flight when the connection drops.
       const slow = await startRelay({ target: new URL(server.url).host, bytesPerSecond: 2000 });
       nc.subscribe('$JS.API.STREAM.INFO.TINY', { max: 1, callback: () => slow.drop() });
       await nc.flush();
-      const [stream] = (await finishRun(uploadStreams(restoreRequest(plainSettings(slow.url), source), plan, never)))
-        .result.streams;
+      const [stream] = (
+        await finishRun(uploadStreams(restoreRequest(plainSettings(slow.url), source), plan, neverAborted))
+      ).result.streams;
       await slow.cut();
       assert.equal(stream?.outcome, 'restored', stream?.error?.message);
     });

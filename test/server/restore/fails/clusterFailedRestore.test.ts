@@ -22,11 +22,11 @@ import { startRelay, type Relay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { natsServerVersions } from '../../../support/servers/tools';
 
-const slowLink = 4 * 1024 * 1024;
+const slowBytesPerSecond = 4 * 1024 * 1024;
 const megabytes = 8;
 const someBytes = 2 * 1024 * 1024;
 /** Transfer rate at which one chunk takes longer than the server's 5 s restore timeout. */
-const tooSlowLink = 20 * 1024;
+const tooSlowBytesPerSecond = 20 * 1024;
 
 /**
  * A cluster keeps the name of a stream whose restore failed. INFO first returns 404 (V1) or the partial stream (V2).
@@ -47,7 +47,8 @@ eachCluster('a restore that fails', (cluster, version) => {
     eventually(async () => {
       if ((await names()).includes('BIG')) await client((_, jsm) => jsm.streams.delete('BIG'));
     });
-  const request = (more: Partial<RestoreRequest> = {}) => restoreRequest(plainSettings(cluster().url), set, more);
+  const request = (overrides: Partial<RestoreRequest> = {}) =>
+    restoreRequest(plainSettings(cluster().url), set, overrides);
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'jetstream-backup-original-'));
@@ -70,7 +71,7 @@ eachCluster('a restore that fails', (cluster, version) => {
     (relay = await startRelay({ target: new URL(cluster().url).host, bytesPerSecond }));
 
   async function cancelled(cleanUp: string[]): Promise<RestoreResult> {
-    const slow = await startThrottledRelay(slowLink);
+    const slow = await startThrottledRelay(slowBytesPerSecond);
     const cancel = new AbortController();
     void slow.passed(someBytes).then(() => cancel.abort());
     return (await runRestore({ ...request({ cleanUp }), settings: plainSettings(slow.url) }, cancel.signal)).result;
@@ -89,13 +90,13 @@ eachCluster('a restore that fails', (cluster, version) => {
   }
 
   async function stalled(cleanUp: string[]): Promise<RestoreResult> {
-    const { url } = await startThrottledRelay(tooSlowLink);
+    const { url } = await startThrottledRelay(tooSlowBytesPerSecond);
     return (await runRestore({ ...request({ cleanUp, idleTimeoutMs: 8000 }), settings: plainSettings(url) })).result;
   }
 
   /** Cuts the connection midway. The other servers stay reachable, so that the client can check for leftovers. */
   async function cut(cleanUp: string[]): Promise<RestoreResult> {
-    const slow = await startThrottledRelay(slowLink);
+    const slow = await startThrottledRelay(slowBytesPerSecond);
     void slow.passed(someBytes).then(() => slow.cut());
     const settings = plainSettings(slow.url);
     const others = cluster().servers.map((server) => new URL(server.url).host);

@@ -24,7 +24,7 @@ import { withClient } from '../../../support/streams/sampleStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools';
 
-const slowLink = 8 * 1024 * 1024;
+const slowBytesPerSecond = 8 * 1024 * 1024;
 const megabytes = 16;
 const someBytes = 3 * 1024 * 1024;
 const admin = { user: 'admin', pass: 'secret' };
@@ -58,7 +58,7 @@ eachServerTiered(
       ...plainSettings(url),
       credentials: { user, password: 'secret' },
     });
-    const request = (more: Partial<RestoreRequest> = {}) => restoreRequest(settings(relay.url), set, more);
+    const request = (overrides: Partial<RestoreRequest> = {}) => restoreRequest(settings(relay.url), set, overrides);
     const names = () => withClient(server().url, async (_, jsm) => await jsm.streams.names().next(), admin);
     const deleteBig = () => withClient(server().url, (_, jsm) => jsm.streams.delete('BIG'), admin);
     const archive = () => {
@@ -78,7 +78,7 @@ eachServerTiered(
       const [name = ''] = readdirSync(join(original, 'test'));
       set = folder('set');
       cpSync(join(original, 'test', name), set, { recursive: true });
-      relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: slowLink });
+      relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: slowBytesPerSecond });
     });
     afterEach(async () => {
       await relay.cut();
@@ -154,28 +154,28 @@ eachServerTiered(
 
     it('does not complete the upload of a file that changed after planning', async () => {
       const direct = { ...request(), settings: settings(server().url) };
-      const never = new AbortController().signal;
-      const plan = (await finishRun(planRestore(direct, never))).result;
+      const neverAborted = new AbortController().signal;
+      const plan = (await finishRun(planRestore(direct, neverAborted))).result;
       const planned = plan.streams[0];
       assert.ok(planned?.upload);
       const bytes = readFileSync(archive());
       // Corrupt the last chunk, which is not sent until the entire archive is verified.
       writeFileSync(archive(), flipped(bytes, bytes.length - 1));
-      const { result } = await finishRun(uploadStreams(direct, plan, never));
+      const { result } = await finishRun(uploadStreams(direct, plan, neverAborted));
       assertFailedChange(result.streams[0], /changed after it was checked/);
 
       // Simulate a different file with the same size and timestamp, which only the hash can detect.
       const identity = await fileIdentity(archive());
-      const fooled = { ...plan, streams: [{ ...planned, upload: { ...planned.upload, identity } }] };
-      const second = await finishRun(uploadStreams({ ...direct, cleanUp: ['BIG'] }, fooled, never));
+      const tamperedPlan = { ...plan, streams: [{ ...planned, upload: { ...planned.upload, identity } }] };
+      const second = await finishRun(uploadStreams({ ...direct, cleanUp: ['BIG'] }, tamperedPlan, neverAborted));
       assertFailedChange(second.result.streams[0], /changed after it was verified/);
       assert.deepEqual(await names(), []);
     });
 
     itOnce('reports a lost connection if the server is killed during the upload', async () => {
-      await withNatsServer({ version, config }, async (doomed) => {
-        const link = await startRelay({ target: new URL(doomed.url).host, bytesPerSecond: slowLink });
-        void link.passed(someBytes).then(() => doomed.signal('SIGKILL'));
+      await withNatsServer({ version, config }, async (serverToKill) => {
+        const link = await startRelay({ target: new URL(serverToKill.url).host, bytesPerSecond: slowBytesPerSecond });
+        void link.passed(someBytes).then(() => serverToKill.signal('SIGKILL'));
         try {
           const { result } = await runRestore({ ...request(), settings: settings(link.url) });
           assertFailed(result.streams[0], 'connectionLost', /connection to .* was lost/);

@@ -17,7 +17,7 @@ import { natsServerVersions } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 describe('a stream that exists after a failed restore', () => {
   const temp = useTempDir();
@@ -25,16 +25,16 @@ describe('a stream that exists after a failed restore', () => {
   it('is deleted only if that restore verifiably created it, even if cleanup was confirmed', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       const settings = plainSettings(url);
-      const make = () =>
+      const create = () =>
         withClient(url, async (nc, jsm) => {
           await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
           await nc.jetstream().publish('orders', 'one');
         });
-      await make();
+      await create();
       const { result } = await runBackup(backupRequest(settings, temp()));
       const request = restoreRequest(settings, result.directory ?? '');
       await deleteStream(url, 'ORDERS');
-      const { upload } = (await finishRun(planRestore(request, never))).result.streams[0] ?? {};
+      const { upload } = (await finishRun(planRestore(request, neverAborted))).result.streams[0] ?? {};
       assert.ok(upload);
 
       const cases: [
@@ -44,19 +44,19 @@ describe('a stream that exists after a failed restore', () => {
         expectedLeftover: string,
         isKept: boolean,
       ][] = [
-        ["another client's", make, 'nothing', 'nothing', true],
-        ["another client's", make, 'part', 'unknown', true],
-        ["another client's", make, 'all', 'unknown', true],
-        ["another client's", make, 'unproved', 'unknown', true],
+        ["another client's", create, 'nothing', 'nothing', true],
+        ["another client's", create, 'part', 'unknown', true],
+        ["another client's", create, 'all', 'unknown', true],
+        ["another client's", create, 'unproved', 'unknown', true],
         ['ours', () => runRestore(request), 'all', 'unknown', true],
         ['ours', () => runRestore(request), 'unproved', 'unknown', true],
         ['ours', () => runRestore(request), 'part', 'nothing', false],
       ];
-      const api = await JetStreamApi.open(await connectForRun(settings, never));
+      const api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
       try {
         for (const [owner, createStream, left, expectedLeftover, isKept] of cases) {
           await createStream();
-          const leftBehind = await cleanUpFailedRestore(api, upload, left, true, never);
+          const leftBehind = await cleanUpFailedRestore(api, upload, left, true, neverAborted);
           const exists = (await api.streamNames()).includes('ORDERS');
           assert.deepEqual([leftBehind, exists], [expectedLeftover, isKept], `${owner}, ${left}`);
           if (exists) await deleteStream(url, 'ORDERS');

@@ -77,10 +77,10 @@ eachServerTiered(
         names,
       );
       const held = new Set(await listStreamNames());
-      const untrue = streams.filter(({ name, outcome, leftBehind }) =>
+      const misreported = streams.filter(({ name, outcome, leftBehind }) =>
         held.has(name) ? outcome !== 'restored' && leftBehind === 'nothing' : outcome === 'restored',
       );
-      assert.deepEqual(untrue, []);
+      assert.deepEqual(misreported, []);
       assert.ok(streams.some(({ outcome }) => outcome === 'cancelled'));
     });
   },

@@ -23,7 +23,7 @@ import { withNatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
 
 /** Covers changes that the server itself makes to a stream during a backup and restore. */
@@ -50,7 +50,7 @@ describe('a stream that the server does not restore identically', () => {
     });
     assert.equal(backedUp.streams[0]?.outcome, 'backedUp', backedUp.streams[0]?.error?.message);
     const source = backedUp.directory ?? '';
-    const verified = await finishRun(verifyBackup({ source, workerFile, parallel: 1 }, never));
+    const verified = await finishRun(verifyBackup({ source, workerFile, parallel: 1 }, neverAborted));
     assert.deepEqual([verified.result.whole, verified.result.archives.flatMap((each) => each.problems)], [true, []]);
     return await withNatsServer({ version }, async ({ url }) => {
       const { plan, result } = await runRestore(restoreRequest(plainSettings(url), source));
@@ -74,8 +74,8 @@ describe('a stream that the server does not restore identically', () => {
       await first?.ackAck();
       assert.equal((await jsm.streams.info('ODD')).state.messages, 4);
     });
-    const because = 'no consumer needs the removed messages';
-    assert.deepEqual(explained?.[0], { what: 'messages', expected: '4', actual: '2', because });
+    const reason = 'no consumer needs the removed messages';
+    assert.deepEqual(explained?.[0], { what: 'messages', expected: '4', actual: '2', because: reason });
   });
   it(`resumes at an earlier sequence on nats-server ${oldest} without consumers missing new messages`, async () => {
     const { backup, warnings, explained } = await roundTrip(

@@ -21,8 +21,8 @@ import { withClient } from '../../../support/streams/sampleStreams';
 const version = natsServerVersions.at(-1) ?? '';
 const names = Array.from({ length: 40 }, (_, index) => `S${String(index).padStart(2, '0')}`);
 /** Timeout for an unreachable server. Shorter than the default to keep the test fast. */
-const serverAwayMs = 4000;
-const never = new AbortController().signal;
+const downtimeMs = 4000;
+const neverAborted = new AbortController().signal;
 
 describe('an operation on 40 streams', () => {
   let folder: string;
@@ -32,7 +32,7 @@ describe('an operation on 40 streams', () => {
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'jetstream-backup-gone-'));
     set = await withNatsServer({ version }, async ({ url }) => {
-      await makeStreams(url);
+      await createStreams(url);
       return (await runBackup(backupRequest(plainSettings(url), folder))).result.directory ?? '';
     });
   });
@@ -42,15 +42,20 @@ describe('an operation on 40 streams', () => {
   });
   afterEach(() => server.stop());
 
-  const plan = async () => (await finishRun(planRestore(restoreRequest(plainSettings(server.url), set), never))).result;
-  const restoring = (planned: RestorePlan, signal = never) =>
-    uploadStreams(restoreRequest(plainSettings(server.url), set, { cleanUp: names, serverAwayMs }), planned, signal);
+  const plan = async () =>
+    (await finishRun(planRestore(restoreRequest(plainSettings(server.url), set), neverAborted))).result;
+  const restoring = (planned: RestorePlan, signal = neverAborted) =>
+    uploadStreams(
+      restoreRequest(plainSettings(server.url), set, { cleanUp: names, serverAwayMs: downtimeMs }),
+      planned,
+      signal,
+    );
 
   it('ends and reports every unstarted stream if the server is killed', async () => {
     const planned = await plan();
     const ended = await afterThreeStreams(restoring(planned), () => server.signal('SIGKILL'));
-    const begun = ended.streams.filter(({ outcome }) => outcome === 'restored').length;
-    assert.ok(begun >= 3 && begun < 40, `${begun} were restored`);
+    const restoredCount = ended.streams.filter(({ outcome }) => outcome === 'restored').length;
+    assert.ok(restoredCount >= 3 && restoredCount < 40, `${restoredCount} were restored`);
     const others = ended.streams.slice(-20);
     for (const { name, error, leftBehind } of others) {
       assert.equal(error?.code, 'connectionLost');
@@ -71,7 +76,7 @@ describe('an operation on 40 streams', () => {
 
   it('can be canceled during a backup if the server hangs', async () => {
     // Use large streams, because small ones would all be in progress concurrently.
-    await makeStreams(server.url, 300_000);
+    await createStreams(server.url, 300_000);
     const cancel = new AbortController();
     const ended = await afterThreeStreams(
       backup(backupRequest(plainSettings(server.url), join(folder, 'more')), cancel.signal),
@@ -107,7 +112,9 @@ describe('ServerWatch with an unresponsive server', () => {
   it('drops the connection within 2 s of a cancellation, and otherwise after 20 s', async () => {
     const cancel = new AbortController();
     const [cancelled, patient] = await Promise.all(
-      [cancel.signal, never].map((signal) => ServerWatch.connect({ settings: plainSettings(server.url) }, signal)),
+      [cancel.signal, neverAborted].map((signal) =>
+        ServerWatch.connect({ settings: plainSettings(server.url) }, signal),
+      ),
     );
     assert.ok(cancelled && patient);
     const lost = () => [cancelled, patient].map(({ connection }) => connection.lost?.code);
@@ -125,17 +132,17 @@ describe('ServerWatch with an unresponsive server', () => {
 
 /** Calls `action` once three streams are done, and returns the result of the run. */
 async function afterThreeStreams<T>(run: AsyncIterable<RunEvent<T>>, action: () => void): Promise<T> {
-  let hasHappened = false;
+  let hasTriggered = false;
   for await (const event of run) {
     if (event.kind === 'finished') return event.result;
-    if (hasHappened || event.kind !== 'progress' || event.progress.streamsDone < 3) continue;
-    hasHappened = true;
+    if (hasTriggered || event.kind !== 'progress' || event.progress.streamsDone < 3) continue;
+    hasTriggered = true;
     action();
   }
   throw new Error('the run ended without a result');
 }
 
-async function makeStreams(url: string, bytes = 1): Promise<void> {
+async function createStreams(url: string, bytes = 1): Promise<void> {
   await withClient(url, async (nc, jsm) => {
     await inParallel(names, 8, async (name) => {
       await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File });

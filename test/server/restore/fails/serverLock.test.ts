@@ -12,7 +12,7 @@ import { withNatsServer } from '../../../support/servers/natsServer';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 import { natsServerVersions } from '../../../support/servers/tools';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 describe('a restore to a standalone server', () => {
   const temp = useTempDir();
@@ -24,23 +24,23 @@ describe('a restore to a standalone server', () => {
       const { directory = '' } = (await runBackup(backupRequest(settings, temp()))).result;
       await deleteStream(url, 'ORDERS');
       const request = restoreRequest(settings, directory);
-      const plan = (await finishRun(planRestore(request, never))).result;
+      const plan = (await finishRun(planRestore(request, neverAborted))).result;
       assert.match(plan.caution ?? '', /Do not create or delete streams/);
 
-      const api = await JetStreamApi.open(await connectForRun(settings, never));
+      const api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
       const events: RunEvent<RestoreResult>[] = [];
       let run = Promise.resolve();
-      const another = () =>
+      const startOtherRun = () =>
         new Promise<void>((resolve) => {
           run = (async () => {
-            for await (const event of uploadStreams(request, plan, never)) {
+            for await (const event of uploadStreams(request, plan, neverAborted)) {
               events.push(event);
               if (event.kind === 'progress' && event.progress.phase === 'wait') resolve();
             }
           })().finally(resolve);
         });
-      const turns = new ServerLock(api, () => undefined, never);
-      await turns.runExclusive('Another run', () => undefined, another);
+      const lock = new ServerLock(api, () => undefined, neverAborted);
+      await lock.runExclusive('Another run', () => undefined, startOtherRun);
       await run;
       await api.connection.close();
       const messageTexts = events.flatMap((event) => (event.kind === 'message' ? [event.text] : []));

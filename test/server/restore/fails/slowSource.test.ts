@@ -15,7 +15,7 @@ const version = natsServerVersions[0] ?? '';
 const lateMs = 7000;
 /** Stream size that exceeds the data read before the restore request: 8 MiB, plus a read-ahead of three. */
 const megabytes = 16;
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 describe(`a restore to nats-server ${version} from a disk`, () => {
   const folder = useSuiteTempDir();
@@ -26,9 +26,9 @@ describe(`a restore to nats-server ${version} from a disk`, () => {
       const set = (await runBackup(backupRequest(plainSettings(url), folder()))).result.directory ?? '';
       await deleteStream(url, 'BIG');
       const request = restoreRequest(plainSettings(url), set);
-      const { result: plan } = await finishRun(planRestore(request, never));
+      const { result: plan } = await finishRun(planRestore(request, neverAborted));
       const fault = { calls: ['read'], place: set, nth: 11, everyPiece: true, effect: { lateMs } };
-      const { value, hit } = await withFault(fault, () => finishRun(uploadStreams(request, plan, never)));
+      const { value, hit } = await withFault(fault, () => finishRun(uploadStreams(request, plan, neverAborted)));
       assert.match(hit ?? '', /^read .*BIG/);
       const [stream] = value.result.streams;
       assert.deepEqual([stream?.outcome, stream?.compared, stream?.error], ['restored', 'equal', undefined]);

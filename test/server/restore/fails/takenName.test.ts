@@ -9,7 +9,7 @@ import { createBigStream } from '../../../support/streams/bigStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 /** Transfer rate at which the first block of an archive takes half a second. */
-const slowLink = 2 * 1024 * 1024;
+const slowBytesPerSecond = 2 * 1024 * 1024;
 const otherClientMessageCount = 10;
 
 eachServerTiered('a stream that another client creates during a restore of the same name', (server) => {
@@ -25,7 +25,7 @@ eachServerTiered('a stream that another client creates during a restore of the s
   after(() => rmSync(folder, { recursive: true, force: true }));
   beforeEach(async () => {
     await deleteStream(server().url, 'MID');
-    relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: slowLink });
+    relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: slowBytesPerSecond });
   });
   afterEach(() => relay.cut());
 
@@ -36,11 +36,11 @@ eachServerTiered('a stream that another client creates during a restore of the s
     return await withClient(server().url, async (nc, jsm) => {
       const created = new Promise<void>((resolve, reject) => {
         const callback = () => {
-          const make = async () => {
+          const create = async () => {
             await jsm.streams.add({ name: 'MID', subjects: ['other.>'] });
             for (let id = 0; id < otherClientMessageCount; id += 1) await nc.jetstream().publish('other.a', `${id}`);
           };
-          make().then(resolve, reject);
+          create().then(resolve, reject);
         };
         nc.subscribe('$JS.EVENT.ADVISORY.STREAM.RESTORE_CREATE.MID', { max: 1, callback });
       });

@@ -13,7 +13,7 @@ import { natsServerVersions } from '../../../support/servers/tools';
 /** A second client stands in for the restoring server, so that each test controls when chunks are acknowledged. */
 describe('UploadWindow', () => {
   const subject = parseSubject('chunks');
-  const patient: UploadLimit = { chunks: 2, bytes: 100, idleTimeoutMs: 60_000 };
+  const longTimeoutLimit: UploadLimit = { chunks: 2, bytes: 100, idleTimeoutMs: 60_000 };
   let server: NatsServer;
   let receiver: NatsConnection;
   let connection: ServerConnection;
@@ -51,7 +51,7 @@ describe('UploadWindow', () => {
   });
 
   it('limits the chunks in flight and sends the next one after an acknowledgment', async () => {
-    open(patient);
+    open(longTimeoutLimit);
     await Promise.all([send(1), send(2)]);
     const third = send(3);
     await arrived(2);
@@ -64,7 +64,7 @@ describe('UploadWindow', () => {
   });
 
   it('limits the bytes in flight but allows a single chunk of any size', async () => {
-    open({ ...patient, chunks: 10 });
+    open({ ...longTimeoutLimit, chunks: 10 });
     await send(500);
     const second = send(60);
     await arrived(1);
@@ -83,7 +83,7 @@ describe('UploadWindow', () => {
   });
 
   it('drains when all chunks are acknowledged, in any order', async () => {
-    open({ ...patient, chunks: 3 });
+    open({ ...longTimeoutLimit, chunks: 3 });
     await Promise.all([send(1), send(2), send(3)]);
     let drained = false;
     const end = window.drained().then(() => (drained = true));
@@ -96,7 +96,7 @@ describe('UploadWindow', () => {
   });
 
   it("fails with the server's first error and stops sending", async () => {
-    open(patient);
+    open(longTimeoutLimit);
     await send(1);
     await arrived(1);
     const error = { code: 500, err_code: 10062, description: 'restore failed: s2: corrupt input' };
@@ -110,7 +110,7 @@ describe('UploadWindow', () => {
   });
 
   it('parses the plain-text errors of older servers', async () => {
-    open(patient);
+    open(longTimeoutLimit);
     await send(1);
     await arrived(1);
     received[0]?.respond(Buffer.from("-ERR 'storage failure during restore'"));
@@ -122,38 +122,38 @@ describe('UploadWindow', () => {
   });
 
   it('fails if the chunk subject has no responders', async () => {
-    open(patient);
+    open(longTimeoutLimit);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
     await rejects(window.drained(), 'stalled', /stopped accepting data/);
   });
 
   it("stops sending and waits for the server's error if a no-responders status arrives first", async () => {
-    open({ ...patient, chunks: 10 });
+    open({ ...longTimeoutLimit, chunks: 10 });
     await send(1);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
     await settled();
-    const refused = rejects(send(3), 'serverError', /storage failure/);
+    const rejected = rejects(send(3), 'serverError', /storage failure/);
     await settled();
     assert.equal(received.length, 1);
     received[0]?.respond(Buffer.from("-ERR 'storage failure during restore'"));
-    await refused;
+    await rejected;
   });
 
   it('fails if a chunk has no responders and the previous chunk never gets a reply', async () => {
-    open(patient);
+    open(longTimeoutLimit);
     await send(1);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
     await rejects(window.drained(), 'stalled', /stopped accepting data/);
   });
 
   it('fails if no chunk is acknowledged within the idle timeout', async () => {
-    open({ ...patient, idleTimeoutMs: 300 });
+    open({ ...longTimeoutLimit, idleTimeoutMs: 300 });
     await send(1);
     await rejects(window.drained(), 'stalled', /sent no acknowledgment/);
   });
 
   it('returns the reply to the final message, which has its own timeout', async () => {
-    open({ ...patient, idleTimeoutMs: 100 });
+    open({ ...longTimeoutLimit, idleTimeoutMs: 100 });
     const answer = window.sendEnd(subject, 60_000);
     await arrived(1);
     assert.equal(received[0]?.data.length, 0);

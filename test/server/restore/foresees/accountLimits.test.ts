@@ -40,8 +40,8 @@ eachServerTiered(
   (server, version) => {
     const folder = useTempDir();
     const settingsOf = (user: Account) => ({ ...plainSettings(server().url), credentials: { user, password: 'x' } });
-    const request = (account: Account, source: string, more: Partial<RestoreRequest> = {}) =>
-      restoreRequest(settingsOf(account), source, more);
+    const request = (account: Account, source: string, extra: Partial<RestoreRequest> = {}) =>
+      restoreRequest(settingsOf(account), source, extra);
 
     /** Creates and backs up a stream with 20 messages of 3 KB and three consumers. */
     async function backUp(name: string, storage = StorageType.File): Promise<string> {

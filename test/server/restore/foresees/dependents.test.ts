@@ -16,7 +16,7 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('the restore of a stream that is mirrored or sourced @full', (server, version) => {
   const folder = useTempDir();
@@ -44,7 +44,7 @@ eachServerTiered('the restore of a stream that is mirrored or sourced @full', (s
   const backUp = async (...streams: string[]) =>
     (await runBackup(backupRequest(settings(), folder('backups'), { streams }))).result.directory ?? '';
   const warningsFor = async (source: string, stream: string) => {
-    const { streams } = (await finishRun(planRestore(restoreRequest(settings(), source), never))).result;
+    const { streams } = (await finishRun(planRestore(restoreRequest(settings(), source), neverAborted))).result;
     return streams.find(({ name }) => name === stream)?.warnings ?? [];
   };
 
@@ -77,10 +77,10 @@ eachServerTiered('the restore of a stream that is mirrored or sourced @full', (s
     const warnings = await warningsFor(set, 'ORDERS');
     const missed = (last: number) =>
       `has read ORDERS up to sequence ${last}, .* ends at 5\\. .* will never receive .* 6 to ${last}\\b`;
-    const again = 'will copy all of ORDERS again';
-    const parts = hasArchiveV2(version) ? [again] : isOld ? [missed(7)] : [missed(7), missed(8)];
+    const recopyWarning = 'will copy all of ORDERS again';
+    const parts = hasArchiveV2(version) ? [recopyWarning] : isOld ? [missed(7)] : [missed(7), missed(8)];
     const expected = [
-      `ALL ${hasArchiveV2(version) ? again : missed(8)}`,
+      `ALL ${hasArchiveV2(version) ? recopyWarning : missed(8)}`,
       `MIRROR ${missed(8)}`,
       `ODD_MIRROR ${missed(7)}`,
       ...parts.map((text) => `PARTS ${text}`),
@@ -141,9 +141,9 @@ eachServerTiered('the restore of a stream that is mirrored or sourced @full', (s
     await Promise.all([reached('MIRROR', 8), reached('ALL', 8)]);
     const newer = await backUp('MIRROR', 'ALL');
     for (const name of ['ORDERS', 'MIRROR', 'ALL']) await deleteStream(server().url, name);
-    const first = (await finishRun(planRestore(restoreRequest(settings(), older), never))).result;
+    const first = (await finishRun(planRestore(restoreRequest(settings(), older), neverAborted))).result;
     const request = restoreRequest(settings(), newer, { before: first.streams });
-    const { streams } = (await finishRun(planRestore(request, never))).result;
+    const { streams } = (await finishRun(planRestore(request, neverAborted))).result;
     const warningsByStream = Object.fromEntries(streams.map(({ name, warnings }) => [name, warnings.join()]));
     assert.match(
       warningsByStream['MIRROR'] ?? '',
@@ -153,7 +153,7 @@ eachServerTiered('the restore of a stream that is mirrored or sourced @full', (s
     assert.match(warningsByStream['ALL'] ?? '', hasArchiveV2(version) ? /^$/ : missed);
 
     const plan = { ...first, streams: [...streams, ...first.streams] };
-    await finishRun(uploadStreams(request, plan, never));
+    await finishRun(uploadStreams(request, plan, neverAborted));
     if (!hasArchiveV2(version) && !isOld) {
       assert.match(
         warningsByStream['ALL'] ?? '',

@@ -13,8 +13,8 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
-  const addConsumer = (jsm: JetStreamManager, name: string, more = {}) =>
-    jsm.consumers.add('JOBS', { durable_name: name, ack_policy: AckPolicy.Explicit, ...more });
+  const addConsumer = (jsm: JetStreamManager, name: string, overrides = {}) =>
+    jsm.consumers.add('JOBS', { durable_name: name, ack_policy: AckPolicy.Explicit, ...overrides });
 
   beforeEach(() =>
     client(async (nc, jsm) => {
@@ -27,8 +27,8 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
   );
   afterEach(() => deleteStream(server().url, 'JOBS'));
 
-  const backUp = async (more: Partial<BackupRequest> = {}) =>
-    (await runBackup(backupRequest(settings(), folder('backups'), more))).result.directory ?? '';
+  const backUp = async (overrides: Partial<BackupRequest> = {}) =>
+    (await runBackup(backupRequest(settings(), folder('backups'), overrides))).result.directory ?? '';
   /** Deletes and restores the stream, and returns the plan's warnings. */
   const restoreAndGetWarnings = async (source: string) => {
     await deleteStream(server().url, 'JOBS');

@@ -19,7 +19,7 @@ import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 import { writeStreamFolder } from '../../../support/streams/streamFolder';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const count = 2000;
 const subjects = 40;
 const day = 24 * 3_600_000;
@@ -28,7 +28,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
 
-  const makeStream = (config: Partial<StreamConfig> = {}) =>
+  const createStream = (config: Partial<StreamConfig> = {}) =>
     withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'BIG', subjects: ['big.*'], storage: StorageType.File, ...config });
       const publish = (id: number) => nc.jetstream().publish(`big.${id % subjects}`, 'x'.repeat(id % 100));
@@ -52,7 +52,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
   }
 
   it('are reported with the number of messages they remove, individually and combined', async () => {
-    await makeStream();
+    await createStream();
     const set = await backUp();
     await deleteStream(server().url, 'BIG');
 
@@ -73,14 +73,14 @@ eachServerTiered('limits on a restored stream', (server, version) => {
   });
 
   it('do not explain the loss of more messages than they remove', async () => {
-    await makeStream();
+    await createStream();
     const whole = await backUp();
     await withClient(server().url, (_, jsm) => jsm.streams.purge('BIG', { keep: 1 }));
     const almostEmpty = await backUp();
     await deleteStream(server().url, 'BIG');
     for (const config of [{ max_bytes: 150_000 }, { max_msgs_per_subject: 40 }]) {
       const planOf = async (set: string) =>
-        (await finishRun(planRestore(restoreRequest(settings(), set, { overrides: { config } }), never))).result;
+        (await finishRun(planRestore(restoreRequest(settings(), set, { overrides: { config } }), neverAborted))).result;
       const plan = await planOf(whole);
       const [planned] = plan.streams;
       const sent = (await planOf(almostEmpty)).streams[0]?.upload;
@@ -89,7 +89,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
       const { archiveBytes } = sent.summary;
       const upload: PlannedUpload = { ...sent, summary: { ...planned.upload.summary, archiveBytes } };
       const lossy = { ...plan, streams: [{ ...planned, upload }] };
-      const { result } = await finishRun(uploadStreams(restoreRequest(settings(), whole), lossy, never));
+      const { result } = await finishRun(uploadStreams(restoreRequest(settings(), whole), lossy, neverAborted));
       assert.equal(result.streams[0]?.actual?.messages, 1);
       assert.equal(result.streams[0].error?.code, 'restoredDiffers', JSON.stringify(config));
       await deleteStream(server().url, 'BIG');
@@ -97,7 +97,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
   });
 
   it('count only the messages per subject that remain in the archive', async () => {
-    await makeStream({ max_msgs_per_subject: 3 });
+    await createStream({ max_msgs_per_subject: 3 });
     const set = await backUp();
     await deleteStream(server().url, 'BIG');
     const same = await restoreWith(set, {});

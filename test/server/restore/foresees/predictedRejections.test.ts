@@ -13,13 +13,13 @@ import { hasArchiveV2 } from '../../../support/servers/tools';
 import { writeStreamFolder } from '../../../support/streams/streamFolder';
 
 const day = 24 * 3600 * 1e9;
-const consumer = (name: string, more: object = {}) => ({
+const consumer = (name: string, overrides: object = {}) => ({
   name,
-  config: { durable_name: name, ack_policy: 'explicit', deliver_policy: 'all', ...more },
+  config: { durable_name: name, ack_policy: 'explicit', deliver_policy: 'all', ...overrides },
 });
 
 /** Invalid streams, each with the server's error after the upload and the plan's error before it. */
-const refused = {
+const rejected = {
   SHARED: {
     config: { retention: 'workqueue' },
     consumers: [consumer('A', { filter_subject: 'SHARED.>' }), consumer('B', { filter_subject: 'SHARED.1' })],
@@ -81,10 +81,10 @@ eachServerTiered('predicting server rejections', (server, version) => {
   }
 
   it('reports each stream that the server would reject, with the cause', async () => {
-    const request = await write(folder('refused'), refused);
+    const request = await write(folder('refused'), rejected);
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
     const forced = await forceRejectedRestore(request, plan);
-    for (const [name, { serverError, plan: text }] of Object.entries(refused)) {
+    for (const [name, { serverError, plan: text }] of Object.entries(rejected)) {
       const result = forced.find((each) => each.name === name);
       assert.match(result?.error?.message ?? `the server accepted ${name}`, serverError);
       const planned = plan.streams.find((each) => each.name === name);

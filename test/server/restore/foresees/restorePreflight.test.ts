@@ -64,7 +64,7 @@ eachServer('a restore plan @full', (server, version) => {
   ): Promise<void> {
     const before = await withClient(url, async (_, jsm) => await jsm.streams.names().next());
     const { plan, result } = await runRestore({ ...request(more), settings: plainSettings(url) });
-    assertRefused(plan, result, code, text);
+    assertRejected(plan, result, code, text);
     assert.deepEqual(await withClient(url, async (_, jsm) => await jsm.streams.names().next()), before);
   }
 
@@ -123,9 +123,9 @@ eachServer('a restore plan @full', (server, version) => {
 
   it('rejects a max_age that would drop every message, but accepts one that drops none', async () => {
     await assertRestoreRejected(aged(1e8), 'archiveMismatch', /delete all messages .* max_age is 100 ms /);
-    const refused = request(aged(1e8));
-    const { result: planned } = await finishRun(planRestore(refused, new AbortController().signal));
-    await forceRejectedRestore(refused, planned);
+    const rejected = request(aged(1e8));
+    const { result: planned } = await finishRun(planRestore(rejected, new AbortController().signal));
+    await forceRejectedRestore(rejected, planned);
     // With a V2 archive, the messages exist briefly after the server's success reply.
     await eventually(async () => {
       assert.equal(await client(async (_, jsm) => (await jsm.streams.info('ORDERS')).state.messages), 0);
@@ -265,11 +265,11 @@ eachServer('a restore plan @full', (server, version) => {
       const before = await readStream(server().url, 'HOLES');
       const source = backedUp.result.directory ?? '';
       await withNatsServer({ version: target }, async (other) => {
-        const onOther = restoreRequest(plainSettings(other.url), source);
-        const { plan, result } = await runRestore(onOther);
-        if (hasArchiveV2(version)) return assertRefused(plan, result, 'notSupported', /2\.15 or later/);
+        const otherServerRequest = restoreRequest(plainSettings(other.url), source);
+        const { plan, result } = await runRestore(otherServerRequest);
+        if (hasArchiveV2(version)) return assertRejected(plan, result, 'notSupported', /2\.15 or later/);
         if (target.startsWith('2.9.'))
-          return assertRefused(plan, result, 'notSupported', /deletion markers.*2\.10 or later/);
+          return assertRejected(plan, result, 'notSupported', /deletion markers.*2\.10 or later/);
         assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
         assert.deepEqual(result.streams[0].differences, []);
         assert.deepEqual(await readStream(other.url, 'HOLES'), before);
@@ -285,7 +285,7 @@ eachServer('a restore plan @full', (server, version) => {
   });
 });
 
-function assertRefused(plan: RestorePlan, result: RestoreResult, code: string, text: RegExp): void {
+function assertRejected(plan: RestorePlan, result: RestoreResult, code: string, text: RegExp): void {
   assert.equal(plan.streams[0]?.action, 'refused');
   assert.equal(plan.streams[0].error?.code, code);
   assert.match(plan.streams[0].error.message, text);

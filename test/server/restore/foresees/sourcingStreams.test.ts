@@ -17,7 +17,7 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('a restored sourcing stream', (server, version) => {
   const folder = useTempDir();
@@ -182,7 +182,7 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
     const set = await backUp().finally(() => (busy = false));
     await publishing;
     await deleteAll();
-    const { streams } = (await finishRun(planRestore(restoreRequest(settings(), set), never))).result;
+    const { streams } = (await finishRun(planRestore(restoreRequest(settings(), set), neverAborted))).result;
     const summaries = new Map(streams.map(({ name, upload }) => [name, upload?.summary]));
     const end = summaries.get('ORDERS')?.lastSeq ?? 0n;
     const read = [summaries.get('MIRROR')?.lastSeq, summaries.get('ODD')?.sources?.[0]?.seq];
@@ -194,7 +194,7 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
     await assertMessages('ALL', orders(1, 5));
     const set = await backUp('ALL');
     await deleteAll();
-    const { streams } = (await finishRun(planRestore(restoreRequest(settings(), set), never))).result;
+    const { streams } = (await finishRun(planRestore(restoreRequest(settings(), set), neverAborted))).result;
     const warnings = streams[0]?.warnings.join() ?? '';
     if (!hasArchiveV2(version)) return assert.equal(warnings, '');
     assert.match(warnings, /^ALL reads ORDERS, which does not exist yet\. Restore ORDERS before or together with ALL/);

@@ -35,10 +35,10 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
   async function fill(url: string, name: string, size: number, values: Record<string, string> = {}): Promise<void> {
     await withClient(url, async (nc, jsm) => {
       await jsm.streams.add({ name, subjects: [name] });
-      const given = headers();
-      for (const [key, value] of Object.entries(values)) given.set(key, value);
+      const messageHeaders = headers();
+      for (const [key, value] of Object.entries(values)) messageHeaders.set(key, value);
       await nc.jetstream().publish(name, 'first');
-      await nc.jetstream().publish(name, 'x'.repeat(size), { headers: given });
+      await nc.jetstream().publish(name, 'x'.repeat(size), { headers: messageHeaders });
       await nc.jetstream().publish(name, 'last');
     });
   }
@@ -74,10 +74,10 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
       ...restoreRequest(plainSettings(server.url), source, options),
       ...{ toolVersion: '0.0.0', safetyFolder: folder('safe') },
     };
-    const never = new AbortController().signal;
-    const plan = (await finishRun(planRestore(request, never))).result;
+    const neverAborted = new AbortController().signal;
+    const plan = (await finishRun(planRestore(request, neverAborted))).result;
     assert.equal(plan.streams[0]?.action, 'replace');
-    const [stream] = (await finishRun(restore(request, plan, never))).result.streams;
+    const [stream] = (await finishRun(restore(request, plan, neverAborted))).result.streams;
     assert.equal(stream?.replaced?.now, 'asItWas');
     assert.match(stream.error?.message ?? '', /is unchanged, because its safety backup would fail to restore/);
   }
@@ -86,21 +86,21 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     await fill(server.url, 'BIG', 40_000);
     const set = await backUpAndDelete(server.url, 'BIG');
     const limited = { overrides: { config: { max_msg_size: 30_000 } } };
-    const onOwn = restoreRequest(plainSettings(server.url), set);
+    const sameServerRequest = restoreRequest(plainSettings(server.url), set);
     await assertRejected(
-      { ...onOwn, ...limited },
+      { ...sameServerRequest, ...limited },
       /message 2 is .*max_msg_size is 30000/,
       /exceeds maximum message size/,
     );
     await withNatsServer({ version, config: 'max_payload: 30000' }, async (small) => {
-      const onSmall = { ...onOwn, settings: plainSettings(small.url) };
+      const smallServerRequest = { ...sameServerRequest, settings: plainSettings(small.url) };
       await assertRejected(
-        onSmall,
+        smallServerRequest,
         /message 2 is .*accepts at most 30000 bytes \(max_payload\)/,
         /exceeds maximum payload size/,
       );
     });
-    await assertRestored({ ...onOwn, overrides: { config: { max_msg_size: 40_100 } } });
+    await assertRestored({ ...sameServerRequest, overrides: { config: { max_msg_size: 40_100 } } });
   });
 
   it('is reported by backup, verify and plan if its TTL cannot be parsed', async () => {

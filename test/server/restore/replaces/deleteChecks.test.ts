@@ -11,7 +11,7 @@ import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const version = '2.15.2';
 
 describe('a planned deletion of streams @full', () => {
@@ -23,10 +23,10 @@ describe('a planned deletion of streams @full', () => {
         withClient(url, async (_, jsm) => {
           await jsm.streams.add({ name: 'A' });
           const request = { ...deleteRequest(url, 'A', folder()), backUpFirst };
-          const { server } = await withApi(request, never, (api) => planRemoval(api, request));
+          const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
           await jsm.streams.delete('A');
           await jsm.streams.add({ name: 'A' });
-          const [result] = (await finishRun(removeFromStreams({ ...request, server }, never))).result.streams;
+          const [result] = (await finishRun(removeFromStreams({ ...request, server }, neverAborted))).result.streams;
           assert.match(result?.error?.message ?? '', /was recreated at .*, after the plan was created/);
           assert.deepEqual(await jsm.streams.names().next(), ['A']);
         }),
@@ -50,9 +50,9 @@ describe('a planned deletion of streams @full', () => {
         try {
           const settings = { ...link.settings, servers: [new URL(relay.url).host] };
           const request = { ...deleteRequest(relay.url, 'A', folder()), settings, streams: ['A', 'B'] };
-          const { server } = await withApi(request, never, (api) => planRemoval(api, request));
+          const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
           isArmed = true;
-          const { result, messages } = await finishRun(removeFromStreams({ ...request, server }, never));
+          const { result, messages } = await finishRun(removeFromStreams({ ...request, server }, neverAborted));
           assert.deepEqual(
             result.streams.map(({ outcome }) => outcome),
             ['removed', 'removed'],

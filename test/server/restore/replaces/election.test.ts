@@ -15,9 +15,9 @@ import { startNatsServer, type NatsServer } from '../../../support/servers/natsS
 import { natsServerVersions } from '../../../support/servers/tools';
 import { requireNewerServer } from '../../../support/streams/requireNewerServer';
 import { withClient } from '../../../support/streams/sampleStreams';
-import { fullTierUnlessNewest } from '../../../support/tiers';
+import { tierSuffixFor } from '../../../support/tiers';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 const publish = (url: string, from: number, to: number) =>
   withClient(url, async (nc) => {
@@ -74,7 +74,7 @@ describe('replacing a stream that is listed as missing', () => {
       // The cluster may place a stream on the killed server for minutes, which is not the subject of this test.
       keep(await leader.restart());
       const source = (await run()).replaced?.savedIn ?? '';
-      const { result } = await finishRun(verifyBackup({ source, workerFile, parallel: 1 }, never));
+      const { result } = await finishRun(verifyBackup({ source, workerFile, parallel: 1 }, neverAborted));
       assert.equal(result.archives[0]?.messages, 100);
     });
 
@@ -132,14 +132,14 @@ describe('replacing a stream that is listed as missing', () => {
       withClient(url, async (nc) => (await nc.jetstreamManager({ timeout: 2000 })).getAccountInfo()),
     );
     const options = { stream: 'COPY', as: 'COPY', subjects: ['orders'], confirmed: ['COPY', 'ORDERS'] };
-    const promoted = finishRun(promoteInPlace({ settings: plainSettings(url), ...options }, never));
+    const promoted = finishRun(promoteInPlace({ settings: plainSettings(url), ...options }, neverAborted));
     await assert.rejects(promoted, { code: 'confirmationRequired', option: 'assumeLost' });
     keep(await returned.restart());
     assert.equal((await readInfo(url)).state.messages, 100);
   });
 
   for (const version of natsServerVersions.slice(1)) {
-    it(`rejects a stream that nats-server ${version} keeps offline, even if it is assumed lost${fullTierUnlessNewest(version)}`, async () => {
+    it(`rejects a stream that nats-server ${version} keeps offline, even if it is assumed lost${tierSuffixFor(version)}`, async () => {
       const server = keep(await startNatsServer({ version }));
       await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
       await publish(server.url, 1, 2);
@@ -152,8 +152,8 @@ describe('replacing a stream that is listed as missing', () => {
       assert.match(error?.message ?? '', /keeps it offline: .*required API level: 99.*Upgrade the server/);
       assert.ok(existsSync(join(server.storeDirectory, 'jetstream', '$G', 'streams', 'ORDERS', 'msgs', '1.blk')));
 
-      const api = await JetStreamApi.open(await connectForRun(plainSettings(server.url), never));
-      const deleted = deleteLostStream(api, 'ORDERS', never, { isAssumedLost: true }).finally(() =>
+      const api = await JetStreamApi.open(await connectForRun(plainSettings(server.url), neverAborted));
+      const deleted = deleteLostStream(api, 'ORDERS', neverAborted, { isAssumedLost: true }).finally(() =>
         api.connection.close(),
       );
       await assert.rejects(deleted, /keeps it offline: .*required API level: 99/);

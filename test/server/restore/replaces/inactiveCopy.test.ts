@@ -25,9 +25,9 @@ const body = (replicas: number) => (server: () => { url: string }, version: stri
   async function backUp() {
     const settings = plainSettings(server().url);
     const { directory = '' } = (await runBackup(backupRequest(settings, temp('sets')))).result;
-    return async (more: Partial<RestoreRequest>) => {
+    return async (extra: Partial<RestoreRequest>) => {
       const copy = { renameTo: copyName, overrides: { config: { subjects: ['copy.>'] } } };
-      const [result] = (await runRestore(restoreRequest(settings, directory, { ...copy, ...more }))).result.streams;
+      const [result] = (await runRestore(restoreRequest(settings, directory, { ...copy, ...extra }))).result.streams;
       assert.equal(result?.outcome, 'restored', result?.error?.message);
       return result;
     };

@@ -19,7 +19,7 @@ import { eachCluster } from '../../../support/servers/cluster';
 import { startRelay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachCluster('an interrupted replace of a replicated stream @full', (cluster) => {
   const cleanUp = useCleanUp();
@@ -45,8 +45,8 @@ eachCluster('an interrupted replace of a replicated stream @full', (cluster) => 
       ...deleteRequest(url, 'KILLED', temp('safe')),
       ...{ folder: operation.folder, resolution: 'rollBack' as const, confirmed: ['KILLED'] },
     };
-    const plan = (await finishRun(planResolution(request, never))).result;
-    const { result } = await finishRun(resolveOperation(request, plan, never));
+    const plan = (await finishRun(planResolution(request, neverAborted))).result;
+    const { result } = await finishRun(resolveOperation(request, plan, neverAborted));
     assert.ok(result.isResolved, JSON.stringify(result));
     assert.deepEqual(await readPayloads(url, 'KILLED'), ['only on the server']);
   });

@@ -24,7 +24,7 @@ import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachServerTiered('an operation that is killed', (server, version) => {
   const temp = useTempDir();
@@ -34,7 +34,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
   const payloads = () => readPayloads(server().url, 'ORDERS');
   const streamNames = () => withClient(server().url, (_, jsm) => jsm.streams.names().next());
   const operations = async () => (await findOperations(temp('safe'))).operations;
-  const plan = (more = {}) => planReplace(relay.url, 'ORDERS', { source, safetyFolder: temp('safe') }, more);
+  const plan = (extra = {}) => planReplace(relay.url, 'ORDERS', { source, safetyFolder: temp('safe') }, extra);
 
   beforeEach(async () => {
     relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: 4_000_000 });
@@ -56,8 +56,8 @@ eachServerTiered('an operation that is killed', (server, version) => {
       assert.deepEqual(request === 'UPDATE' ? names : await streamNames(), []);
     });
   };
-  const killReplace = async (request: 'UPDATE' | 'DELETE', more = {}) => {
-    const planned = await plan(more);
+  const killReplace = async (request: 'UPDATE' | 'DELETE', extra = {}) => {
+    const planned = await plan(extra);
     await killDuring(planned, after(request));
   };
   const dismiss = async () => dismissOperation((await operations())[0]?.folder ?? '', plainSettings(relay.url));
@@ -65,8 +65,8 @@ eachServerTiered('an operation that is killed', (server, version) => {
     const [operation] = await operations();
     assert.ok(operation);
     const request = { ...deleteRequest(url, 'ORDERS', temp('safe')), folder: operation.folder, resolution, confirmed };
-    const planned = (await finishRun(planResolution(request, never))).result;
-    const { result } = await finishRun(resolveOperation(request, planned, never));
+    const planned = (await finishRun(planResolution(request, neverAborted))).result;
+    const { result } = await finishRun(resolveOperation(request, planned, neverAborted));
     assert.ok(result.isResolved, JSON.stringify(result));
     assert.deepEqual(await operations(), []);
     return planned;

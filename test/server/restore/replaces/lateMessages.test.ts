@@ -18,7 +18,7 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import { startRelay, type Relay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 const config = `
   no_auth_user: all
@@ -53,8 +53,8 @@ function useStream(url: () => string, replicas = 1) {
     /** Publishes while a request is in flight. Resolves to whether the message was acknowledged. */
     publishDuring: (request: string) => during(request, () => publish('late').then(Boolean, () => false)),
     subjects: () => withClient(url(), async (_, jsm) => (await jsm.streams.info(name())).config.subjects),
-    create: async (more: Partial<StreamConfig> = {}) => {
-      const stream = { name: name(), subjects: [`${name()}.*`], num_replicas: replicas, ...more };
+    create: async (overrides: Partial<StreamConfig> = {}) => {
+      const stream = { name: name(), subjects: [`${name()}.*`], num_replicas: replicas, ...overrides };
       await withClient(url(), (_, jsm) => jsm.streams.add(stream));
       if (stream.subjects.length > 0) await publish('first');
     },
@@ -116,7 +116,7 @@ eachServerTiered(
       await stream.create();
       const isAcknowledged = stream.publishDuring('DELETE');
       const request = deleteRequest(stream.relayUrl(), stream.name(), stream.safetyFolder());
-      const [result] = (await finishRun(removeFromStreams(request, never))).result.streams;
+      const [result] = (await finishRun(removeFromStreams(request, neverAborted))).result.streams;
       assert.deepEqual([result?.outcome, result?.warnings], ['removed', undefined]);
       assert.equal(await isAcknowledged, false);
     });

@@ -11,7 +11,7 @@ import { startCluster } from '../../../support/servers/cluster';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { readStream, withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 describe('a stream whose only server is lost', () => {
   const temp = useTempDir();
@@ -55,7 +55,7 @@ describe('a stream whose only server is lost', () => {
           assumeLost: isGraceful ? [] : ['LOST'],
           ...more,
         });
-        return { request, plan: (await finishRun(planRestore(request, never))).result };
+        return { request, plan: (await finishRun(planRestore(request, neverAborted))).result };
       };
       const overrides = { config: { placement: null } };
       const [left, same, { request, plan: accepted }] = await Promise.all([
@@ -66,8 +66,8 @@ describe('a stream whose only server is lost', () => {
       assert.match(left.plan.streams[0]?.error?.message ?? '', /LOST exists, but none of its servers replied/);
       assert.match(same.plan.streams[0]?.error?.message ?? '', /not be deleted for a restore that may fail.*tags n3/);
       assert.match(accepted.streams[0]?.warnings[0] ?? '', /will be deleted without a safety backup/);
-      const places = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
-      const { result } = await finishRun(restore({ ...request, ...places }, accepted, never));
+      const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
+      const { result } = await finishRun(restore({ ...request, ...replaceOptions }, accepted, neverAborted));
       const [stream] = result.streams;
       assert.deepEqual([stream?.outcome, stream?.compared], ['restored', 'equal'], stream?.error?.message);
       assert.deepEqual(stream?.replaced, { now: 'replaced', steps: [{ step: 'delete' }, { step: 'restore' }] });
@@ -79,7 +79,7 @@ describe('a stream whose only server is lost', () => {
 });
 
 async function listed(settings: ConnectionSettings) {
-  const api = await JetStreamApi.open(await connectForRun(settings, never));
+  const api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
   const { streams, offline, missing } = await api.listStreams().finally(() => api.connection.close());
   const names = (infos: readonly StreamInfo[]) => infos.map(({ config }) => config.name);
   return { streams: names(streams), offline: names(offline), missing };

@@ -12,7 +12,7 @@ import { startNatsServer, type NatsServer } from '../../../support/servers/natsS
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const version = natsServerVersions.at(-1) ?? '';
 
 describe('an operation whose context points to a different server than it was planned for', () => {
@@ -67,9 +67,9 @@ describe('an operation whose context points to a different server than it was pl
     for (const backUpFirst of [true, false]) {
       it(`deletes no ${removal.kind} ${backUpFirst ? 'with' : 'without'} a safety backup`, async () => {
         const request = { ...deleteRequest(planned.url, 'ORDERS', folder('unused')), removal, backUpFirst };
-        const { server } = await withApi(request, never, (api) => planRemoval(api, request));
+        const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
         const moved = { ...request, server, settings: plainSettings(other.url) };
-        const [result] = (await finishRun(removeFromStreams(moved, never))).result.streams;
+        const [result] = (await finishRun(removeFromStreams(moved, neverAborted))).result.streams;
         assert.equal(result?.error?.code, 'changedMeanwhile');
         assert.deepEqual(await readOther(), untouched);
       });
@@ -82,10 +82,13 @@ describe('an operation whose context points to a different server than it was pl
     }
     untouched = await readOther();
     const mirror = { settings: plainSettings(planned.url), stream: 'MIRROR' };
-    const { server } = (await finishRun(inspectMirror(mirror, never))).result;
+    const { server } = (await finishRun(inspectMirror(mirror, neverAborted))).result;
     assert.ok(server);
     const options = { as: 'MIRROR', subjects: ['gone'], confirmed: ['MIRROR'] };
-    const promotion = promoteInPlace({ ...mirror, ...options, server, settings: plainSettings(other.url) }, never);
+    const promotion = promoteInPlace(
+      { ...mirror, ...options, server, settings: plainSettings(other.url) },
+      neverAborted,
+    );
     await assert.rejects(finishRun(promotion), { code: 'changedMeanwhile' });
     assert.deepEqual(await readOther(), untouched);
   });

@@ -13,16 +13,16 @@ import {
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { deleteStream, createSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
-import { fullTierUnlessNewest } from '../../../support/tiers';
+import { tierSuffixFor } from '../../../support/tiers';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 for (const version of natsServerVersions) {
-  describe(`a restore under a new name on nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
+  describe(`a restore under a new name on nats-server ${version}${tierSuffixFor(version)}`, () => {
     const temp = useSuiteTempDir();
     let server: NatsServer;
     let source: string;
-    const request = (more: Partial<RestoreRequest>) => restoreRequest(plainSettings(server.url), source, more);
+    const request = (extra: Partial<RestoreRequest>) => restoreRequest(plainSettings(server.url), source, extra);
 
     before(async () => {
       server = await startNatsServer({ version, storeDirectory: temp('store') });
@@ -39,11 +39,11 @@ for (const version of natsServerVersions) {
     });
     after(() => server.stop());
 
-    const restoreAs = async (name: string, copy: string, more: Partial<RestoreRequest> = {}) => {
+    const restoreAs = async (name: string, copy: string, extra: Partial<RestoreRequest> = {}) => {
       const original = await readStream(server.url, name);
       assert.ok(original.messages.length > 0);
-      if (more.overrides === undefined) await deleteStream(server.url, name);
-      const { result } = await runRestore(request({ streams: [name], renameTo: copy, ...more }));
+      if (extra.overrides === undefined) await deleteStream(server.url, name);
+      const { result } = await runRestore(request({ streams: [name], renameTo: copy, ...extra }));
       const [stream] = result.streams;
       assert.equal(stream?.error?.message, undefined);
       assert.deepEqual([stream?.name, stream?.restoredAs, stream?.outcome], [name, copy, 'restored']);
@@ -57,7 +57,7 @@ for (const version of natsServerVersions) {
     };
 
     it('is rejected by the plan for overlapping subjects if it keeps the original subjects', async () => {
-      const { result } = await finishRun(planRestore(request({ streams: ['ORDERS'], renameTo: 'TWIN' }), never));
+      const { result } = await finishRun(planRestore(request({ streams: ['ORDERS'], renameTo: 'TWIN' }), neverAborted));
       const [planned] = result.streams;
       assert.deepEqual([planned?.name, planned?.renamedFrom, planned?.action], ['TWIN', 'ORDERS', 'refused']);
       assert.match(planned?.error?.message ?? '', /Stream TWIN uses subject .* overlaps .* of stream ORDERS/);

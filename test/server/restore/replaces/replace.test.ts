@@ -23,7 +23,7 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import type { NatsServer } from '../../../support/servers/natsServer';
 import { deleteStream, createSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** Server configuration in which a client without credentials has all permissions. */
 const config = `
@@ -55,9 +55,9 @@ const body = (server: () => NatsServer) => {
   };
   const replace = async (
     source: string,
-    more: Partial<ReplaceRequest> = {},
+    overrides: Partial<ReplaceRequest> = {},
     before: () => void | Promise<void> = () => undefined,
-    signal = never,
+    signal = neverAborted,
   ): Promise<{ warnings: string[]; target: string; result: StreamRestoreResult }> => {
     const options = {
       existing: 'replace' as const,
@@ -65,8 +65,8 @@ const body = (server: () => NatsServer) => {
       toolVersion: '0.0.0',
       safetyFolder: temp('safe'),
     };
-    const request = { ...restoreRequest(settings(), source), ...options, ...more };
-    const plan = (await finishRun(planRestore(request, never))).result;
+    const request = { ...restoreRequest(settings(), source), ...options, ...overrides };
+    const plan = (await finishRun(planRestore(request, neverAborted))).result;
     await before();
     const { result } = await finishRun(restore(request, plan, signal));
     const [stream] = result.streams;
@@ -130,9 +130,9 @@ const body = (server: () => NatsServer) => {
         () => jsm.streams.update('CHANGING', { max_msgs: 1000 }),
         () => jsm.consumers.add('CHANGING', { durable_name: 'LATE', ack_policy: AckPolicy.Explicit }),
       ];
-      const read = () => withApi(request, never, (api) => readFingerprint(api, 'CHANGING'));
+      const read = () => withApi(request, neverAborted, (api) => readFingerprint(api, 'CHANGING'));
       const remove = (before: StreamFingerprint) =>
-        deleteUnchanged(request, before, new IntakePause(before.info.config), () => undefined, never);
+        deleteUnchanged(request, before, new IntakePause(before.info.config), () => undefined, neverAborted);
       for (const change of changes) {
         const before = await read();
         await change();

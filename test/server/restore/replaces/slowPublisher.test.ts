@@ -20,7 +20,7 @@ import { startRelay } from '../../../support/servers/relay';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const replaces = Number(process.env['JETSTREAM_TEST_REPLACES'] ?? 12);
 const publishIntervalMs = 2500;
 const oneWayDelayMs = 40;
@@ -76,7 +76,7 @@ describe('replaces under a slow publisher @full', () => {
       await publisher.publish();
       let retries = 0;
       link.once('delete', () => publisher.resume(0));
-      const { streams } = await forwardRunEvents(restore(request, plan, never), (event) => {
+      const { streams } = await forwardRunEvents(restore(request, plan, neverAborted), (event) => {
         if (event.kind === 'progress' && event.progress.phase === 'verify' && retries < maxRetries) publisher.resume();
         if (event.kind !== 'message') return;
         const isRetry = event.text.includes('changed during its safety backup');
@@ -91,7 +91,9 @@ describe('replaces under a slow publisher @full', () => {
     assert.equal(outcome, 'restored', error?.message);
     const kept = new Set(await readPayloads(url, 'SLOW'));
     if (replaced?.savedIn !== undefined) {
-      const page = await finishRun(backups.read({ source: replaced.savedIn, stream: 'SLOW' }, { limit: 100 }, never));
+      const page = await finishRun(
+        backups.read({ source: replaced.savedIn, stream: 'SLOW' }, { limit: 100 }, neverAborted),
+      );
       for (const { body } of page.result.page.messages) kept.add(Buffer.from(body).toString());
     }
     const acknowledged = sent.filter((payload) => payload !== undefined);

@@ -12,7 +12,7 @@ import { eachCluster } from '../../../support/servers/cluster';
 import { startRelay, type Relay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachCluster('a delete without a reply @full', (cluster) => {
   const cleanUp = useCleanUp();
@@ -30,7 +30,8 @@ eachCluster('a delete without a reply @full', (cluster) => {
     config: { subjects?: string[]; mirror?: { name: string } },
   ) {
     await withClient(cluster().url, (_, jsm) => jsm.streams.add({ name, ...config }));
-    const [result] = (await finishRun(removeFromStreams(deleteRequest(url, name, temp('safe')), never))).result.streams;
+    const [result] = (await finishRun(removeFromStreams(deleteRequest(url, name, temp('safe')), neverAborted))).result
+      .streams;
     assert.deepEqual([result?.outcome, result?.unfinished], ['unknown', true], result?.error?.message);
     assert.ok(result?.savedIn);
     const { operations } = await findOperations(temp('safe'));

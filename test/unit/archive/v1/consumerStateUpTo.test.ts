@@ -11,9 +11,9 @@ const pending = [2, ...time, 5, 3, ...varint(5), ...uvarint(130), ...uvarint(90)
 
 /** Truncates a state, and checks that the result parses back to the same position. */
 function cut(bytes: number[], lastSeq: bigint) {
-  const whole = Uint8Array.from(bytes);
-  const result = consumerStateUpTo(whole, readConsumerState(whole), lastSeq);
-  assert.ok(result.bytes.length <= whole.length, 'the state fits in its original file');
+  const intact = Uint8Array.from(bytes);
+  const result = consumerStateUpTo(intact, readConsumerState(intact), lastSeq);
+  assert.ok(result.bytes.length <= intact.length, 'the state fits in its original file');
   assert.deepEqual(readConsumerState(result.bytes), result.position);
   return result.position;
 }

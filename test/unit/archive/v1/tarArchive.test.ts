@@ -206,8 +206,8 @@ describe('tarArchive', () => {
     assert.deepEqual(await readCounts([]), { messages: 0, bytes: 0, firstSeq: 0n, lastSeq: 0n, exact: true });
     const purged = await readCounts(await blocks([{ seq: 50, kind: 'tombstone' }]));
     assert.deepEqual(purged, { messages: 0, bytes: 0, firstSeq: 51n, lastSeq: 50n, exact: true });
-    const begun = await readCounts(await blocks([]), { first_seq: 1000 });
-    assert.deepEqual(begun, { messages: 0, bytes: 0, firstSeq: 1000n, lastSeq: 999n, exact: true });
+    const withFirstSeq = await readCounts(await blocks([]), { first_seq: 1000 });
+    assert.deepEqual(withFirstSeq, { messages: 0, bytes: 0, firstSeq: 1000n, lastSeq: 999n, exact: true });
   });
 
   it('reads the block indexes of server 2.9, which are its only record of deletes', async () => {

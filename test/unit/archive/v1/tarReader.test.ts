@@ -28,7 +28,7 @@ const files: TestFile[] = [
   { path: 'obs/bücher-日本/o.dat', content: 'x'.repeat(512) },
   { path: `obs/${'n'.repeat(255)}/meta.inf`, content: 'y'.repeat(1300) },
 ];
-const whole = tar(files);
+const intact = tar(files);
 const expected = files.map(({ path, content }) => [path, content]);
 
 function headerOf(type: 'Directory' | 'SymbolicLink' | 'GlobalExtendedHeader' | 'NextFileHasLongPath'): Buffer {
@@ -44,7 +44,7 @@ function headerOf(type: 'Directory' | 'SymbolicLink' | 'GlobalExtendedHeader' | 
 }
 
 function changed(offset: number, value: number | string): Buffer {
-  const copy = Buffer.from(whole);
+  const copy = Buffer.from(intact);
   if (typeof value === 'string') copy.write(value, offset, 'latin1');
   else copy[offset] = value;
   return copy;
@@ -55,7 +55,8 @@ const truncated = { code: 'archiveTruncated' };
 
 describe('tarReader', () => {
   it('reads files in slices of any size', () => {
-    for (const slice of [1, 7, 511, 512, 513, 1024, 5000, whole.length]) assert.deepEqual(read(whole, slice), expected);
+    for (const slice of [1, 7, 511, 512, 513, 1024, 5000, intact.length])
+      assert.deepEqual(read(intact, slice), expected);
   });
 
   it('reads a file without an extended header', () => {
@@ -71,10 +72,10 @@ describe('tarReader', () => {
   });
 
   it('rejects trailing bytes in the same slice or a later one', () => {
-    for (const slice of [512, whole.length, whole.length + 512]) {
-      assert.throws(() => read(Buffer.concat([whole, Buffer.alloc(1)]), slice), damaged);
-      assert.throws(() => read(Buffer.concat([whole, tarEnd]), slice), damaged);
-      assert.throws(() => read(Buffer.concat([whole, whole]), slice), damaged);
+    for (const slice of [512, intact.length, intact.length + 512]) {
+      assert.throws(() => read(Buffer.concat([intact, Buffer.alloc(1)]), slice), damaged);
+      assert.throws(() => read(Buffer.concat([intact, tarEnd]), slice), damaged);
+      assert.throws(() => read(Buffer.concat([intact, intact]), slice), damaged);
     }
   });
 
@@ -84,7 +85,7 @@ describe('tarReader', () => {
   });
 
   it('rejects an end marker between the two headers of a file', () => {
-    assert.throws(() => read(Buffer.concat([whole.subarray(0, 1024), tarEnd])), damaged);
+    assert.throws(() => read(Buffer.concat([intact.subarray(0, 1024), tarEnd])), damaged);
   });
 
   it('detects every flipped header bit except in the formatting of the checksum', () => {
@@ -114,11 +115,11 @@ describe('tarReader', () => {
 
   it('rejects extended headers with incorrect record lengths', () => {
     const start = 512;
-    assert.equal(whole.toString('latin1', start, start + 9), '27 mtime=');
+    assert.equal(intact.toString('latin1', start, start + 9), '27 mtime=');
     for (const length of ['26', '28', '99', '00', '+7', '1e']) {
       assert.throws(() => read(changed(start, length)), damaged, length);
     }
-    assert.throws(() => read(Buffer.concat([whole.subarray(0, 1024), whole])), damaged, 'two in a row');
+    assert.throws(() => read(Buffer.concat([intact.subarray(0, 1024), intact])), damaged, 'two in a row');
   });
 
   it('rejects an extended header that exceeds the size limit', () => {

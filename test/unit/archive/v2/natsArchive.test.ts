@@ -80,12 +80,12 @@ describe('natsArchive', () => {
       message(6),
       message(8),
     ]);
-    const whole = s2(plain);
+    const intact = s2(plain);
     for (let size = 0; size < plain.length; size++) {
       assert.equal(await failureOf(s2(plain.subarray(0, size))), 'archiveTruncated', `${size} plain bytes`);
     }
-    for (let size = 0; size < whole.length; size++) {
-      assert.equal(await failureOf(whole.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
+    for (let size = 0; size < intact.length; size++) {
+      assert.equal(await failureOf(intact.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
     }
   });
 

@@ -12,7 +12,7 @@ describe('the files of 4,000 consumers of one stream', () => {
   const temp = useTempDir();
   const names = Array.from({ length: 4000 }, (_, index) => `Consumer_${index}`);
   const consumer = (name: string) => ({ durable_name: name, ack_policy: 'explicit', metadata: { owner: name } });
-  const files = (of = names) => new ConfigurationFiles(['S']).of({ name: 'S' }, of.map(consumer));
+  const files = (consumerNames = names) => new ConfigurationFiles(['S']).of({ name: 'S' }, consumerNames.map(consumer));
 
   it('are generated without blocking the event loop', async () => {
     const generated = await assertNonBlocking('generating the files', async () => {
@@ -32,8 +32,8 @@ describe('the files of 4,000 consumers of one stream', () => {
     for (const { name, text } of files()) writeFileSync(join(temp('config'), name), text);
     const half = names.length / 2;
     const live = { streams: new Set(['S']), consumers: new Map([['S', new Set(names.slice(0, half))]]) };
-    const gone = await assertNonBlocking('looking', () => findOrphanedConfigurations(temp('config'), live));
-    assert.equal(gone.length, half);
+    const orphaned = await assertNonBlocking('looking', () => findOrphanedConfigurations(temp('config'), live));
+    assert.equal(orphaned.length, half);
   });
 
   it('are read without blocking the event loop', async () => {

@@ -33,7 +33,7 @@ describe('detecting changes to a set without reading its archives', () => {
   it('finds no changes in a new set, and reuses the result while file names and times are unchanged', async () => {
     const set = await createTestSet();
     const first = await changesOfSet(set);
-    assert.deepEqual([first.problems, first.added, [...first.unproved]], [[], [], []]);
+    assert.deepEqual([first.problems, first.added, [...first.unverified]], [[], [], []]);
     assert.equal(await changesOfSet(set, first), first);
     writeFileSync(join(set, '.DS_Store'), '');
     const second = await changesOfSet(set, first);
@@ -63,16 +63,16 @@ describe('detecting changes to a set without reading its archives', () => {
 
   it('reports a large archive as unverified if it was modified after the backup', async () => {
     const set = await newSet(temp(), ['A']);
-    const folder = await set.makeStreamFolder('A');
+    const folder = await set.createStreamFolder('A');
     set.addDataFile('A', writeBackupJson(folder, { config: { name: 'A' }, state: {} }));
     const file = openArchiveFile(folder);
     file.write(Buffer.alloc(1024 * 1024 + 1));
     set.addDataFile('A', await file.finish('v1'));
     await set.writeConfiguration('A', { name: 'A' }, []);
     const path = await set.finish(content(['A']));
-    assert.deepEqual([...(await changesOfSet(path)).unproved], []);
+    assert.deepEqual([...(await changesOfSet(path)).unverified], []);
     flipBit(join(path, archive));
-    const { problems, unproved } = await changesOfSet(path);
+    const { problems, unverified: unproved } = await changesOfSet(path);
     assert.deepEqual(problems, []);
     assert.deepEqual([...unproved.keys()], [join(path, archive)]);
   });

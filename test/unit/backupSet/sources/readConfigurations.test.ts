@@ -16,7 +16,7 @@ describe('readConfigurations', () => {
     writeFileSync(temp(path), typeof text === 'string' || Buffer.isBuffer(text) ? text : JSON.stringify(text));
   }
 
-  const stream = (name: string, more: object = {}) => ({ name, subjects: [`${name}.>`], ...more });
+  const stream = (name: string, overrides: object = {}) => ({ name, subjects: [`${name}.>`], ...overrides });
   const consumer = (name: string) => ({ durable_name: name, ack_policy: 'explicit' });
 
   function envelope(type: string, inner: object): object {

@@ -156,14 +156,14 @@ describe('createSet', () => {
   it('has no data folder when no stream has data', async () => {
     const set = await newSet(temp('backups'), ['A']);
     await set.writeConfiguration('A', { name: 'A' }, []);
-    await set.makeStreamFolder('A');
+    await set.createStreamFolder('A');
     const path = await set.finish(content(['A'], { A: 'configurationOnly' }));
     assert.deepEqual(readdirSync(path).sort(), ['.gitignore', 'config', 'manifest.json']);
   });
 
   it('rejects a stream marked as backed up if its files were not added', async () => {
     const set = await newSet(temp('backups'), ['A']);
-    await set.makeStreamFolder('A');
+    await set.createStreamFolder('A');
     await assert.rejects(set.finish(content(['A'])), { code: 'internal' });
     assert.ok(!existsSync(final()));
     await set.discard();

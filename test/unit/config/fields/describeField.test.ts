@@ -25,7 +25,7 @@ describe('formatDuration', () => {
   }
 });
 
-const meanings: ['stream' | 'consumer', path: string[], value: bigint, text: string | undefined][] = [
+const cases: ['stream' | 'consumer', path: string[], value: bigint, text: string | undefined][] = [
   ['stream', ['max_age'], 86_400_000_000_000n, '24 h'],
   ['stream', ['max_age'], 0n, 'unlimited'],
   ['stream', ['max_bytes'], 1_073_741_824n, '1.0 GiB (1,073,741,824 bytes)'],
@@ -45,7 +45,7 @@ const meanings: ['stream' | 'consumer', path: string[], value: bigint, text: str
 ];
 
 describe('describeField', () => {
-  for (const [kind, path, value, text] of meanings) {
+  for (const [kind, path, value, text] of cases) {
     it(`returns ${text ?? 'nothing'} for ${path.join('.')} = ${value} in a ${kind}`, () => {
       assert.equal(describeField(kind, path, value), text);
     });

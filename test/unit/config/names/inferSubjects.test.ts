@@ -23,7 +23,7 @@ describe('inferSubjects', () => {
 
   it('handles 100,000 subjects without blocking the event loop', async () => {
     const subjects = Array.from({ length: 100_000 }, (_, id) => `orders.${id}`);
-    const likely = await assertNonBlocking('the search for subjects', () => inferSubjects(subjects, () => false));
-    assert.deepEqual(likely, ['orders.>']);
+    const inferred = await assertNonBlocking('the search for subjects', () => inferSubjects(subjects, () => false));
+    assert.deepEqual(inferred, ['orders.>']);
   });
 });

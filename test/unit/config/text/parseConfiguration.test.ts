@@ -64,8 +64,8 @@ describe('parseConfiguration', () => {
     const fields = '"name":"A","mirror":null,"sources":[{"name":"B","external":null}],"placement":{"tags":null}';
     const { config } = parseConfiguration(`{${fields},"metadata":{"owner":null}}`, file);
     // The server stores a null metadata value as an empty string.
-    const given = { name: 'A', sources: [{ name: 'B' }], placement: {}, metadata: { owner: null } };
-    assert.deepEqual(config, given);
+    const input = { name: 'A', sources: [{ name: 'B' }], placement: {}, metadata: { owner: null } };
+    assert.deepEqual(config, input);
     const consumer = parseConfiguration('{"durable_name":"C","name":null,"backoff":null}', file);
     assert.deepEqual(consumer.config, { durable_name: 'C' });
     const inBackup = parseConfiguration(`{"config":{${fields}},"state":{}}`, file);

@@ -10,13 +10,13 @@ import {
 import type { RuleContext } from '../../../../src/engine/config/verdict/server/ruleContext';
 import type { StreamConfig } from '../../../../src/engine/model';
 
-const on = (version: string, more: Partial<RuleContext> = {}): RuleContext => ({
+const on = (version: string, overrides: Partial<RuleContext> = {}): RuleContext => ({
   version,
   clustered: false,
   streams: new AccountStreams(),
-  ...more,
+  ...overrides,
 });
-const stream = (more: object = {}): StreamConfig => ({ name: 'S', subjects: ['s.>'], ...more });
+const stream = (overrides: object = {}): StreamConfig => ({ name: 'S', subjects: ['s.>'], ...overrides });
 
 /** Maps each changed field to its validation result. */
 const verdicts = (changes: { field: string; verdict: string }[]) =>

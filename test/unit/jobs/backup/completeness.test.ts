@@ -92,11 +92,11 @@ describe('consumersBehind', () => {
       redelivered: 0,
     },
   });
-  const of = (saved: ReturnType<typeof consumerAt>[], before: ReturnType<typeof consumerAt>[]) =>
+  const compare = (saved: ReturnType<typeof consumerAt>[], before: ReturnType<typeof consumerAt>[]) =>
     describeLaggingConsumers('S', { consumers: saved }, before);
 
   it('reports a consumer whose deliveries are missing from the archive', () => {
-    const [text, ...others] = of(
+    const [text, ...others] = compare(
       [consumerAt('A', 20), consumerAt('B', 7)],
       [consumerAt('A', 30, 20), consumerAt('B', 7)],
     );
@@ -105,6 +105,9 @@ describe('consumersBehind', () => {
   });
 
   it('accepts consumers that advanced, were created, or were deleted during the backup', () => {
-    assert.deepEqual(of([consumerAt('A', 31), consumerAt('NEW', 0)], [consumerAt('A', 30), consumerAt('GONE', 9)]), []);
+    assert.deepEqual(
+      compare([consumerAt('A', 31), consumerAt('NEW', 0)], [consumerAt('A', 30), consumerAt('GONE', 9)]),
+      [],
+    );
   });
 });

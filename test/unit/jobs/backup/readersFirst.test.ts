@@ -52,7 +52,7 @@ describe('readersFirst', () => {
       (config) => config,
       async ({ name }) => {
         if (name === 'BAD') throw new Error('bad');
-        for (let turn = 0; turn < 5; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+        for (let tick = 0; tick < 5; tick += 1) await new Promise((resolve) => setImmediate(resolve));
         ended.push(name);
       },
     );

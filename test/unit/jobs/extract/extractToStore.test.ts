@@ -13,7 +13,7 @@ import { finishRun, workerFile } from '../../../support/engine/engineRun';
 import { writeStreamFolder, type SyntheticBackup } from '../../../support/streams/streamFolder';
 import { s2, streamMeta, tar } from '../../archive/makeArchive';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 describe('extractToStore', () => {
   const temp = useTempDir();
@@ -22,13 +22,16 @@ describe('extractToStore', () => {
 
   beforeEach(() => mkdirSync(temp('store', 'jetstream'), { recursive: true }));
 
-  async function extract(more: Partial<ExtractToStoreRequest> = {}, signal = never): Promise<ExtractedStream[]> {
-    const place = { storeDirectory: temp('store'), account: '$G', confirm: 'stopped' };
-    return (await finishRun(extractToStore({ source: temp('S'), ...place, ...common, ...more }, signal))).result
-      .streams;
+  async function extract(
+    overrides: Partial<ExtractToStoreRequest> = {},
+    signal = neverAborted,
+  ): Promise<ExtractedStream[]> {
+    const destination = { storeDirectory: temp('store'), account: '$G', confirm: 'stopped' };
+    return (await finishRun(extractToStore({ source: temp('S'), ...destination, ...common, ...overrides }, signal)))
+      .result.streams;
   }
 
-  const make = (backup: Partial<SyntheticBackup> = {}, folder = 'S') =>
+  const create = (backup: Partial<SyntheticBackup> = {}, folder = 'S') =>
     writeStreamFolder(temp(folder), {
       format: 'v1',
       config: { name: folder, subjects: ['s'] },
@@ -39,27 +42,27 @@ describe('extractToStore', () => {
   async function assertRejected(
     code: ErrorCode,
     text: RegExp,
-    more: Partial<ExtractToStoreRequest> = {},
+    overrides: Partial<ExtractToStoreRequest> = {},
   ): Promise<void> {
-    const [stream] = await extract(more);
+    const [stream] = await extract(overrides);
     assert.equal(stream?.error?.code, code, stream?.error?.message);
     assert.match(stream.error.message, text);
     assert.deepEqual(readdirSync(temp('store', 'jetstream')), []);
   }
 
   it('rejects a V2 archive and explains how to restore it instead', async () => {
-    await make({ format: 'v2' });
+    await create({ format: 'v2' });
     const advice =
       /a format that servers cannot load from a data directory\. Start nats-server 2\.15 or later and restore/;
     await assertRejected('notSupported', advice);
     const target = temp('files');
-    const { result } = await finishRun(exportTgz({ source: temp('S'), target, ...common }, never));
+    const { result } = await finishRun(exportTgz({ source: temp('S'), target, ...common }, neverAborted));
     assert.match(result.streams[0]?.error?.message ?? '', advice);
     assert.deepEqual([result.files, readdirSync(target)], [[], []]);
   });
 
   it('writes nothing from an archive with paths that escape the target folder', async () => {
-    await make();
+    await create();
     for (const path of ['../../../../evil', '/evil', 'obs/../../../evil/o.dat']) {
       const files = [...(await streamMeta('S', { subjects: ['s'] })), { path, content: 'evil' }];
       writeFileSync(temp('S', 'stream.tar.s2'), s2(tar(files)));
@@ -73,13 +76,13 @@ describe('extractToStore', () => {
   });
 
   it('rejects a stream that the server would skip or empty at startup', async () => {
-    await make({ config: { name: 'S', subjects: ['s'], max_age: 3600e9 }, times: [Date.now() - 7200e3] });
+    await create({ config: { name: 'S', subjects: ['s'], max_age: 3600e9 }, times: [Date.now() - 7200e3] });
     await assertRejected('archiveMismatch', /would delete all messages immediately, because max_age is 1 h/);
-    await make({ config: { name: 'A/B', subjects: ['s'] } });
+    await create({ config: { name: 'A/B', subjects: ['s'] } });
     await assertRejected('notSupported', /its name contains a slash/);
-    await make();
+    await create();
     assert.equal((await extract())[0]?.outcome, 'extracted');
-    await make({ config: { name: 'T', subjects: ['*'] } }, 'T');
+    await create({ config: { name: 'T', subjects: ['*'] } }, 'T');
     const [other] = await extract({ source: temp('T') });
     assert.match(other?.error?.message ?? '', /uses subject \*, which overlaps s of stream S/);
     const [changed] = await extract({ source: temp('T'), config: { subjects: ['t'] } });
@@ -90,15 +93,15 @@ describe('extractToStore', () => {
   it('uses the server version detected from the data directory, unless one is specified', async () => {
     mkdirSync(temp('store', 'jetstream', '$G', 'streams', 'OLD', 'msgs'), { recursive: true });
     writeFileSync(temp('store', 'jetstream', '$G', 'streams', 'OLD', 'msgs', '1.idx'), '');
-    await make({ config: { name: 'S', subjects: ['s'], allow_msg_ttl: true } });
+    await create({ config: { name: 'S', subjects: ['s'], allow_msg_ttl: true } });
     const warning = /nats-server 2\.9\.0 does not support were removed: allow_msg_ttl/;
     assert.match((await extract())[0]?.warnings.join() ?? '', warning);
-    await make({ config: { name: 'T', subjects: ['t'], allow_msg_ttl: true } }, 'T');
+    await create({ config: { name: 'T', subjects: ['t'], allow_msg_ttl: true } }, 'T');
     assert.deepEqual((await extract({ source: temp('T'), serverVersion: '2.14.9' }))[0]?.warnings, []);
   });
 
   it('leaves nothing behind when it is canceled', async () => {
-    await make();
+    await create();
     const stopped = new AbortController();
     stopped.abort();
     assert.equal((await extract({}, stopped.signal))[0]?.outcome, 'cancelled');
@@ -107,7 +110,7 @@ describe('extractToStore', () => {
 
   it('fails if another process has a file open in the data directory', async function () {
     if (process.platform !== 'linux') this.skip();
-    await make();
+    await create();
     const file = openSync(temp('store', 'jetstream', 'x'), 'w');
     // Files opened by this process are ignored, because they belong to other streams that it is extracting.
     assert.deepEqual((await findFolderUsers(temp('store', 'jetstream'))).openBy, []);

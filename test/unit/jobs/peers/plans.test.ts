@@ -6,14 +6,14 @@ import { assessStreams } from '../../../../src/engine/jobs/recovery/verdict';
 import type { RecoveryPicture, RecoveryReport, SeenStream } from '../../../../src/engine/results/recoveryResults';
 import { picture, stream } from '../recovery/pictures';
 
-const reportOf = async (around: RecoveryPicture, ...streams: SeenStream[]): Promise<RecoveryReport> => ({
-  ...around,
-  streams: await assessStreams(streams, around),
+const reportOf = async (topology: RecoveryPicture, ...streams: SeenStream[]): Promise<RecoveryReport> => ({
+  ...topology,
+  streams: await assessStreams(streams, topology),
 });
 
 describe('planStreamRemoval', () => {
-  const plan = async (seen: SeenStream, around: RecoveryPicture, more: { force?: boolean } = {}) => {
-    const [planned] = planStreamRemoval(await reportOf(around, seen), { streams: ['S'], peer: 'n3', ...more });
+  const plan = async (seen: SeenStream, topology: RecoveryPicture, more: { force?: boolean } = {}) => {
+    const [planned] = planStreamRemoval(await reportOf(topology, seen), { streams: ['S'], peer: 'n3', ...more });
     assert.ok(planned);
     return planned.error?.message ?? (planned.cautions.join(' ') || 'yes');
   };
@@ -37,9 +37,9 @@ describe('planStreamRemoval', () => {
     const [online, gone] = [stream('n1 n2 n3'), stream('n1 n2 n3-')];
     assert.match(await plan(online, picture('n1 n2 n3 n4')), /the peer is online. Use the option "force"/);
     assert.equal(await plan(online, picture('n1 n2 n3 n4'), { force: true }), 'yes');
-    const unsure = picture('n1 n2 n3-', { allServers: false });
-    assert.equal(await plan(gone, unsure), 'yes');
-    const old = { ...unsure, serverVersion: '2.14.9' };
+    const partialView = picture('n1 n2 n3-', { allServers: false });
+    assert.equal(await plan(gone, partialView), 'yes');
+    const old = { ...partialView, serverVersion: '2.14.9' };
     assert.match(
       await plan(gone, old),
       /unknown whether .*If none is available, the stream loses this replica permanently/,
@@ -59,9 +59,9 @@ describe('planStreamRemoval', () => {
 describe('buildRemovalPlan', () => {
   const plan = (report: RecoveryReport, accounts: string[] = [], others: RecoveryReport[] = []) =>
     buildRemovalPlan(report, others, { peer: 'n3', accounts, serverIds: [] });
-  const refusal = async (around: RecoveryPicture) => {
+  const rejection = async (topology: RecoveryPicture) => {
     try {
-      plan(await reportOf(around));
+      plan(await reportOf(topology));
     } catch (error) {
       assert.ok(isBackupError(error));
       return `${error.code} ${error.message}`;
@@ -70,11 +70,11 @@ describe('buildRemovalPlan', () => {
   };
 
   it('lists the streams at risk in every visible account', async () => {
-    const around = { ...picture('n1 n2 n3-'), account: 'APP' };
+    const topology = { ...picture('n1 n2 n3-'), account: 'APP' };
     const named = (name: string, peers: string) => ({ ...stream(peers), name });
-    const report = await reportOf(around, named('ONE', 'n3-'), named('PAIR', 'n1 n3-'), named('THREE', 'n1 n2 n3-'));
+    const report = await reportOf(topology, named('ONE', 'n3-'), named('PAIR', 'n1 n3-'), named('THREE', 'n1 n2 n3-'));
     const lost: SeenStream = { ...named('LOST', ''), replicas: 1 };
-    const billing = await reportOf({ ...around, context: 'billing', account: 'BILLING' }, lost);
+    const billing = await reportOf({ ...topology, context: 'billing', account: 'BILLING' }, lost);
     const planned = plan(report, ['APP', 'BILLING', 'SHOP'], [billing]);
     assert.deepEqual(
       planned.atStake.map(({ context, name, loses }) => `${context} ${name} ${loses}`),
@@ -101,9 +101,9 @@ describe('buildRemovalPlan', () => {
   it('lists a stream once, with its newest backup, if two contexts belong to its account', async () => {
     const backup = { messages: 1, firstSeq: '1', lastSeq: '1', replicas: 1, takenAt: '2025-01-01T00:00:00Z' };
     const saved = { ...stream('n3-'), lastVerifiedBackup: { ...backup, directory: '/second' } };
-    const around = { ...picture('n1 n2 n3-'), account: 'APP' };
-    const second = await reportOf({ ...around, context: 'second' }, saved);
-    const { atStake } = plan(await reportOf(around, stream('n3-')), ['APP'], [second]);
+    const topology = { ...picture('n1 n2 n3-'), account: 'APP' };
+    const second = await reportOf({ ...topology, context: 'second' }, saved);
+    const { atStake } = plan(await reportOf(topology, stream('n3-')), ['APP'], [second]);
     assert.deepEqual(
       atStake.map(({ context, lastVerifiedBackup }) => [context, lastVerifiedBackup?.directory]),
       [['test', '/second']],
@@ -115,20 +115,20 @@ describe('buildRemovalPlan', () => {
     const meta = gone.quorumOfMeta;
     assert.ok(meta);
     assert.match(
-      await refusal({ ...gone, quorumOfMeta: { ...meta, others: ['cluster EDGE'] } }),
+      await rejection({ ...gone, quorumOfMeta: { ...meta, others: ['cluster EDGE'] } }),
       /also reaches cluster EDGE/,
     );
-    assert.match(await refusal({ ...gone, quorumOfMeta: { ...meta, held: false } }), /lost its quorum.*rescue/);
+    assert.match(await rejection({ ...gone, quorumOfMeta: { ...meta, held: false } }), /lost its quorum.*rescue/);
     assert.match(
-      await refusal({ ...gone, quorumOfMeta: { held: true } }),
+      await rejection({ ...gone, quorumOfMeta: { held: true } }),
       /^invalidOption Only a user of the system account/,
     );
-    assert.match(await refusal(picture('n1 n2 n3')), /n3 is online, and would lose all its data/);
+    assert.match(await rejection(picture('n1 n2 n3')), /n3 is online, and would lose all its data/);
     assert.match(
-      await refusal(picture('n1 n2')),
+      await rejection(picture('n1 n2')),
       /^invalidOption The cluster has no server named n3\. Its servers are: n1, n2/,
     );
-    assert.equal(await refusal(gone), 'planned');
+    assert.equal(await rejection(gone), 'planned');
   });
 
   it('rejects a removal that would leave the meta group without a quorum, even with force', async () => {

@@ -3,8 +3,8 @@ import { matchesLeftover } from '../../../../src/engine/jobs/recovery/cleanUpRes
 import { toStreamInfo } from '../../../../src/engine/nats/api/replies';
 
 const created = '2026-12-01T12:00:00Z';
-const infoOf = (messages: number, last_seq: number, made = created) =>
-  toStreamInfo({ config: { name: 'S' }, created: made, state: { messages, last_seq } });
+const infoOf = (messages: number, last_seq: number, createdAt = created) =>
+  toStreamInfo({ config: { name: 'S' }, created: createdAt, state: { messages, last_seq } });
 
 describe('cleanup of a failed restore', () => {
   it('treats a stream as the leftover only if it is unchanged since it was found', () => {

@@ -26,8 +26,8 @@ describe('differingReplicas', () => {
   });
 
   it('reports a replica with a different message count if the stream is idle', async () => {
-    const resting = () => reports([9, 9], [9, 8], [9, 9]);
-    assert.deepEqual(await found(resting(), resting()), { S: ['n2'] });
+    const idleReports = () => reports([9, 9], [9, 8], [9, 9]);
+    assert.deepEqual(await found(idleReports(), idleReports()), { S: ['n2'] });
   });
 
   it('ignores differences caused by messages that arrive while the servers respond', async () => {

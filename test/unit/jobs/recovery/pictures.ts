@@ -31,7 +31,7 @@ export function peersOf(text: string): RecoveryPeer[] {
     });
 }
 
-export function stream(peers: string, more: Partial<SeenStream> = {}): SeenStream {
+export function stream(peers: string, overrides: Partial<SeenStream> = {}): SeenStream {
   const all = peersOf(peers);
   const leader = all.find(({ state }) => state === 'current')?.server;
   return {
@@ -41,12 +41,12 @@ export function stream(peers: string, more: Partial<SeenStream> = {}): SeenStrea
     mirrors: [],
     sourcedBy: [],
     ...(leader === undefined ? {} : { leader, holds }),
-    ...more,
+    ...overrides,
   };
 }
 
 /** Builds the state of a cluster with these servers, as seen with a system account. */
-export function picture(servers: string, more: Partial<RecoveryPicture> = {}): RecoveryPicture {
+export function picture(servers: string, overrides: Partial<RecoveryPicture> = {}): RecoveryPicture {
   const peers = peersOf(servers);
   return {
     context: 'test',
@@ -57,6 +57,6 @@ export function picture(servers: string, more: Partial<RecoveryPicture> = {}): R
     servers: peers.map(({ server, state }) => ({ name: server, online: state !== 'offline' })),
     allServers: true,
     notKnown: [],
-    ...more,
+    ...overrides,
   };
 }

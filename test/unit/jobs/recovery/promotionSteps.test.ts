@@ -97,15 +97,15 @@ describe('decidePromotion', () => {
   });
 
   it('rejects a promotion that is unnecessary, would lose data or is not confirmed', () => {
-    const refused =
+    const rejected =
       (seen: Partial<SeenMirror>, as = 'COPY', version = '2.15.2', confirmed?: string[]) =>
       () =>
         decide({ ...lost, ...seen }, as, version, confirmed);
-    assert.throws(refused({ originIs: 'there' }), fails('streamExists', 'stream'));
-    assert.throws(refused({ originIs: 'elsewhere', hearsOrigin: true, lag: 1 }), fails('changedMeanwhile'));
-    assert.throws(refused({ subjects: [] }), fails('invalidOption', 'subjects'));
-    assert.throws(refused({}, 'COPY', '2.11.17'), fails('notSupported', 'as'));
-    assert.throws(refused({}, 'ORDERS', '2.15.2', []), fails('confirmationRequired', 'confirm'));
-    assert.throws(refused({}, 'COPY', '2.15.2', ['ORDERS']), fails('confirmationRequired', 'confirm'));
+    assert.throws(rejected({ originIs: 'there' }), fails('streamExists', 'stream'));
+    assert.throws(rejected({ originIs: 'elsewhere', hearsOrigin: true, lag: 1 }), fails('changedMeanwhile'));
+    assert.throws(rejected({ subjects: [] }), fails('invalidOption', 'subjects'));
+    assert.throws(rejected({}, 'COPY', '2.11.17'), fails('notSupported', 'as'));
+    assert.throws(rejected({}, 'ORDERS', '2.15.2', []), fails('confirmationRequired', 'confirm'));
+    assert.throws(rejected({}, 'COPY', '2.15.2', ['ORDERS']), fails('confirmationRequired', 'confirm'));
   });
 });

@@ -14,9 +14,9 @@ import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 import { backup, holds, picture, stream } from './pictures';
 
 const saved = { lastVerifiedBackup: backup };
-const report = (around: RecoveryPicture, ...streams: SeenStream[]): RecoveryReport => {
+const report = (topology: RecoveryPicture, ...streams: SeenStream[]): RecoveryReport => {
   const all = new Map(streams.map((each) => [each.name, each]));
-  return { ...around, streams: streams.map((each) => assessStream(each, around, all)) };
+  return { ...topology, streams: streams.map((each) => assessStream(each, topology, all)) };
 };
 
 /** Formats each step as one line, such as `2 restore SAVED` or `3 removeServer n3 (waits for 2)`. */
@@ -37,7 +37,8 @@ describe('runbookOf', () => {
     stream('n1 n2 n3-', { name: 'THREE' }),
     stream('n3-', { name: 'UNSAVED' }),
   ];
-  const cluster = (servers = 'n1 n2 n3-', more = {}) => picture(servers, { serverVersion: '2.14.9', ...more });
+  const cluster = (servers = 'n1 n2 n3-', overrides = {}) =>
+    picture(servers, { serverVersion: '2.14.9', ...overrides });
 
   it('recovers the streams that only a dead server held before removing that server', async () => {
     const runbook = await runbookOf(report(cluster(), ...lost));
@@ -98,17 +99,17 @@ describe('runbookOf', () => {
 
   it('removes a dead peer from several streams with one command if another server is free', async () => {
     const seen = ['A', 'B'].map((name) => stream('n1 n2 n3-', { name, ...saved }));
-    const removal = async (around: RecoveryPicture) =>
-      commandsOf(await runbookOf(report(around, ...seen)))['removePeer'];
+    const removal = async (topology: RecoveryPicture) =>
+      commandsOf(await runbookOf(report(topology, ...seen)))['removePeer'];
     const targets = ['A', 'B'].map((name) => ({ stream: name, server: 'n3' }));
     assert.deepEqual(await removal(cluster('n1 n2 n3- n4')), [{ id: 'removePeer', targets }]);
     // It is unknown whether a server is free, and up to 2.14 the replica would be lost if none is.
-    const unsure = cluster('n1 n2 n3-', { allServers: false });
-    assert.deepEqual(await removal(unsure), [{ id: 'chooseSystemContext', targets: [{}] }]);
+    const partialView = cluster('n1 n2 n3-', { allServers: false });
+    assert.deepEqual(await removal(partialView), [{ id: 'chooseSystemContext', targets: [{}] }]);
     const pair = await runbookOf(
       report(cluster('n1 n3-', { allServers: false }), stream('n1 n3-', { name: 'PAIR', ...saved })),
     );
-    assert.deepEqual(commandsOf(pair)['goOnWithRest'], await removal(unsure));
+    assert.deepEqual(commandsOf(pair)['goOnWithRest'], await removal(partialView));
   });
 
   it('recommends a rescue or a new cluster after quorum loss, depending on the server version', async () => {
@@ -148,16 +149,16 @@ describe('runbookOf', () => {
       '3 compare EMPTIED (waits for 1)',
       '4 backUp UNSAVED',
     ]);
-    const well = await runbookOf(report(cluster('n1 n2 n3'), stream('n1 n2 n3', saved)));
-    assert.deepEqual(well.steps, []);
+    const healthy = await runbookOf(report(cluster('n1 n2 n3'), stream('n1 n2 n3', saved)));
+    assert.deepEqual(healthy.steps, []);
   });
 
-  const lostOne = cluster('n1 n2 n3- n4');
+  const oneServerLost = cluster('n1 n2 n3- n4');
   const emptied = { ...saved, holds: { ...holds, lastSeq: '0', messages: 0 } };
   /**
    * Expected step for each recovery status. A new status does not compile without an entry, so none can lack a step.
    */
-  const stepOfVerdict: Record<RecoveryVerdict, [RunbookStepKind | undefined, ...SeenStream[]]> = {
+  const stepByVerdict: Record<RecoveryVerdict, [RunbookStepKind | undefined, ...SeenStream[]]> = {
     healthy: [undefined, stream('n1 n2', saved)],
     healsByItself: [undefined, stream('n1 n2?', saved)],
     waitsForPeerRemoval: ['removePeer', stream('n1 n2 n3-', saved)],
@@ -169,10 +170,10 @@ describe('runbookOf', () => {
     leftByRestore: ['redoRestore', stream('', { leftByRestore: { kind: 'name' } })],
     needsNewerServer: ['updateServer', stream('', { needsNewerServer: 'level 9' })],
   };
-  for (const [verdict, [kind, ...streams]] of Object.entries(stepOfVerdict)) {
+  for (const [verdict, [kind, ...streams]] of Object.entries(stepByVerdict)) {
     it(`has ${kind === undefined ? 'no step' : `the step ${kind}`} for the status ${verdict}`, async () => {
-      const servers = lostOne.servers.map((server) => ({ ...server, cluster: 'east' }));
-      const seen = report({ ...lostOne, servers }, ...streams);
+      const servers = oneServerLost.servers.map((server) => ({ ...server, cluster: 'east' }));
+      const seen = report({ ...oneServerLost, servers }, ...streams);
       assert.equal(seen.streams[0]?.verdict, verdict);
       const { steps } = await runbookOf(seen);
       const about = steps.filter(({ kind: each, open }) => open.includes('S') && each !== 'compare');
@@ -184,13 +185,13 @@ describe('runbookOf', () => {
   }
 
   it('states that a restore failed only if the failure was recorded', async () => {
-    const why = async (left: LeftByRestore) => {
+    const reasonFor = async (left: LeftByRestore) => {
       const seen = report(cluster('n1 n2 n3'), stream('', { leftByRestore: left }));
       return (await runbookOf(seen)).steps.find(({ kind }) => kind === 'redoRestore')?.why ?? '';
     };
     const restore = { began: backup.takenAt, ended: backup.takenAt };
-    assert.match(await why({ kind: 'name', restore }), /^A restore of this stream failed/);
-    assert.match(await why({ kind: 'name' }), /^It may have been left by a failed restore.*check the server log/);
+    assert.match(await reasonFor({ kind: 'name', restore }), /^A restore of this stream failed/);
+    assert.match(await reasonFor({ kind: 'name' }), /^It may have been left by a failed restore.*check the server log/);
   });
 
   it('includes the step to regain the quorum even if the offline servers are unknown', async () => {
@@ -214,10 +215,10 @@ describe('runbookOf', () => {
   });
 
   it('does not block the event loop with 10,000 streams', async () => {
-    const around = cluster('n1 n2 n3- n4');
+    const topology = cluster('n1 n2 n3- n4');
     for (const [peers, kind] of Object.entries({ 'n3-': 'restore', 'n1 n2 n3-': 'removePeer' })) {
       const many = Array.from({ length: 10_000 }, (_, index) => stream(peers, { name: `S${index}`, ...saved }));
-      const large = report(around, ...many);
+      const large = report(topology, ...many);
       const first = await assertNonBlocking('the first runbook', () => runbookOf(large));
       const { steps } = await assertNonBlocking('the next one', () => runbookOf(large, first));
       assert.equal(steps.find((step) => step.kind === kind)?.open.length, many.length);

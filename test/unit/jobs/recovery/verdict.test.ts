@@ -11,8 +11,8 @@ import type {
 import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 import { backup, holds, noon, peersOf, picture, stream } from './pictures';
 
-const assess = (seen: SeenStream, around: RecoveryPicture, ...others: SeenStream[]) =>
-  assessStream(seen, around, new Map([seen, ...others].map((each) => [each.name, each])));
+const assess = (seen: SeenStream, topology: RecoveryPicture, ...others: SeenStream[]) =>
+  assessStream(seen, topology, new Map([seen, ...others].map((each) => [each.name, each])));
 const summarizeStatus = ({ verdict, command }: StreamRecovery) => `${verdict} ${command?.id ?? '-'}`;
 
 describe('recovery status of a stream', () => {
@@ -22,8 +22,8 @@ describe('recovery status of a stream', () => {
   const noMeta = { quorumOfMeta: leaderless };
   const saved = { lastVerifiedBackup: backup };
   const leftover: Partial<SeenStream> = { leftByRestore: { kind: 'name' } };
-  const alone = stream('n1', saved);
-  delete alone.leader;
+  const singleReplica = stream('n1', saved);
+  delete singleReplica.leader;
 
   const table: [string, SeenStream, RecoveryPicture, string][] = [
     ['all replicas online', stream('n1 n2 n3', saved), picture('n1 n2 n3'), 'healthy -'],
@@ -88,10 +88,10 @@ describe('recovery status of a stream', () => {
       'leftByRestore restoreStream',
     ],
     ['requires a newer server', stream('', { needsNewerServer: 'level 9' }), picture('n1 n2 n3'), 'needsNewerServer -'],
-    ['standalone server', alone, picture('n1', { clustered: false }), 'healthy -'],
+    ['standalone server', singleReplica, picture('n1', { clustered: false }), 'healthy -'],
   ];
-  for (const [what, seen, around, expected] of table) {
-    it(`for the case "${what}" is ${expected}`, () => assert.equal(summarizeStatus(assess(seen, around)), expected));
+  for (const [what, seen, topology, expected] of table) {
+    it(`for the case "${what}" is ${expected}`, () => assert.equal(summarizeStatus(assess(seen, topology)), expected));
   }
 
   it('explains what a replica change is waiting for', () => {
@@ -101,36 +101,39 @@ describe('recovery status of a stream', () => {
 
   it('counts a mirror as a recovery source only while it is reachable', () => {
     const lost = stream('n1-', { mirrors: ['COPY'] });
-    const around = picture('n1- n2 n3');
-    const copied = assess(lost, around, stream('n2', { name: 'COPY' }));
+    const topology = picture('n1- n2 n3');
+    const copied = assess(lost, topology, stream('n2', { name: 'COPY' }));
     assert.deepEqual(copied.command, { id: 'promoteMirror', options: { stream: 'COPY', as: 'S' } });
     assert.equal(copied.verdict, 'restoreFromMirror');
-    assert.equal(assess(lost, around, stream('n1-', { name: 'COPY' })).verdict, 'noWayBack');
+    assert.equal(assess(lost, topology, stream('n1-', { name: 'COPY' })).verdict, 'noWayBack');
     const mirror = stream('n1-', { mirrorOf: 'ORIGIN' });
-    assert.equal(assess(mirror, around, stream('n2', { name: 'ORIGIN' })).verdict, 'restoreFromMirror');
+    assert.equal(assess(mirror, topology, stream('n2', { name: 'ORIGIN' })).verdict, 'restoreFromMirror');
   });
 
   it('does not count a server as free if it cannot host the replica', () => {
-    const around = picture('n1 n2 n3- n4');
-    const fourth = (more: object) => ({
-      ...around,
-      servers: around.servers.map((server) => (server.name === 'n4' ? { ...server, ...more } : server)),
+    const topology = picture('n1 n2 n3- n4');
+    const fourth = (overrides: object) => ({
+      ...topology,
+      servers: topology.servers.map((server) => (server.name === 'n4' ? { ...server, ...overrides } : server)),
     });
-    const room = { used: 0, limit: 1000 };
+    const storage = { used: 0, limit: 1000 };
     const tagged = stream('n1 n2 n3-', { placement: { tags: ['ssd', '!old'] } });
-    const freeOn = (seen: SeenStream, more: object) => assess(seen, fourth(more)).conditions.freeServer.state;
-    assert.equal(freeOn(tagged, { tags: ['SSD'], storage: room }), 'met');
-    assert.equal(freeOn(tagged, { tags: [], storage: room }), 'notMet');
-    assert.equal(freeOn(tagged, { tags: ['ssd', 'old'], storage: room }), 'notMet');
+    const freeOn = (seen: SeenStream, overrides: object) => assess(seen, fourth(overrides)).conditions.freeServer.state;
+    assert.equal(freeOn(tagged, { tags: ['SSD'], storage }), 'met');
+    assert.equal(freeOn(tagged, { tags: [], storage }), 'notMet');
+    assert.equal(freeOn(tagged, { tags: ['ssd', 'old'], storage }), 'notMet');
     assert.equal(freeOn(stream('n1 n2 n3-'), { storage: { used: 501, limit: 1000 } }), 'notMet');
-    const removed = { ...around, quorumOfMeta: { held: true, peers: peersOf('n1 n2 n3-') } };
+    const removed = { ...topology, quorumOfMeta: { held: true, peers: peersOf('n1 n2 n3-') } };
     assert.equal(assess(stream('n1 n2 n3-'), removed).conditions.freeServer.state, 'notMet');
   });
 });
 
 describe('detection of a stream reset', () => {
-  const verdictOf = (held: Partial<typeof holds>, of: Partial<VerifiedBackup> = {}) =>
-    assess(stream('n1', { holds: { ...holds, ...held }, lastVerifiedBackup: { ...backup, ...of } }), picture('n1 n2'));
+  const verdictOf = (held: Partial<typeof holds>, backupOverrides: Partial<VerifiedBackup> = {}) =>
+    assess(
+      stream('n1', { holds: { ...holds, ...held }, lastVerifiedBackup: { ...backup, ...backupOverrides } }),
+      picture('n1 n2'),
+    );
 
   it('detects a reset from the sequences even if all replicas are healthy', () => {
     const emptied = verdictOf({ messages: 0, firstSeq: '0', lastSeq: '0' });
@@ -154,7 +157,7 @@ describe('detection of a stream reset', () => {
 });
 
 describe('simulation of server loss', () => {
-  const around = picture('n1 n2 n3');
+  const topology = picture('n1 n2 n3');
   const seen = [
     stream('n1 n2 n3', { name: 'THREE' }),
     stream('n2 n3', { name: 'PAIR' }),
@@ -165,7 +168,7 @@ describe('simulation of server loss', () => {
   const verdicts = async (...lost: string[]) => (await withoutServers(report, lost)).streams.map(summarizeStatus);
 
   before(async () => {
-    report = { ...around, streams: await assessStreams(seen, around) };
+    report = { ...topology, streams: await assessStreams(seen, topology) };
   });
 
   it('assesses the streams with only the remaining servers', async () => {

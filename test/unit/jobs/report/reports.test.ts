@@ -3,10 +3,10 @@ import { reportBackup, reportDrift, reportVerification, type StreamBackupResult 
 import { emptyResult } from '../../../../src/engine/jobs/backup/backupStreams';
 
 describe('run reports', () => {
-  const backupOf = (more: Partial<StreamBackupResult> = {}) => ({
+  const backupOf = (overrides: Partial<StreamBackupResult> = {}) => ({
     directory: '/set',
     seconds: 1,
-    streams: [{ ...emptyResult('A'), outcome: 'backedUp' as const, ...more }],
+    streams: [{ ...emptyResult('A'), outcome: 'backedUp' as const, ...overrides }],
   });
 
   it('mark a backup as incomplete if any part is in doubt', () => {

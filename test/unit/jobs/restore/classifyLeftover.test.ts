@@ -7,8 +7,8 @@ import type { RestoreStep } from '../../../../src/engine/nats/stream/restoreStre
 describe('classifying the leftover of a failed restore', () => {
   const lost: PlainError = { code: 'connectionLost', message: '' };
   const denied: PlainError = { code: 'permissionDenied', message: '' };
-  const refused: PlainError = { code: 'serverError', message: '', serverCode: 10062 };
-  const taken: PlainError = { code: 'streamExists', message: '', serverCode: 10130 };
+  const rejected: PlainError = { code: 'serverError', message: '', serverCode: 10062 };
+  const nameInUse: PlainError = { code: 'streamExists', message: '', serverCode: 10130 };
   const steps: (RestoreStep | undefined)[] = [undefined, 'asked', 'accepted', 'made', 'last'];
 
   /** Returns one row per step, with the results for standalone V1, standalone V2 and a cluster. */
@@ -30,21 +30,21 @@ describe('classifying the leftover of a failed restore', () => {
       'unproved unproved part',
       'all all all',
     ]);
-    assert.deepEqual(table({ error: refused }), [
+    assert.deepEqual(table({ error: rejected }), [
       'nothing nothing nothing',
       'nothing nothing nothing',
       'nothing nothing part',
       'part part part',
       'unproved part part',
     ]);
-    assert.deepEqual(table({ error: lost, refusal: refused })[3], 'part part part');
+    assert.deepEqual(table({ error: lost, refusal: rejected })[3], 'part part part');
     assert.deepEqual(table({ error: denied })[4], 'nothing nothing part');
   });
 
   it('returns "nothing" at every step if another client has the name', () => {
     const nothing = steps.map(() => 'nothing nothing nothing');
-    assert.deepEqual(table({ error: taken }), nothing);
-    assert.deepEqual(table({ error: lost, refusal: taken }), nothing);
+    assert.deepEqual(table({ error: nameInUse }), nothing);
+    assert.deepEqual(table({ error: lost, refusal: nameInUse }), nothing);
   });
 
   it('returns "nothing" if another client claimed the name between the server\'s check and the stream\'s creation', () => {

@@ -15,7 +15,7 @@ const parts: MessagePart[] = Array.from({ length: 20 }, (_, part) => ({
   oldest: now - (259 - 10 * part) * 60_000,
 }));
 
-interface Given {
+interface ExplainOptions {
   format?: ArchiveFormat;
   lastSeq?: bigint;
   delivered?: number;
@@ -26,8 +26,8 @@ interface Given {
 }
 
 describe('explaining message differences between a restored stream and its archive', () => {
-  const explain = (sent: Partial<StreamConfig>, left: number, given: Given = {}, exact = true) => {
-    const { format = 'v1', lastSeq = 200n, delivered = 0, expiring = 0, above = 0, bytes = 100 * left } = given;
+  const explain = (sent: Partial<StreamConfig>, remaining: number, options: ExplainOptions = {}, exact = true) => {
+    const { format = 'v1', lastSeq = 200n, delivered = 0, expiring = 0, above = 0, bytes = 100 * remaining } = options;
     const position = { ackFloor: { consumer: 0n, stream: 0n }, ackPending: 0, redelivered: 0 };
     const consumer = { name: 'C', position: { ...position, delivered: { consumer: BigInt(delivered), stream: 0n } } };
     const spread = { parts, abovePerSubject: { messages: above, exact: true } };
@@ -36,10 +36,10 @@ describe('explaining message differences between a restored stream and its archi
       sent: { name: 'S', ...sent },
       consumers: [consumer as ConsumerInfo],
       now,
-      rules: { discardNewKeepsAll: given.discardNewKeepsAll ?? true },
+      rules: { discardNewKeepsAll: options.discardNewKeepsAll ?? true },
     };
     const expected = { messages: 200, bytes: 20_000, firstSeq: '1', lastSeq: '200', consumers: 0 };
-    const verdict = explainMessageDifference(stream, expected, { messages: left, bytes, lastSeq } as StreamState);
+    const verdict = explainMessageDifference(stream, expected, { messages: remaining, bytes, lastSeq } as StreamState);
     return verdict.same ? 'same' : (verdict.why ?? 'unexplained');
   };
 

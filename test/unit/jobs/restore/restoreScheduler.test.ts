@@ -27,8 +27,8 @@ describe('restore scheduling', () => {
     const small = Array.from({ length: 70 }, (_, index) => planned(`s${index}`));
     const { names, end } = start(new RestoreScheduler(2, false), [...big, ...small]);
     await settled();
-    const begun = names().split(',');
-    assert.deepEqual([begun.filter((name) => name.startsWith('B')), begun.length], [['B1', 'B2'], 2 + 64]);
+    const started = names().split(',');
+    assert.deepEqual([started.filter((name) => name.startsWith('B')), started.length], [['B1', 'B2'], 2 + 64]);
     await end('B1');
     assert.ok(names().includes('B3'));
   });

@@ -13,7 +13,7 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, workerFile } from '../../../support/engine/engineRun';
 import { content, newSet, writeData } from '../../backupSet/sampleSet';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 describe('backup set management', () => {
   const temp = useTempDir();
@@ -36,7 +36,7 @@ describe('backup set management', () => {
     return new Map(found.map((path) => [path.slice(folder.length), readFileSync(path, 'base64')]));
   }
 
-  const copy = async (source: string, target: string, signal = never) =>
+  const copy = async (source: string, target: string, signal = neverAborted) =>
     (await finishRun(copySet({ source, target, workerFile }, signal))).result;
 
   it('copies a set with all its files, unchanged, and never overwrites a copy', async () => {
@@ -47,7 +47,7 @@ describe('backup set management', () => {
     assert.equal(directory, join(target, 'local', basename(set)));
     assert.deepEqual(filesIn(directory), filesIn(set));
     assert.equal(files, filesIn(set).size);
-    const { problems, unproved } = await changesOfSet(directory);
+    const { problems, unverified: unproved } = await changesOfSet(directory);
     assert.deepEqual([problems, [...unproved]], [[], []]);
     assert.deepEqual(readdirSync(dirname(directory)), [basename(set)]);
     await assert.rejects(copy(set, target), { message: /already exists and was not replaced/ });
@@ -94,9 +94,9 @@ describe('backup set management', () => {
   it('rejects a new name that is not portable, is in use or is reserved', async () => {
     const set = await makeSet('2026-11-23T12:00:00Z', 'A');
     const other = await makeSet('2026-11-24T12:00:00Z', 'A');
-    const refused = ['', ' ', '..', 'a/b', 'a:b', 'con', '.hidden', 'x'.repeat(300), 'config', 'UNDO', 'data'];
+    const rejected = ['', ' ', '..', 'a/b', 'a:b', 'con', '.hidden', 'x'.repeat(300), 'config', 'UNDO', 'data'];
     const dated = ['2026-01-01T00-00-00Z', `${basename(set)}.partial-00000000`, 'a.read-00000000'];
-    for (const name of [...refused, ...dated, basename(other), basename(set)]) {
+    for (const name of [...rejected, ...dated, basename(other), basename(set)]) {
       await assert.rejects(renamedSet(set, name), { code: 'invalidOption', option: 'name' }, name);
     }
     const named = await renamedSet(set, 'before migration');

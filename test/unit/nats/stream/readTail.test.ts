@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readTail, type TailRequest } from '../../../../src/engine/nats/stream/readTail';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** A bucket with a history of 1. */
 class Bucket {
@@ -40,7 +40,7 @@ async function subjectsRead(
       });
     });
   const subjects = new Set<string>();
-  for await (const messages of readTail({ stream: 'S', after: 0n, timeLimitMs, nextMessage }, never)) {
+  for await (const messages of readTail({ stream: 'S', after: 0n, timeLimitMs, nextMessage }, neverAborted)) {
     for (const { subject } of messages) subjects.add(subject);
   }
   return [...subjects].sort();

@@ -10,7 +10,7 @@ import { plainSettings, workerFile } from '../../../support/engine/engineRun';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { natsArchive, s2, stateEntry } from '../../archive/makeArchive';
 
-const never = () => undefined;
+const noop = () => undefined;
 const mib = 1024 * 1024;
 
 describe('WorkerPool', () => {
@@ -18,15 +18,15 @@ describe('WorkerPool', () => {
   let pool: WorkerPool;
   /** All worker threads created during the test. */
   let workers: Worker[];
-  const take = (worker: Worker) => void workers.push(worker);
+  const collect = (worker: Worker) => void workers.push(worker);
 
   beforeEach(() => {
     workers = [];
-    process.on('worker', take);
+    process.on('worker', collect);
     pool = new WorkerPool(workerFile);
   });
   afterEach(async () => {
-    process.off('worker', take);
+    process.off('worker', collect);
     await pool.dispose();
     await takeSpareThread(workerFile)?.terminate();
   });
@@ -65,7 +65,7 @@ describe('WorkerPool', () => {
   it('starts no more workers than there are concurrent tasks', async () => {
     const tasks = Array.from({ length: 3 }, (_, index) => small(`file-${index}`, index + 1));
     for (let round = 0; round < 2; round += 1) {
-      const results = await Promise.all(tasks.map((each) => pool.run(each, never)));
+      const results = await Promise.all(tasks.map((each) => pool.run(each, noop)));
       assert.deepEqual(
         results.map(({ summary }) => summary.messages),
         [1, 2, 3],
@@ -76,9 +76,9 @@ describe('WorkerPool', () => {
 
   it("rejects with a failed task's error code and reuses the worker", async () => {
     writeFileSync(temp('empty'), '');
-    await assert.rejects(pool.run(task('missing'), never), { name: 'BackupError', code: 'fileAccess' });
-    await assert.rejects(pool.run(task('empty'), never), { name: 'BackupError', code: 'archiveTruncated' });
-    assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
+    await assert.rejects(pool.run(task('missing'), noop), { name: 'BackupError', code: 'fileAccess' });
+    await assert.rejects(pool.run(task('empty'), noop), { name: 'BackupError', code: 'archiveTruncated' });
+    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
     assert.equal(workers.length, 1);
   });
 
@@ -86,7 +86,7 @@ describe('WorkerPool', () => {
     const abort = new AbortController();
     const run = pool.run(large(), () => abort.abort(), abort.signal);
     await assert.rejects(run, { code: 'cancelled', message: 'The verification of stream S was canceled.' });
-    assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
+    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
   });
 
   it('does not start a task that is already canceled', async () => {
@@ -95,45 +95,45 @@ describe('WorkerPool', () => {
     let seen = 0;
     const count = () => (seen += 1);
     await assert.rejects(pool.run(small('a', 1), count, abort.signal), { code: 'cancelled' });
-    assert.equal((await pool.run(small('b', 2), never)).summary.messages, 2);
+    assert.equal((await pool.run(small('b', 2), noop)).summary.messages, 2);
     assert.equal(seen, 0);
   });
 
   it('fails the task of a worker that dies and continues with a new worker', async () => {
     const run = pool.run(large(), () => void workers[0]?.terminate());
     await assert.rejects(run, { code: 'internal', message: /worker exited before it finished/ });
-    assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
+    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
     assert.equal(workers.length, 2);
   });
 
   it('assigns no task to a worker that died while idle', async () => {
-    await pool.run(small('a', 1), never);
+    await pool.run(small('a', 1), noop);
     await workers[0]?.terminate();
-    assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
+    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
     assert.equal(workers.length, 2);
   });
 
   it('uses the spare thread only once', async () => {
     prepareThread(workerFile, 'verify');
     prepareThread(workerFile, 'verify');
-    await pool.run(small('a', 1), never);
+    await pool.run(small('a', 1), noop);
     assert.equal(workers.length, 1);
-    await Promise.all([pool.run(small('a', 1), never), pool.run(small('b', 1), never)]);
+    await Promise.all([pool.run(small('a', 1), noop), pool.run(small('b', 1), noop)]);
     assert.equal(workers.length, 2);
   });
 
   it('keeps the spare thread for the next run if it has only run verifications', async () => {
     prepareThread(workerFile, 'restore');
-    await pool.run(small('a', 1), never);
+    await pool.run(small('a', 1), noop);
     await pool.dispose();
     pool = new WorkerPool(workerFile);
-    assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
+    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
     assert.equal(workers.length, 1);
   });
 
   it('does not keep a thread that has received credentials', async () => {
     prepareThread(workerFile, 'restore');
-    await pool.run(small('a', 1), never);
+    await pool.run(small('a', 1), noop);
     pool.connect(plainSettings('nats://127.0.0.1:1'));
     await pool.dispose();
     assert.equal(takeSpareThread(workerFile), undefined);
@@ -143,21 +143,21 @@ describe('WorkerPool', () => {
     prepareThread(workerFile, 'verify');
     const [spare] = (await once(process, 'worker')) as [Worker];
     await spare.terminate();
-    assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
+    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
   });
 
   it('reports why a worker cannot start', async () => {
     const broken = new WorkerPool(temp('no-worker.js'));
-    await assert.rejects(broken.run(small('a', 1), never), { code: 'internal', message: /no-worker\.js/ });
+    await assert.rejects(broken.run(small('a', 1), noop), { code: 'internal', message: /no-worker\.js/ });
     await broken.dispose();
   });
 
   it('terminates all workers and fails running tasks when it is disposed of', async () => {
-    await pool.run(small('a', 1), never);
-    let begun: () => void = () => undefined;
-    const first = new Promise<void>((resolve) => (begun = resolve));
-    const run = pool.run(large(), begun);
-    run.catch(never);
+    await pool.run(small('a', 1), noop);
+    let onStarted: () => void = () => undefined;
+    const first = new Promise<void>((resolve) => (onStarted = resolve));
+    const run = pool.run(large(), onStarted);
+    run.catch(noop);
     await first;
     const ends = workers.map((worker) => once(worker, 'exit'));
     await pool.dispose();

@@ -63,11 +63,11 @@ describe('JSON in slices', () => {
   }
 
   it('rejects text that is truncated or is missing a structural character', async () => {
-    const whole = `{"streams":${list('{"name":"A","state":["1","2"]}')},"files":${list('{"path":"p"}')}}`;
-    for (let at = 1; at < whole.length; at += 4999) await assert.rejects(parsed(whole.slice(0, at)), SyntaxError);
-    for (let at = 7; at < whole.length; at += 4993) {
-      if (/[a-z0-9]/i.test(whole[at] ?? '')) continue;
-      const text = whole.slice(0, at) + whole.slice(at + 1);
+    const json = `{"streams":${list('{"name":"A","state":["1","2"]}')},"files":${list('{"path":"p"}')}}`;
+    for (let at = 1; at < json.length; at += 4999) await assert.rejects(parsed(json.slice(0, at)), SyntaxError);
+    for (let at = 7; at < json.length; at += 4993) {
+      if (/[a-z0-9]/i.test(json[at] ?? '')) continue;
+      const text = json.slice(0, at) + json.slice(at + 1);
       assert.throws(() => parseJson(text), SyntaxError);
       await assert.rejects(parsed(text), SyntaxError);
     }

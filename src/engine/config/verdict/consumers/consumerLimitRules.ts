@@ -5,22 +5,22 @@ import { integer, object } from '../server/normalForm';
 import { countOf } from '../../../util/countOf';
 
 /** Checks the consumer's replica count against the server and the stream. */
-export function checkConsumerReplicas({ wanted, server }: RuleInput): Violation | undefined {
-  const wantedReplicas = integer(wanted, 'num_replicas');
-  if (wantedReplicas < 0n)
+export function checkConsumerReplicas({ desired, server }: RuleInput): Violation | undefined {
+  const desiredReplicas = integer(desired, 'num_replicas');
+  if (desiredReplicas < 0n)
     return violation(
       'num_replicas',
       "num_replicas must not be negative (10133). Set it to 0 to use the stream's replica count.",
     );
-  if (wantedReplicas > 1n && !server.clustered) {
+  if (desiredReplicas > 1n && !server.clustered) {
     return violation(
       'num_replicas',
       'A standalone server does not support multiple replicas (10074). Set num_replicas to 0 or 1.',
     );
   }
-  if (server.stream === undefined || wantedReplicas === 0n) return undefined;
+  if (server.stream === undefined || desiredReplicas === 0n) return undefined;
   const own = integer(server.stream, 'num_replicas') || 1n;
-  if (wantedReplicas <= own) return undefined;
+  if (desiredReplicas <= own) return undefined;
   return violation(
     'num_replicas',
     `A consumer cannot have more replicas than its stream (10126). Set num_replicas to ${own} or less.`,
@@ -31,10 +31,10 @@ export function checkConsumerReplicas({ wanted, server }: RuleInput): Violation 
  * Checks that a consumer of an interest or work queue stream has the stream's replica count, as servers 2.9.12 and
  * later require.
  */
-export function checkReplicasMatchStream({ wanted, server: { stream, version } }: RuleInput): Violation | undefined {
+export function checkReplicasMatchStream({ desired, server: { stream, version } }: RuleInput): Violation | undefined {
   if (stream === undefined || !isAtLeast(version, 9, 12)) return undefined;
   if (stream.retention !== 'interest' && stream.retention !== 'workqueue') return undefined;
-  const [own, needed] = [integer(wanted, 'num_replicas'), integer(stream, 'num_replicas') || 1n];
+  const [own, needed] = [integer(desired, 'num_replicas'), integer(stream, 'num_replicas') || 1n];
   if (own === 0n || own === needed) return undefined;
   const reason =
     `With retention "${stream.retention}", a consumer must match the stream's replica count of ${needed} (10134). ` +
@@ -43,32 +43,32 @@ export function checkReplicasMatchStream({ wanted, server: { stream, version } }
 }
 
 /** Checks the consumer against the stream's `consumer_limits` (servers 2.10 and later). */
-export function checkStreamConsumerLimits({ wanted, server: { stream, version } }: RuleInput): Violation[] {
+export function checkStreamConsumerLimits({ desired, server: { stream, version } }: RuleInput): Violation[] {
   const limits = stream === undefined ? undefined : object(stream, 'consumer_limits');
   if (limits === undefined || !isAtLeast(version, 10)) return [];
   return ['max_ack_pending', 'inactive_threshold'].flatMap((field) => {
     const max = integer(limits, field);
-    if (max <= 0n || integer(wanted, field) <= max) return [];
+    if (max <= 0n || integer(desired, field) <= max) return [];
     return violation(field, `The stream's consumer_limits restrict ${field} to at most ${max}. Lower it.`);
   });
 }
 
 /** Checks `max_ack_pending` against the account's limit. */
-export function checkAccountMaxAckPending({ wanted, server }: RuleInput): Violation | undefined {
-  const max = BigInt(limitsOfConsumer(server, wanted)?.maxAckPending ?? 0);
-  if (max <= 0n || integer(wanted, 'max_ack_pending') <= max) return undefined;
+export function checkAccountMaxAckPending({ desired, server }: RuleInput): Violation | undefined {
+  const max = BigInt(limitsOfConsumer(server, desired)?.maxAckPending ?? 0);
+  if (max <= 0n || integer(desired, 'max_ack_pending') <= max) return undefined;
   return violation('max_ack_pending', `The account limits max_ack_pending to ${max} (10121). Lower it.`);
 }
 
 /** Checks the stream's consumer count against both the stream's limit and the account's limit. */
-export function checkConsumerCount({ wanted, server }: RuleInput): Violation | undefined {
+export function checkConsumerCount({ desired, server }: RuleInput): Violation | undefined {
   const { stream, consumers = [], restores, clustered, version } = server;
   if (stream === undefined) return undefined;
   // Since 2.12.8, a cluster enforces this limit only on consumer create requests, not on restores.
   if (restores === true && clustered && isAtLeast(version, 12, 8)) return undefined;
   const limits = [
     [integer(stream, 'max_consumers'), consumers.length],
-    [BigInt(limitsOfConsumer(server, wanted)?.maxConsumers ?? 0), countConsumersInTier(server, wanted, consumers)],
+    [BigInt(limitsOfConsumer(server, desired)?.maxConsumers ?? 0), countConsumersInTier(server, desired, consumers)],
   ] as const;
   const [reached] = limits.find(([limit, present]) => limit > 0n && BigInt(present) >= limit) ?? [];
   if (reached === undefined) return undefined;

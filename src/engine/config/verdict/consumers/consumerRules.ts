@@ -22,17 +22,17 @@ export const consumerRules: readonly Rule[] = [
   checkConsumerReplicas,
   checkReplicasMatchStream,
   checkLegacyBackoff,
-  ({ wanted }) =>
-    Buffer.byteLength(text(wanted, 'description')) > 4096
+  ({ desired }) =>
+    Buffer.byteLength(text(desired, 'description')) > 4096
       ? violation('description', 'description is longer than 4,096 bytes (10107). Shorten it.')
       : undefined,
-  (judged) => (text(judged.wanted, 'deliver_subject') === '' ? checkPullConsumer(judged) : checkPushConsumer(judged)),
+  (input) => (text(input.desired, 'deliver_subject') === '' ? checkPullConsumer(input) : checkPushConsumer(input)),
   checkAccountMaxAckPending,
   checkStreamConsumerLimits,
   checkLegacyFilter,
   checkDeliverPolicy,
-  ({ wanted }) =>
-    /^(\+?\d+%?)?$/.test(text(wanted, 'sample_freq'))
+  ({ desired }) =>
+    /^(\+?\d+%?)?$/.test(text(desired, 'sample_freq'))
       ? undefined
       : violation('sample_freq', 'sample_freq must be a percentage such as "100" or "30%" (10095). Correct it.'),
 ];
@@ -42,7 +42,7 @@ export const consumerCreateRules: readonly Rule[] = [
   checkNamesMatch,
   checkConsumerCount,
   checkWorkQueueConsumer,
-  ({ wanted, server }) => checkMaxWaitingCrash(wanted, server.version),
+  ({ desired, server }) => checkMaxWaitingCrash(desired, server.version),
 ];
 
 /** Rules for updating an existing consumer: the version-dependent update table, plus rules that it cannot express. */
@@ -56,15 +56,15 @@ export const consumerUpdateRules: readonly Rule[] = [
  * Checks that `name` and `durable_name` match. The server cannot validate this, because a validation request uses a
  * different consumer name.
  */
-function checkNamesMatch({ wanted }: RuleInput): Violation | undefined {
-  if (['', text(wanted, 'name')].includes(text(wanted, 'durable_name'))) return undefined;
+function checkNamesMatch({ desired }: RuleInput): Violation | undefined {
+  if (['', text(desired, 'name')].includes(text(desired, 'durable_name'))) return undefined;
   return violation('name durable_name', 'name and durable_name must be the same (10132). Remove name.');
 }
 
 /** Checks the rules for push consumers. */
-function checkPushConsumer({ wanted, server: { stream } }: RuleInput): Violation[] {
-  const deliver = text(wanted, 'deliver_subject');
-  const heartbeat = integer(wanted, 'idle_heartbeat');
+function checkPushConsumer({ desired, server: { stream } }: RuleInput): Violation[] {
+  const deliver = text(desired, 'deliver_subject');
+  const heartbeat = integer(desired, 'idle_heartbeat');
   const cycle = stream === undefined ? undefined : effectiveSubjects(stream).find((each) => isSubset(deliver, each));
   return collectViolations([
     [!isLiteral(deliver), 'deliver_subject', 'deliver_subject must not contain wildcards (10079). Correct it.'],
@@ -76,12 +76,12 @@ function checkPushConsumer({ wanted, server: { stream } }: RuleInput): Violation
         `Choose another subject.`,
     ],
     [
-      integer(wanted, 'max_waiting') !== 0n,
+      integer(desired, 'max_waiting') !== 0n,
       'max_waiting deliver_subject',
       'max_waiting is for pull consumers only (10080). Remove it.',
     ],
     [
-      integer(wanted, 'max_ack_pending') > 0n && wanted['ack_policy'] === 'none',
+      integer(desired, 'max_ack_pending') > 0n && desired['ack_policy'] === 'none',
       'max_ack_pending ack_policy',
       'max_ack_pending requires an ack_policy other than "none" (10082). Remove max_ack_pending.',
     ],
@@ -91,12 +91,12 @@ function checkPushConsumer({ wanted, server: { stream } }: RuleInput): Violation
       'idle_heartbeat must be at least 100 ms (10083). Set it to 100000000 or more.',
     ],
     [
-      wanted['flow_control'] === true && heartbeat === 0n,
+      desired['flow_control'] === true && heartbeat === 0n,
       'flow_control idle_heartbeat',
       'flow_control requires idle_heartbeat (10108). Set idle_heartbeat, for example to 5000000000.',
     ],
     [
-      wanted['direct'] === true && text(wanted, 'durable_name') !== '',
+      desired['direct'] === true && text(desired, 'durable_name') !== '',
       'direct',
       "direct is reserved for the server's internal consumers (10091). Remove it.",
     ],
@@ -104,8 +104,8 @@ function checkPushConsumer({ wanted, server: { stream } }: RuleInput): Violation
 }
 
 /** Checks the rules for pull consumers. */
-function checkPullConsumer({ wanted, server: { stream } }: RuleInput): Violation[] {
-  const expires = integer(wanted, 'max_expires');
+function checkPullConsumer({ desired, server: { stream } }: RuleInput): Violation[] {
+  const expires = integer(desired, 'max_expires');
   const pushOnly = (field: string, code: number, isSet: boolean): [boolean, string, string] => [
     isSet,
     field,
@@ -113,35 +113,39 @@ function checkPullConsumer({ wanted, server: { stream } }: RuleInput): Violation
   ];
   return collectViolations([
     [
-      wanted['ack_policy'] === 'none' && stream?.['retention'] === 'workqueue',
+      desired['ack_policy'] === 'none' && stream?.['retention'] === 'workqueue',
       'ack_policy',
       'A pull consumer on a work queue stream must acknowledge messages (10084). Set ack_policy to "explicit".',
     ],
-    pushOnly('rate_limit_bps', 10086, integer(wanted, 'rate_limit_bps') > 0n),
+    pushOnly('rate_limit_bps', 10086, integer(desired, 'rate_limit_bps') > 0n),
     [
-      integer(wanted, 'max_waiting') < 0n,
+      integer(desired, 'max_waiting') < 0n,
       'max_waiting',
       'max_waiting must not be negative (10087). Remove it to use the default.',
     ],
-    pushOnly('idle_heartbeat', 10088, integer(wanted, 'idle_heartbeat') > 0n),
-    pushOnly('flow_control', 10089, wanted['flow_control'] === true),
-    [integer(wanted, 'max_batch') < 0n, 'max_batch', 'max_batch must not be negative (10114). Remove it for no limit.'],
+    pushOnly('idle_heartbeat', 10088, integer(desired, 'idle_heartbeat') > 0n),
+    pushOnly('flow_control', 10089, desired['flow_control'] === true),
+    [
+      integer(desired, 'max_batch') < 0n,
+      'max_batch',
+      'max_batch must not be negative (10114). Remove it for no limit.',
+    ],
     [
       expires !== 0n && expires < 1_000_000n,
       'max_expires',
       'max_expires must be at least 1 ms (10115). Set it to 1000000 or more, or to 0 for no limit.',
     ],
-    pushOnly('direct', 10090, wanted['direct'] === true),
+    pushOnly('direct', 10090, desired['direct'] === true),
   ]);
 }
 
 /** Checks that the start position and filter are consistent with `deliver_policy`. */
-function checkDeliverPolicy({ wanted }: RuleInput): Violation[] {
-  const policy = text(wanted, 'deliver_policy');
+function checkDeliverPolicy({ desired }: RuleInput): Violation[] {
+  const policy = text(desired, 'deliver_policy');
   const rows = [
-    ['opt_start_seq', integer(wanted, 'opt_start_seq') > 0n, policy === 'by_start_sequence'],
-    ['opt_start_time', (wanted['opt_start_time'] ?? null) !== null, policy === 'by_start_time'],
-    ['filter_subject', filtersOf(wanted).length > 0, policy === 'last_per_subject' || undefined],
+    ['opt_start_seq', integer(desired, 'opt_start_seq') > 0n, policy === 'by_start_sequence'],
+    ['opt_start_time', (desired['opt_start_time'] ?? null) !== null, policy === 'by_start_time'],
+    ['filter_subject', filtersOf(desired).length > 0, policy === 'last_per_subject' || undefined],
   ] as const;
   return collectViolations(
     rows.map(([field, isSet, needed]) => [

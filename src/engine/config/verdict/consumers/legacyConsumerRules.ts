@@ -6,9 +6,9 @@ import { integer, object, text } from '../server/normalForm';
 import { isLiteral, isSubset, isValidSubject } from '../server/subjectChecks';
 
 /** Checks that `max_deliver` exceeds the number of backoff delays, as servers before 2.10 require. */
-export function checkLegacyBackoff({ wanted, server }: RuleInput): Violation | undefined {
-  const delays = Array.isArray(wanted['backoff']) ? wanted['backoff'].length : 0;
-  if (isAtLeast(server.version, 10) || delays === 0 || integer(wanted, 'max_deliver') > BigInt(delays))
+export function checkLegacyBackoff({ desired, server }: RuleInput): Violation | undefined {
+  const delays = Array.isArray(desired['backoff']) ? desired['backoff'].length : 0;
+  if (isAtLeast(server.version, 10) || delays === 0 || integer(desired, 'max_deliver') > BigInt(delays))
     return undefined;
   return violation(
     'backoff max_deliver',
@@ -18,8 +18,8 @@ export function checkLegacyBackoff({ wanted, server }: RuleInput): Violation | u
 }
 
 /** Checks that the filter matches a subject of the stream or of its origins, as servers before 2.10 require. */
-export function checkLegacyFilter({ wanted, server: { version, stream, streams } }: RuleInput): Violation | undefined {
-  const filter = text(wanted, 'filter_subject');
+export function checkLegacyFilter({ desired, server: { version, stream, streams } }: RuleInput): Violation | undefined {
+  const filter = text(desired, 'filter_subject');
   if (isAtLeast(version, 10) || filter === '' || stream === undefined) return undefined;
   const feeds = feedsOf(stream);
   if (feeds.some((feed) => object(feed, 'external') !== undefined)) return undefined;

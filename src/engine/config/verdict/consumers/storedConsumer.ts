@@ -15,11 +15,11 @@ const flowControlHeartbeat = 1_000_000_000;
  * @param live Current configuration on the server. Undefined if the consumer is being created.
  */
 export function predictStoredConsumer(
-  wanted: JsonObject,
+  desired: JsonObject,
   live: ConsumerConfig | undefined,
   server: RuleContext,
 ): StoredConfiguration {
-  const config: JsonObject = { ...normalForm('consumer', wanted) };
+  const config: JsonObject = { ...normalForm('consumer', desired) };
   clamp(config, server.version);
   const overrides = [
     ...applyDurableName(config, server.version),

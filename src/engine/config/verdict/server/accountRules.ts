@@ -54,8 +54,8 @@ export function tierNote(field: string, replicas: unknown, { account }: RuleCont
   return 'The account has no limits defined for this replica count, so the server may reject the change.';
 }
 
-function checkReplicaTier({ wanted, server }: RuleInput): Violation | undefined {
-  const { replicas } = reservationOf(wanted);
+function checkReplicaTier({ desired, server }: RuleInput): Violation | undefined {
+  const { replicas } = reservationOf(desired);
   const { tiers = {} } = server.account ?? {};
   const activeTiers = Object.entries(tiers).filter(([, limits]) => limits.maxMemory !== 0 || limits.maxStorage !== 0);
   // If one tier has lost its limits, the server may omit another tier that still has limits.
@@ -68,10 +68,10 @@ function checkReplicaTier({ wanted, server }: RuleInput): Violation | undefined 
   );
 }
 
-function checkStreamCount({ wanted, server }: RuleInput): Violation | undefined {
-  const { replicas } = reservationOf(wanted);
+function checkStreamCount({ desired, server }: RuleInput): Violation | undefined {
+  const { replicas } = reservationOf(desired);
   const max = Number(limitsOf(server, replicas)?.maxStreams ?? 0);
-  if (max <= 0 || otherReservations(wanted, server).reduce((sum, other) => sum + other.streams, 0) < max)
+  if (max <= 0 || otherReservations(desired, server).reduce((sum, other) => sum + other.streams, 0) < max)
     return undefined;
   const which = server.account?.tiers === undefined ? '' : ` in tier ${tierOf(replicas)}`;
   return violation(
@@ -82,17 +82,17 @@ function checkStreamCount({ wanted, server }: RuleInput): Violation | undefined 
 }
 
 /** Returns the reservations of the other streams that fall under the same limits. */
-function otherReservations(wanted: JsonObject, { account, streams }: RuleContext): Reservations[] {
-  const { replicas } = reservationOf(wanted);
-  const others = streams.reservedWithout(text(wanted, 'name'));
+function otherReservations(desired: JsonObject, { account, streams }: RuleContext): Reservations[] {
+  const { replicas } = reservationOf(desired);
+  const others = streams.reservedWithout(text(desired, 'name'));
   return account?.tiers === undefined ? others : others.filter((other) => other.replicas === replicas);
 }
 
-function checkMaxStreamBytes({ wanted, server }: RuleInput): Violation | undefined {
-  const { inMemory, replicas } = reservationOf(wanted);
+function checkMaxStreamBytes({ desired, server }: RuleInput): Violation | undefined {
+  const { inMemory, replicas } = reservationOf(desired);
   const limits = limitsOf(server, replicas);
   if (limits === undefined) return undefined;
-  const bytes = integer(wanted, 'max_bytes');
+  const bytes = integer(desired, 'max_bytes');
   if (limits.maxBytesRequired && bytes <= 0n)
     return violation('max_bytes', 'The account requires a size limit on every stream (10113). Set max_bytes.');
   const max = BigInt(inMemory ? limits.maxMemoryStreamBytes : limits.maxStorageStreamBytes);
@@ -100,9 +100,9 @@ function checkMaxStreamBytes({ wanted, server }: RuleInput): Violation | undefin
   return violation('max_bytes', `The account limits max_bytes to ${max} for this type of stream (10122). Lower it.`);
 }
 
-function checkMaxConsumers({ wanted, server }: RuleInput): Violation | undefined {
-  const max = BigInt(limitsOf(server, reservationOf(wanted).replicas)?.maxConsumers ?? 0);
-  if (max <= 0n || integer(wanted, 'max_consumers') <= max) return undefined;
+function checkMaxConsumers({ desired, server }: RuleInput): Violation | undefined {
+  const max = BigInt(limitsOf(server, reservationOf(desired).replicas)?.maxConsumers ?? 0);
+  if (max <= 0n || integer(desired, 'max_consumers') <= max) return undefined;
   return violation(
     'max_consumers',
     `The account allows at most ${countOf(max, 'consumer')} per stream (10026). Lower max_consumers.`,
@@ -113,13 +113,13 @@ function checkMaxConsumers({ wanted, server }: RuleInput): Violation | undefined
  * Checks the account's memory or storage limit. A stream reserves `max_bytes` for each replica. A stream without
  * `max_bytes` needs one byte when it is created.
  */
-function checkReservedBytes({ wanted, live, server }: RuleInput): Violation | undefined {
-  const { inMemory, replicas, bytes } = reservationOf(wanted);
+function checkReservedBytes({ desired, live, server }: RuleInput): Violation | undefined {
+  const { inMemory, replicas, bytes } = reservationOf(desired);
   const limits = limitsOf(server, replicas);
   if (limits === undefined || isUncheckedTierChange(live, replicas, server)) return undefined;
   const max = BigInt(inMemory ? limits.maxMemory : limits.maxStorage);
   if (max < 0n) return undefined;
-  const others = otherReservations(wanted, server)
+  const others = otherReservations(desired, server)
     .filter((other) => other.inMemory === inMemory)
     .reduce((sum, other) => sum + other.bytes * countedReplicas(other.replicas, replicas, server), 0n);
   const own = live === undefined && bytes === 0n ? 1n : bytes * countedReplicas(replicas, replicas, server);

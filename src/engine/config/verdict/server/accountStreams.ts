@@ -61,11 +61,11 @@ export class AccountStreams {
   }
 
   /** Builds an index of thousands of streams, yielding to the event loop periodically. */
-  static async ofMany(streams: Iterable<StreamConfig>): Promise<AccountStreams> {
-    const turns = new EventLoopYielder();
+  static async fromStreams(streams: Iterable<StreamConfig>): Promise<AccountStreams> {
+    const yielder = new EventLoopYielder();
     const all = new AccountStreams();
     for (const config of streams) {
-      await turns.yieldIfDue();
+      await yielder.yieldIfDue();
       all.set(config);
     }
     return all;

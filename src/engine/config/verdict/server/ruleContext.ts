@@ -54,11 +54,11 @@ export interface Violation {
   reason: string;
 }
 
-/** The input to a rule. Both configurations are in normal form, and `wanted` is as the server would store it. */
+/** The input to a rule. Both configurations are in normal form, and `desired` is as the server would store it. */
 export interface RuleInput {
   /** Current configuration on the server. Undefined if the stream or consumer is being created. */
   live?: JsonObject;
-  wanted: JsonObject;
+  desired: JsonObject;
   server: RuleContext;
 }
 

@@ -32,8 +32,8 @@ function isAtLeastVersion(version: string, first: string): boolean {
   return isAtLeast(version, minor, patch);
 }
 
-function isViolated({ field, rule }: UpdateRow, { live = {}, wanted }: RuleInput): boolean {
-  const [from, to] = [live[field], wanted[field]];
+function isViolated({ field, rule }: UpdateRow, { live = {}, desired }: RuleInput): boolean {
+  const [from, to] = [live[field], desired[field]];
   if (rule === 'bars updates') return isSet(from) || isSet(to);
   if (sameValue(field, from, to)) return false;
   const change = !isSet(from) ? 'set' : isSet(to) ? 'replaced' : 'removed';

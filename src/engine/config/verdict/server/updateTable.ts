@@ -25,7 +25,7 @@ export interface UpdateRow {
 }
 
 const keep = 'Keep the current value.';
-const keepTrue = 'Keep it set to true.';
+const keepEnabledAdvice = 'Keep it set to true.';
 /** Remedy for a stream that cannot be updated in place. */
 export const restoreInstead = 'Back up the stream, delete it, and restore it with the new value.';
 const recreate =
@@ -38,9 +38,9 @@ export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRow[
     { field: 'storage', rule: 'never changes', text: restoreInstead },
     { field: 'retention', rule: 'never changes', until: '2.10', text: restoreInstead },
     { field: 'max_consumers', rule: 'never changes', until: '2.12.5', text: keep },
-    { field: 'sealed', rule: 'only set', text: keepTrue },
-    { field: 'deny_delete', rule: 'only set', text: keepTrue },
-    { field: 'deny_purge', rule: 'only set', text: keepTrue },
+    { field: 'sealed', rule: 'only set', text: keepEnabledAdvice },
+    { field: 'deny_delete', rule: 'only set', text: keepEnabledAdvice },
+    { field: 'deny_purge', rule: 'only set', text: keepEnabledAdvice },
     { field: 'mirror', rule: 'never changes', until: '2.12', code: 10055, text: 'Create a new stream as the mirror.' },
     { field: 'mirror', rule: 'only removed', since: '2.12', code: 10055, text: 'Create a new stream as the mirror.' },
     { field: 'republish', rule: 'never changes', until: '2.10', text: keep },
@@ -51,9 +51,9 @@ export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRow[
       text: 'Remove the field, or leave the stream unchanged.',
     },
     { field: 'allow_msg_ttl', rule: 'never changes', until: '2.11.2', text: keep },
-    { field: 'allow_msg_ttl', rule: 'only set', since: '2.11.2', text: keepTrue },
+    { field: 'allow_msg_ttl', rule: 'only set', since: '2.11.2', text: keepEnabledAdvice },
     { field: 'allow_msg_counter', rule: 'never changes', text: 'Create a separate stream for counters.' },
-    { field: 'allow_msg_schedules', rule: 'only set', text: keepTrue },
+    { field: 'allow_msg_schedules', rule: 'only set', text: keepEnabledAdvice },
     { field: 'persist_mode', rule: 'never changes', text: restoreInstead },
   ],
   consumer: [

@@ -42,8 +42,8 @@ export function withStreamDefaults(given: JsonObject, version: string): JsonObje
  *
  * @param isCreate Whether the stream is being created rather than updated.
  */
-export function predictStoredStream(wanted: JsonObject, server: RuleContext, isCreate: boolean): StoredConfiguration {
-  const config = withStreamDefaults(wanted, server.version);
+export function predictStoredStream(desired: JsonObject, server: RuleContext, isCreate: boolean): StoredConfiguration {
+  const config = withStreamDefaults(desired, server.version);
   applyTransformToRepublish(config, server.version);
   const overrides = inheritDirect(config, server);
   overrides.push(...enableRequiredFields(config));

@@ -17,35 +17,35 @@ export const streamRules: readonly Rule[] = [
   checkSubjectOverlap,
   checkSourceCycle,
   checkCounterTtl,
-  ({ wanted, server }) => checkZeroPartitionCrash(wanted, server.version),
+  ({ desired, server }) => checkZeroPartitionCrash(desired, server.version),
 ];
 
 /**
  * Rules that apply only to create requests. A restore can also create sealed streams and streams owned by a template.
  */
 export const streamCreateRules: readonly Rule[] = [
-  ({ wanted, server }) =>
-    text(wanted, 'template_owner') !== '' && !isAtLeast(server.version, 14)
+  ({ desired, server }) =>
+    text(desired, 'template_owner') !== '' && !isAtLeast(server.version, 14)
       ? violation(
           'template_owner',
           'Only a template can create a stream with template_owner (10049). Remove the field.',
         )
       : undefined,
-  ({ wanted }) =>
-    wanted['sealed'] === true
+  ({ desired }) =>
+    desired['sealed'] === true
       ? violation(
           'sealed',
           'A stream cannot be created as sealed. Create it unsealed, add its messages, and then seal it.',
         )
       : undefined,
-  ({ wanted }) =>
-    wanted['mirror_direct'] === true && object(wanted, 'mirror') === undefined
+  ({ desired }) =>
+    desired['mirror_direct'] === true && object(desired, 'mirror') === undefined
       ? violation('mirror_direct', 'mirror_direct is for mirrors only. Set it to false.')
       : undefined,
   // Neither an update nor server validation checks these filters.
-  ({ wanted, server }) => {
+  ({ desired, server }) => {
     if (!isAtLeast(server.version, 10)) return undefined;
-    const filters = feedsOf(wanted).map((feed) => text(feed, 'filter_subject'));
+    const filters = feedsOf(desired).map((feed) => text(feed, 'filter_subject'));
     const bad = filters.find((filter) => filter !== '' && !isValidSubject(filter));
     if (bad === undefined) return undefined;
     return violation(
@@ -55,10 +55,10 @@ export const streamCreateRules: readonly Rule[] = [
   },
 ];
 
-function replicas({ wanted, live, server }: RuleInput): Violation | undefined {
+function replicas({ desired, live, server }: RuleInput): Violation | undefined {
   // Before 2.14, updates are not checked: the stream stores the new count but still has one replica.
   const unchecked = live !== undefined && !isAtLeast(server.version, 14);
-  const problem = replicasProblem(integer(wanted, 'num_replicas'), server.clustered || unchecked);
+  const problem = replicasProblem(integer(desired, 'num_replicas'), server.clustered || unchecked);
   if (problem === undefined) return undefined;
   const { rule, allowed, code } = problem;
   const reason = `${rule.charAt(0).toUpperCase()}${rule.slice(1)} (${code}). Set num_replicas to ${allowed}.`;
@@ -82,8 +82,8 @@ export function replicasProblem(
   return { rule: 'this server is not in a cluster', allowed: '1', code: 10074 };
 }
 
-function checkSubjectOverlap({ wanted, server: { streams } }: RuleInput): Violation | undefined {
-  const overlap = streams.overlapWith(subjectConfigOf(wanted));
+function checkSubjectOverlap({ desired, server: { streams } }: RuleInput): Violation | undefined {
+  const overlap = streams.overlapWith(subjectConfigOf(desired));
   if (overlap === undefined) return undefined;
   const reason =
     `Subject ${overlap.subject} overlaps ${overlap.taken} of stream ${overlap.stream} (10065). ` +
@@ -95,16 +95,16 @@ function checkSubjectOverlap({ wanted, server: { streams } }: RuleInput): Violat
  * Checks that a counter stream does not have `allow_msg_ttl`. The server enables that field implicitly after
  * validation, and validates again only on update or, in a cluster, also on create.
  */
-function checkCounterTtl({ wanted, live, server }: RuleInput): Violation | undefined {
+function checkCounterTtl({ desired, live, server }: RuleInput): Violation | undefined {
   if (live === undefined && !server.clustered) return undefined;
-  if (wanted['allow_msg_counter'] !== true || wanted['allow_msg_ttl'] !== true) return undefined;
+  if (desired['allow_msg_counter'] !== true || desired['allow_msg_ttl'] !== true) return undefined;
   const fields = 'allow_msg_ttl subject_delete_marker_ttl allow_msg_counter';
   return violation(fields, 'A counter stream cannot have allow_msg_ttl. Set it to false.');
 }
 
 /** Detects a cycle of mirrors and sources, including streams that the same plan creates. */
-function checkSourceCycle({ wanted, server }: RuleInput): Violation | undefined {
-  const queue = [wanted];
+function checkSourceCycle({ desired, server }: RuleInput): Violation | undefined {
+  const queue = [desired];
   const visited = new Set<string>();
   for (let config = queue.shift(); config !== undefined; config = queue.shift()) {
     visited.add(text(config, 'name'));

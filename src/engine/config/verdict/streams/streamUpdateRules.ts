@@ -11,8 +11,8 @@ export const streamUpdateRules: readonly Rule[] = [
   checkConsumerLimits,
 ];
 
-function checkWorkQueueRetention({ live, wanted }: RuleInput): Violation | undefined {
-  if ((live?.['retention'] === 'workqueue') === (wanted['retention'] === 'workqueue')) return undefined;
+function checkWorkQueueRetention({ live, desired }: RuleInput): Violation | undefined {
+  if ((live?.['retention'] === 'workqueue') === (desired['retention'] === 'workqueue')) return undefined;
   return violation('retention', `The server cannot change retention to or from "workqueue". ${restoreInstead}`);
 }
 
@@ -21,8 +21,8 @@ function checkWorkQueueRetention({ live, wanted }: RuleInput): Violation | undef
  * changes, both are checked.
  */
 function checkConsumerLimits(input: RuleInput): Violation[] {
-  const { live, wanted, server } = input;
-  const limits = object(wanted, 'consumer_limits');
+  const { live, desired, server } = input;
+  const limits = object(desired, 'consumer_limits');
   if (limits === undefined || !isAtLeast(server.version, 10)) return [];
   const before = object(live ?? {}, 'consumer_limits') ?? {};
   const fields = ['max_ack_pending', 'inactive_threshold'];

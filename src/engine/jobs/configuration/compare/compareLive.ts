@@ -128,9 +128,9 @@ async function readLive(
   const names = requested ?? (scope.streams ? undefined : left.map(({ stream }) => stream));
   const { streams, problems } = names === undefined ? await allStreams(api) : await namedStreams(api, names, signal);
   const withConsumers = new Set(left.flatMap((each) => (each.kind === 'consumer' ? [each.stream] : [])));
-  const wanted = streams.filter(({ config }) => scope.consumers || withConsumers.has(config.name));
-  const meter = new CountMeter('read', wanted.length, (progress) => emit({ kind: 'progress', progress }));
-  const read = await readConsumers(api, wanted, signal, () => meter.step());
+  const selected = streams.filter(({ config }) => scope.consumers || withConsumers.has(config.name));
+  const meter = new CountMeter('read', selected.length, (progress) => emit({ kind: 'progress', progress }));
+  const read = await readConsumers(api, selected, signal, () => meter.step());
   const found: NamedConfiguration[] = streams.map(({ config }) => ({ kind: 'stream', stream: config.name, config }));
   for (const { info, consumers, missing, error } of read) {
     const stream = info.config.name;

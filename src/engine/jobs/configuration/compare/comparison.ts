@@ -44,10 +44,10 @@ export async function compareSides<State extends string, Right extends NamedConf
 ): Promise<ComparedPair<State, Right>[]> {
   const [lefts, rights] = [byKey(left), byKey(right)];
   const keys = [...new Set([...lefts.keys(), ...rights.keys()])].sort(compareNames);
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   const pairs: ComparedPair<State, Right>[] = [];
   for (const key of keys) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const [one, other] = [lefts.get(key), rights.get(key)];
     const named = one ?? other;
     const related = named && streams.get(relatedStreamName(named) ?? '');

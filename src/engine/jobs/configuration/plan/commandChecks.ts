@@ -36,10 +36,10 @@ export function commandError(what: string, { field, subject }: PublishedCommand)
  *
  * @returns Warnings for the user.
  */
-export function removeUnsafeRepublish(wanted: StreamConfig, apiPrefix: string): string[] {
-  const command = findStreamCommand(wanted, apiPrefix);
+export function removeUnsafeRepublish(desired: StreamConfig, apiPrefix: string): string[] {
+  const command = findStreamCommand(desired, apiPrefix);
   if (command?.byMessages !== true) return [];
-  for (const field of Object.keys(wanted)) if (foldName(field) === 'republish') delete wanted[field];
+  for (const field of Object.keys(desired)) if (foldName(field) === 'republish') delete desired[field];
   return [
     `The stream is restored without republish, because republishing to ${command.subject} would run messages that ` +
       `have JetStream API subjects as commands. Set republish again only if the stream cannot receive such messages.`,

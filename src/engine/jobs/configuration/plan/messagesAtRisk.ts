@@ -41,13 +41,13 @@ export async function withMessagesAtRisk(
   streams: ReadonlyMap<string, StreamInfo>,
   signal: AbortSignal,
 ): Promise<PlannedConfiguration[]> {
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   const counted = await inParallel(items, maxConcurrentStreams, async (item) => {
     const { kind, stream } = item.change;
     const info = streams.get(stream);
     if (kind !== 'stream' || !isUpdate(item) || info === undefined) return item;
     throwIfAborted(signal, `Counting messages in stream ${stream}`);
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const deletes = await countMessagesAtRisk(api, info, item.wanted, signal);
     return deletes === undefined ? item : { ...item, change: { ...item.change, deletes } };
   });
@@ -64,7 +64,7 @@ async function withLostInterest(
   streams: ReadonlyMap<string, StreamInfo>,
   signal: AbortSignal,
 ): Promise<PlannedConfiguration[]> {
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   const changed = new Map(
     items.flatMap((item) =>
       item.change.kind === 'stream' && isUpdate(item) ? [[item.change.stream, item.wanted as StreamConfig]] : [],
@@ -73,7 +73,7 @@ async function withLostInterest(
   const known = new Map<string, Promise<StreamInterest>>();
   const all: PlannedConfiguration[] = [];
   for (const item of items) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const { kind, stream } = item.change;
     const info = streams.get(stream);
     if (kind !== 'consumer' || !isUpdate(item) || info === undefined) {
@@ -102,13 +102,13 @@ function isUpdate({ change: { action } }: PlannedConfiguration): boolean {
 export async function countConsumerMessagesAtRisk(
   api: JetStreamApi,
   info: StreamInfo,
-  { change: { consumer = '' }, live, wanted }: PlannedConfiguration,
+  { change: { consumer = '' }, live, wanted: desired }: PlannedConfiguration,
   signal?: AbortSignal,
   known = new Map<string, Promise<StreamInterest>>(),
 ): Promise<MessagesAtStake | undefined> {
   const { config, state } = info;
   if (state.messages === 0 || text(config, 'retention') !== 'interest' || live === undefined) return undefined;
-  const loss = findInterestLoss(consumer, live, wanted, config, api.rules.version);
+  const loss = findInterestLoss(consumer, live, desired, config, api.rules.version);
   if (loss === undefined) return undefined;
   const throwIfCanceled = () => throwIfAborted(signal, `Counting messages in stream ${config.name}`);
   return await countOrAssumeAll(state.messages, async () => {
@@ -145,13 +145,17 @@ async function countOrAssumeAll(
 export async function countMessagesAtRisk(
   api: JetStreamApi,
   info: StreamInfo,
-  wanted: JsonObject,
+  desired: JsonObject,
   signal?: AbortSignal,
 ): Promise<MessagesAtStake | undefined> {
   const { version } = api.rules;
   if (info.state.messages === 0) return undefined;
   const before = withStreamDefaults(info.config, version);
-  const after = predictStoredStream(wanted, { version, clustered: false, streams: new AccountStreams() }, false).config;
+  const after = predictStoredStream(
+    desired,
+    { version, clustered: false, streams: new AccountStreams() },
+    false,
+  ).config;
   const change = {
     api,
     info,

@@ -11,7 +11,7 @@ import type { ConfigurationPlan, ConfigurationPlanEvent, ConfigurationRequest, P
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 import { readLivePlanState } from './livePlanState';
 import { assertSpelling, withOverrides } from './overrides';
-import { refusedChange, type PlannedServer } from './planner';
+import { rejectedChange, type PlannedServer } from './planner';
 import { choicesOf, problemsOf, readConfigurationSource, requestedStreams } from '../read/readSource';
 import { runEvents } from '../../run/runEvents';
 import { assignedStreamsOf } from '../../run/streamAvailability';
@@ -53,7 +53,7 @@ export async function createConfigurationPlan(
       server: knownServer(api, assignedStreamsOf(listing)),
       serverVersion: api.rules.version,
       sources: await Promise.all(
-        choicesOf(request).map(async ({ source, ...asked }) => ({ ...(await knownSource(source)), ...asked })),
+        choicesOf(request).map(async ({ source, ...requested }) => ({ ...(await knownSource(source)), ...requested })),
       ),
       updateStreams: request.updateStreams,
       items: [...planned.items, ...absent],
@@ -76,7 +76,7 @@ export async function buildPlannedServer(
     version: rules.version,
     clustered,
     apiPrefix: connection.settings.apiPrefix,
-    streams: await AccountStreams.ofMany(streams.map(({ config }) => config)),
+    streams: await AccountStreams.fromStreams(streams.map(({ config }) => config)),
     ...(account === undefined ? {} : { account }),
   };
 }
@@ -92,7 +92,7 @@ export async function tryReadAccount(api: JetStreamApi): Promise<AccountInfo | u
 function choose(all: SourceConfiguration[], request: ConfigurationRequest): SourceConfiguration[] {
   const { file, overrides } = request;
   const streams = requestedStreams(request);
-  const asked = streams === undefined ? undefined : new Set(streams);
+  const requested = streams === undefined ? undefined : new Set(streams);
   if (file !== undefined && !all.some((each) => each.file === file)) {
     const text =
       `The option "file" specifies ${file}, which is not a configuration file in ${request.source}. ` +
@@ -100,7 +100,7 @@ function choose(all: SourceConfiguration[], request: ConfigurationRequest): Sour
     throw new BackupError('invalidOption', text, { option: 'file' });
   }
   const chosen = all.filter(
-    (each) => (asked === undefined || asked.has(each.stream)) && (file === undefined || each.file === file),
+    (each) => (requested === undefined || requested.has(each.stream)) && (file === undefined || each.file === file),
   );
   if (overrides === undefined) return chosen;
   assertSpelling('config', overrides.config);
@@ -119,7 +119,7 @@ function planMissingStreams(
     const absent = [...new Set(streams)].filter((stream) => !available.has(stream));
     return absent.sort().map((stream) => {
       const text = `Stream ${stream} is not in ${source}. Correct the name, or choose another source.`;
-      return refusedChange(stream, new BackupError('streamNotFound', text));
+      return rejectedChange(stream, new BackupError('streamNotFound', text));
     });
   });
 }

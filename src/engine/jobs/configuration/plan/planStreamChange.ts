@@ -11,7 +11,7 @@ import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 import { readLivePlanState } from './livePlanState';
 import { tryReadAccount, buildPlannedServer } from './planSource';
 import { assertSpelling } from './overrides';
-import { refusedChange } from './planner';
+import { rejectedChange } from './planner';
 import { runEvents } from '../../run/runEvents';
 import { assignedStreamsOf } from '../../run/streamAvailability';
 
@@ -91,5 +91,5 @@ function changed(stream: string, config: StreamConfig | undefined, change: JsonO
 }
 
 function planMissingStream(stream: string): PlannedConfiguration {
-  return refusedChange(stream, new BackupError('streamNotFound', `Stream ${stream} does not exist on the server.`));
+  return rejectedChange(stream, new BackupError('streamNotFound', `Stream ${stream} does not exist on the server.`));
 }

@@ -38,11 +38,11 @@ export class Planner {
   /** Names of the streams that the items planned so far create or update. */
   private readonly changed = new Set<string>();
 
-  /** @param answers The server's validation results, by {@link entityKey}. */
+  /** @param validations The server's validation results, by {@link entityKey}. */
   constructor(
     private readonly live: LivePlanState,
     private readonly server: PlannedServer,
-    private readonly answers: ServerValidations = new Map(),
+    private readonly validations: ServerValidations = new Map(),
   ) {
     this.streams = server.streams;
     this.consumers = new Map([...live.consumers].map(([stream, consumers]) => [stream, new Map(consumers)]));
@@ -58,11 +58,11 @@ export class Planner {
     updateStreams: boolean,
     signal: AbortSignal,
   ): Promise<PlannedConfiguration[]> {
-    const turns = new EventLoopYielder();
+    const yielder = new EventLoopYielder();
     const planned: PlannedConfiguration[] = [];
     for (const { source } of await inSendingOrder(sources.map((source) => this.toSend(source)))) {
       throwIfAborted(signal, 'Creating the plan');
-      await turns.yieldIfDue();
+      await yielder.yieldIfDue();
       planned.push(this.plan(source, updateStreams));
     }
     return planned;
@@ -130,40 +130,40 @@ export class Planner {
         ? evaluateStreamUpdate(live as StreamConfig, source.config, server)
         : evaluateConsumerUpdate(live, source.config, server);
     if (changes.every(({ verdict }) => verdict === 'ignored')) return item('unchanged', changes);
-    return this.unlessRefused(source, item, updateStreams ? 'update' : 'differs', changes, server);
+    return this.unlessRejected(source, item, updateStreams ? 'update' : 'differs', changes, server);
   }
 
   /**
    * Returns an item with the given action unless a rule or the server rejects it. A server error that is not attributed
    * to a field rejects the entire item.
    */
-  private unlessRefused(
+  private unlessRejected(
     source: SourceConfiguration,
     item: (action: PlanAction, changes: FieldChange[], error?: BackupError) => PlannedConfiguration,
     action: PlanAction,
     changes: FieldChange[],
-    { answer }: RuleContext,
+    { answer: validation }: RuleContext,
   ): PlannedConfiguration {
     if (changes.some(({ verdict }) => verdict === 'refused')) return item('refused', changes);
-    if (answer?.valid !== false || answer.fields.length > 0) return item(action, changes);
-    const serverMessage = `nats-server ${this.server.version} rejects ${nameOfSource(source)}: ${answer.text} (${answer.code}).`;
-    if (answer.changing === true) {
+    if (validation?.valid !== false || validation.fields.length > 0) return item(action, changes);
+    const serverMessage = `nats-server ${this.server.version} rejects ${nameOfSource(source)}: ${validation.text} (${validation.code}).`;
+    if (validation.changing === true) {
       return withWarning(
         item(action, changes),
         `${serverMessage} Earlier changes in this plan may resolve this error.`,
       );
     }
-    const refusal = new BackupError('serverError', `${serverMessage} Correct its configuration.`, {
-      serverCode: answer.code,
+    const rejection = new BackupError('serverError', `${serverMessage} Correct its configuration.`, {
+      serverCode: validation.code,
     });
-    return item('refused', changes, refusal);
+    return item('refused', changes, rejection);
   }
 
   private judgedBy(source: SourceConfiguration, action: PlanAction, changes: readonly FieldChange[]): JudgedBy {
-    const answer = this.answers.get(entityKey(source));
-    const refused = changes.some(({ verdict }) => verdict === 'refused');
+    const validation = this.validations.get(entityKey(source));
+    const rejected = changes.some(({ verdict }) => verdict === 'refused');
     if (action === 'unchanged') return 'rule';
-    if (answer !== undefined) return answer.valid && refused ? 'rule' : 'server';
+    if (validation !== undefined) return validation.valid && rejected ? 'rule' : 'server';
     // The local rules are complete only for consumers on server 2.9.
     return action === 'refused' || (source.kind === 'consumer' && !isAtLeast(this.server.version, 10))
       ? 'rule'
@@ -175,11 +175,11 @@ export class Planner {
    * item changes.
    */
   private validationFor(source: SourceConfiguration): Pick<RuleContext, 'answer'> {
-    const answer = this.answers.get(entityKey(source));
-    if (answer === undefined) return {};
+    const validation = this.validations.get(entityKey(source));
+    if (validation === undefined) return {};
     const others = source.kind === 'stream' ? originsOf(source.config) : [source.stream];
-    if (answer.valid || !others.some((name) => this.changed.has(name))) return { answer };
-    return { answer: { ...answer, changing: true } };
+    if (validation.valid || !others.some((name) => this.changed.has(name))) return { answer: validation };
+    return { answer: { ...validation, changing: true } };
   }
 
   /**
@@ -218,7 +218,7 @@ export class Planner {
     }
     const server = this.serverFor(source);
     const changes = evaluateCreate(source.kind, source.config, server);
-    const planned = this.unlessRefused(source, item, 'create', changes, server);
+    const planned = this.unlessRejected(source, item, 'create', changes, server);
     const warning = source.kind === 'consumer' ? this.usualConsumersReached(source.stream, server) : undefined;
     return warning === undefined || planned.change.action === 'refused' ? planned : withWarning(planned, warning);
   }
@@ -274,7 +274,7 @@ function withWarning(planned: PlannedConfiguration, warning: string): PlannedCon
 }
 
 /** Creates a rejected item for a stream that has no configuration to plan with. */
-export function refusedChange(stream: string, error: BackupError): PlannedConfiguration {
+export function rejectedChange(stream: string, error: BackupError): PlannedConfiguration {
   const base = { kind: 'stream' as const, stream, judgedBy: 'rule' as const, changes: [], warnings: [] };
   return {
     change: { ...base, action: 'refused', error: toPlainError(error) },

@@ -22,16 +22,16 @@ export interface OutgoingConfiguration {
  */
 export async function inSendingOrder<T extends OutgoingConfiguration>(all: readonly T[]): Promise<T[]> {
   const holders = await findSubjectHolders(all);
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   const [releasing, remainingStreams, consumers]: [T[], T[], T[]] = [[], [], []];
   for (const each of all) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     (each.consumer !== undefined ? consumers : reservationDelta(each) < 0n ? releasing : remainingStreams).push(each);
   }
   const holdersFor = (each: T) => holders.get(entityKey(each)) ?? [];
   const given = [...releasing, ...remainingStreams, ...consumers];
   const ordered = sortByDependencies(given, entityKey, (each) => [...holdersFor(each), ...originNames(each)]);
-  await turns.yieldIfDue();
+  await yielder.yieldIfDue();
   return sortByDependencies(ordered, entityKey, holdersFor);
 }
 
@@ -74,11 +74,11 @@ function originNames({ consumer, wanted }: OutgoingConfiguration): string[] {
  */
 async function findSubjectHolders(all: readonly OutgoingConfiguration[]): Promise<Map<string, string[]>> {
   const spaces = new Map<string, AccountStreams>();
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   for (const each of all) {
     const space = subjectScopeOf(each);
     if (space === undefined || each.live === undefined) continue;
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const present = spaces.get(space) ?? new AccountStreams();
     spaces.set(space, present);
     present.set(subjectsOf(each, each.live));
@@ -87,7 +87,7 @@ async function findSubjectHolders(all: readonly OutgoingConfiguration[]): Promis
   for (const each of all) {
     const present = spaces.get(subjectScopeOf(each) ?? '');
     if (present === undefined || subjectScopeOf(each) === undefined) continue;
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     holders.set(entityKey(each), present.overlapping(subjectsOf(each, each.wanted)));
   }
   return holders;

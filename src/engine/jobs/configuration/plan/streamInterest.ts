@@ -31,9 +31,9 @@ export class StreamInterest {
      * Index of consumer filters for fast lookup. Each consumer is modeled as a stream that listens on its filter
      * subjects.
      */
-    private readonly takers: AccountStreams,
+    private readonly consumerFilters: AccountStreams,
     /** Consumers that have not acknowledged any of the stored messages. */
-    private readonly wantAll: ReadonlySet<string>,
+    private readonly consumersWithoutAcks: ReadonlySet<string>,
   ) {}
 
   /** @param throwIfCanceled Called before each request. Throws if the run is canceled. */
@@ -45,11 +45,13 @@ export class StreamInterest {
     throwIfCanceled();
     const consumers = await api.listConsumers(config.name);
     const totals = await subjectTotals(api, config.name, throwIfCanceled);
-    const wantAll = consumers.filter((each) => hasAckedNothingFrom(state.firstSeq, each)).map(({ name }) => name);
+    const consumersWithoutAcks = consumers
+      .filter((each) => hasAckedNothingFrom(state.firstSeq, each))
+      .map(({ name }) => name);
     return new StreamInterest(
       totals,
       new AccountStreams(consumers.map((each) => consumerAsStream(each.name, effectiveFilters(each.config)))),
-      new Set(wantAll),
+      new Set(consumersWithoutAcks),
     );
   }
 
@@ -59,18 +61,19 @@ export class StreamInterest {
    */
   async applyLoss(consumer: string, { of, left, reason }: InterestLoss): Promise<MessagesAtStake | undefined> {
     let [messages, exact] = [0, true];
-    const turns = new EventLoopYielder();
+    const yielder = new EventLoopYielder();
     for (const [subject, total] of this.totals) {
-      await turns.yieldIfDue();
+      await yielder.yieldIfDue();
       if (!of(subject)) continue;
       const taken = { name: consumer, subjects: [subject] };
-      if (this.takers.overlapWith(taken, ({ name }) => this.wantAll.has(name)) !== undefined) continue;
+      if (this.consumerFilters.overlapWith(taken, ({ name }) => this.consumersWithoutAcks.has(name)) !== undefined)
+        continue;
       // Only the server knows which of these messages another consumer has acknowledged.
-      if (this.takers.overlapWith(taken) !== undefined) exact = false;
+      if (this.consumerFilters.overlapWith(taken) !== undefined) exact = false;
       messages += total;
       this.totals.delete(subject);
     }
-    this.takers.set(consumerAsStream(consumer, left));
+    this.consumerFilters.set(consumerAsStream(consumer, left));
     return messages === 0 ? undefined : { messages, exact, reason };
   }
 }
@@ -82,12 +85,12 @@ export class StreamInterest {
 export function findInterestLoss(
   name: string,
   live: ConsumerConfig,
-  wanted: ConsumerConfig,
+  desired: ConsumerConfig,
   stream: StreamConfig,
   version: string,
 ): InterestLoss | undefined {
   const server = { version, clustered: false, streams: new AccountStreams(), stream };
-  const after = predictStoredConsumer(wanted, live, server).config;
+  const after = predictStoredConsumer(desired, live, server).config;
   const [before, left] = [effectiveFilters(live), effectiveFilters(after)];
   const matchesAny = (filters: string[]) => (subject: string) =>
     filters.some((filter) => subjectsOverlap(filter, subject));

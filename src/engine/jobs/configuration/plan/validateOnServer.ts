@@ -47,18 +47,18 @@ export async function validatePlanOnServer(
   items: readonly PlannedConfiguration[],
   signal: AbortSignal,
 ): Promise<{ answers: ServerValidations; asked: ValidationSummary }> {
-  const turns = new EventLoopYielder();
-  const questions: ValidationRequest[] = [];
+  const yielder = new EventLoopYielder();
+  const requests: ValidationRequest[] = [];
   for (const item of items) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     if (!shouldValidate(api, item)) continue;
     const { wanted, live } = item;
     const { kind, stream, consumer, changes } = item.change;
     const changed = [...new Set(changes.map(({ field }) => field.split('.')[0] ?? field))];
     const about = { kind, stream, ...(consumer === undefined ? {} : { consumer }) };
-    questions.push({ ...about, wanted, changed, ...(live === undefined ? {} : { live }) });
+    requests.push({ ...about, wanted, changed, ...(live === undefined ? {} : { live }) });
   }
-  return await validateAllOnServer(api, questions, signal);
+  return await validateAllOnServer(api, requests, signal);
 }
 
 /**
@@ -69,13 +69,13 @@ export async function validatePlanOnServer(
  */
 export async function validateAllOnServer(
   api: JetStreamApi,
-  questions: readonly ValidationRequest[],
+  requests: readonly ValidationRequest[],
   signal: AbortSignal,
 ): Promise<{ answers: ServerValidations; asked: ValidationSummary }> {
   const answers = new Map<string, ServerValidation>();
   const unasked = new Set<string>();
   const validator = new ServerValidator(api);
-  const ask = async (request: ValidationRequest) => {
+  const validateOne = async (request: ValidationRequest) => {
     throwIfAborted(signal, 'Server validation');
     try {
       answers.set(entityKey(request), await validator.validate(request));
@@ -87,10 +87,11 @@ export async function validateAllOnServer(
     }
   };
   for (const kind of ['stream', 'consumer'] as const) {
-    const [first, ...others] = questions.filter((request) => request.kind === kind);
-    if (first !== undefined && (await ask(first))) await inParallel(others, maxConcurrentValidations, ask);
+    const [first, ...others] = requests.filter((request) => request.kind === kind);
+    if (first !== undefined && (await validateOne(first)))
+      await inParallel(others, maxConcurrentValidations, validateOne);
   }
-  return { answers, asked: { questions: validator.questions, unasked: [...unasked] } };
+  return { answers, asked: { questions: validator.requestCount, unasked: [...unasked] } };
 }
 
 /** Returns whether an item is a creation or update that the server can validate. */
@@ -113,15 +114,15 @@ export function canValidateOnServer({ rules }: JetStreamApi, kind: Configuration
 /** Validates a configuration on the server and, if it is rejected, finds the changed fields that cause the error. */
 export class ServerValidator {
   /** Number of requests sent. */
-  questions = 0;
+  requestCount = 0;
 
   constructor(private readonly api: JetStreamApi) {}
 
   /** @throws BackupError The same errors as `dryRunStream`. */
   async validate(request: ValidationRequest): Promise<ServerValidation> {
-    const answer = await this.send(request, request.wanted);
-    if (answer.valid) return answer;
-    return { ...answer, fields: await this.findRejectedFields(request, answer) };
+    const validation = await this.send(request, request.wanted);
+    if (validation.valid) return validation;
+    return { ...validation, fields: await this.findRejectedFields(request, validation) };
   }
 
   /**
@@ -136,8 +137,8 @@ export class ServerValidator {
     if (live === undefined) return [];
     const present = configurationToSend(kind, withoutServerMetadata(live), this.api.rules.version);
     const isSame = async (config: JsonObject) => {
-      const answer = await this.send(request, config);
-      return !answer.valid && answer.code === code && answer.text === text;
+      const validation = await this.send(request, config);
+      return !validation.valid && validation.code === code && validation.text === text;
     };
     if (await isSame(present)) return [];
     const rejected: string[] = [];
@@ -149,7 +150,7 @@ export class ServerValidator {
   }
 
   private async send({ kind, stream }: ValidationRequest, config: JsonObject): Promise<DryRunResult> {
-    this.questions += 1;
+    this.requestCount += 1;
     if (kind === 'stream') return await dryRunStream(this.api, config as StreamConfig);
     return await dryRunConsumer(this.api, stream, config);
   }

@@ -87,11 +87,11 @@ async function readOne(
 ): Promise<ConfigurationSource> {
   const source = await readConfigurations(request.source);
   const { streams, workerFile } = request;
-  const wanted = source.archives.filter(
+  const selected = source.archives.filter(
     ({ stream, configurationKnown }) => streams === undefined || !configurationKnown || streams.includes(stream),
   );
-  if (wanted.length === 0) return source;
-  const read = await readArchives(wanted, workerFile, report, signal);
+  if (selected.length === 0) return source;
+  const read = await readArchives(selected, workerFile, report, signal);
   const { configurations, problems } = await deduplicateConfigurations([
     ...source.configurations,
     ...read.flatMap(({ found }) => found),

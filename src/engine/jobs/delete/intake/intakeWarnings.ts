@@ -18,8 +18,8 @@ export async function planIntakeWarnings(
   if (isPaused(config)) return [pausedStreamError(config.name).message];
   const copied = copiedMessageWarnings(config);
   if (!acceptsPublishes(config)) return copied;
-  const refusal = await probePause(api, config);
-  if (refusal !== undefined) return [unpausedWarning(config.name, refusal)];
+  const rejection = await probePause(api, config);
+  if (rejection !== undefined) return [unpausedWarning(config.name, rejection)];
   const publishers =
     operation === 'replace'
       ? 'Publishers get errors during the replace and must retry.'
@@ -39,11 +39,11 @@ export function copiedMessageWarnings({ name, mirror, sources = [], sealed }: St
 }
 
 /** Returns the warning for a stream whose subjects cannot be swapped. */
-export function unpausedWarning(stream: string, refusal: { code: string | number }): string {
+export function unpausedWarning(stream: string, rejection: { code: string | number }): string {
   const reason =
-    refusal.code === 'permissionDenied'
+    rejection.code === 'permissionDenied'
       ? 'this user may not update the stream to stop publishers'
-      : `the server rejects the update that would stop publishers (${refusal.code})`;
+      : `the server rejects the update that would stop publishers (${rejection.code})`;
   return lateMessageWarning(stream, reason);
 }
 
@@ -59,8 +59,8 @@ async function probePause(api: JetStreamApi, config: StreamConfig): Promise<{ co
   const body = { ...config, name: unusedName(), subjects: [createPausedSubject()] };
   const what = `Checking whether stream ${config.name} can be updated`;
   try {
-    const refusal = await requestRejection(api.connection, ['STREAM', 'UPDATE', config.name], what, body);
-    return refusal?.code === serverCodes.streamMismatch ? undefined : refusal;
+    const rejection = await requestRejection(api.connection, ['STREAM', 'UPDATE', config.name], what, body);
+    return rejection?.code === serverCodes.streamMismatch ? undefined : rejection;
   } catch (thrown) {
     const error = toBackupError(thrown);
     if (error.code === 'permissionDenied') return error;

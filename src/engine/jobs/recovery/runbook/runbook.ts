@@ -9,7 +9,7 @@ import {
   backUp,
   compare,
   fromMirror,
-  goOnWithRest,
+  continueWithRemaining,
   keepDisks,
   redoRestore,
   removePeer,
@@ -39,7 +39,7 @@ export interface RunbookMemory {
  */
 const rules: readonly StepRule[] = [
   ...[startServers, saveFirst, replaceEmptied, redoRestore, updateServer, evacuate],
-  ...[regainMajority, restore, fromMirror, keepDisks, goOnWithRest, addServer, removePeer, removeServer],
+  ...[regainMajority, restore, fromMirror, keepDisks, continueWithRemaining, addServer, removePeer, removeServer],
   ...[compare, backUp],
 ];
 
@@ -69,18 +69,18 @@ export async function runbookOf(report: RecoveryReport, before?: Runbook): Promi
   const runbookState = buildRunbookState(report, memory);
   const named: RunbookMemory['named'] = {};
   const steps: RunbookStep[] = [];
-  const turns = new EventLoopYielder();
+  const yielder = new EventLoopYielder();
   for (const rule of rules) {
-    await turns.yieldIfDue();
+    await yielder.yieldIfDue();
     const open = rule.concerns(runbookState);
-    const ever = [...new Set([...(memory.named[rule.kind] ?? []), ...open])];
-    named[rule.kind] = ever;
-    await turns.yieldIfDue();
-    const step = stepOf(rule, open, ever, runbookState);
+    const allNames = [...new Set([...(memory.named[rule.kind] ?? []), ...open])];
+    named[rule.kind] = allNames;
+    await yielder.yieldIfDue();
+    const step = stepOf(rule, open, allNames, runbookState);
     if (step !== undefined) steps.push(step);
   }
-  const troubled = [...runbookState.streams.values()].filter(({ verdict }) => verdict !== 'healthy');
-  return { report, steps: withDependencies(steps, runbookState), memory: { named, streams: troubled } };
+  const unhealthy = [...runbookState.streams.values()].filter(({ verdict }) => verdict !== 'healthy');
+  return { report, steps: withDependencies(steps, runbookState), memory: { named, streams: unhealthy } };
 }
 
 function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): RunbookState {
@@ -94,9 +94,9 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Runbo
   }
   const byVerdict = new Map<StreamRecovery['verdict'], StreamRecovery[]>();
   for (const stream of streams.values()) {
-    const alike = byVerdict.get(stream.verdict);
-    if (alike === undefined) byVerdict.set(stream.verdict, [stream]);
-    else alike.push(stream);
+    const sameVerdict = byVerdict.get(stream.verdict);
+    if (sameVerdict === undefined) byVerdict.set(stream.verdict, [stream]);
+    else sameVerdict.push(stream);
   }
   const having: RunbookState['having'] = (...verdicts) => verdicts.flatMap((verdict) => byVerdict.get(verdict) ?? []);
   const members = hasMajority ? meta?.peers : undefined;
@@ -138,12 +138,12 @@ function restoredOf(
 function stepOf(
   rule: StepRule,
   open: string[],
-  ever: readonly string[],
+  allNames: readonly string[],
   runbookState: RunbookState,
 ): RunbookStep | undefined {
   const { kind, phase } = rule;
   const isOpen = new Set(open);
-  const settled = ever
+  const settled = allNames
     .filter((name) => !isOpen.has(name))
     .map((name) => ({ name, as: rule.settled(name, runbookState) }));
   const [done, underWay] = (['done', 'underWay'] as const).map((state) =>

@@ -52,8 +52,8 @@ export const evacuate: StepRule = {
   concerns: ({ report, streams, dead, hasMajority, rules }) => {
     const alive = [...streams.values()].filter(({ peers }) => peers.some((peer) => !isOffline(peer)));
     // Observed on 2.15.2: if no server is free, the stream loses the replica.
-    const hasRoom = alive.length > 0 && alive.every(({ conditions }) => conditions.freeServer.state === 'met');
-    if (!rules.evacuatesServers || !hasMajority || !hasRoom || dead.length === 0) return [];
+    const hasSpareServer = alive.length > 0 && alive.every(({ conditions }) => conditions.freeServer.state === 'met');
+    if (!rules.evacuatesServers || !hasMajority || !hasSpareServer || dead.length === 0) return [];
     return report.servers.filter(({ online }) => online).map(({ name }) => name);
   },
   settled: () => undefined,
@@ -110,14 +110,14 @@ export const removeServer: StepRule = {
     runbookState.dead.includes(name) || isOnline(name, runbookState) ? undefined : 'done',
   describe: (names, runbookState) => {
     const waiting = waitingForRemoval(runbookState);
-    const goOn =
+    const continueText =
       `After the removal, ${named(waiting)} ${singularOrPlural(waiting, 'resumes', 'resume')} with the remaining replicas ` +
       'and may be missing the latest messages.';
     return {
       text: `Remove ${named(names, 'servers')} from the cluster.`,
       why: [
         `Until then, ${singularOrPlural(names, 'it still counts', 'they still count')} toward the quorum size.`,
-        ...(waiting.length === 0 ? [] : [goOn]),
+        ...(waiting.length === 0 ? [] : [continueText]),
         runbookState.rules.removedServersReturn
           ? 'Data that exists only on the disk of a removed server is not reused.'
           : 'A removed server can rejoin only under a different name.',

@@ -89,7 +89,7 @@ export const redoRestore: StepRule = {
     ];
     return {
       text: todo.join(' '),
-      why: whyRedone(names, runbookState),
+      why: describeRedoReason(names, runbookState),
       commands: [
         ...(saved.length === 0 ? [] : restoreOf(saved, runbookState)),
         ...(cleanUp.length === 0
@@ -105,17 +105,17 @@ export const redoRestore: StepRule = {
  * Explains the step. Only this machine records failed restores, so without such a record the stream may have a
  * different problem.
  */
-function whyRedone(names: readonly string[], { streams }: RunbookState): string {
-  const unsure = namesOf(find(names, streams).filter(({ leftByRestore: left }) => left?.restore === undefined));
-  if (unsure.length === 0)
+function describeRedoReason(names: readonly string[], { streams }: RunbookState): string {
+  const uncertain = namesOf(find(names, streams).filter(({ leftByRestore: left }) => left?.restore === undefined));
+  if (uncertain.length === 0)
     return singularOrPlural(
       names,
       'A restore of this stream failed, and its name is still in use.',
       'Restores of these streams failed, and their names are still in use.',
     );
-  const which = unsure.length === names.length ? singularOrPlural(names, 'It', 'They') : named(unsure);
+  const which = uncertain.length === names.length ? singularOrPlural(names, 'It', 'They') : named(uncertain);
   return (
-    `${which} may have been left by ${singularOrPlural(unsure, 'a failed restore', 'failed restores')}. The symptoms are the ` +
+    `${which} may have been left by ${singularOrPlural(uncertain, 'a failed restore', 'failed restores')}. The symptoms are the ` +
     "same if a server cannot open a stream's files, so check the server log before you delete anything."
   );
 }
@@ -179,7 +179,7 @@ export const keepDisks: StepRule = {
     `${named(names)} ${singularOrPlural(names, 'was', 'were')} deleted or ${singularOrPlural(names, 'is', 'are')} available again.`,
 };
 
-export const goOnWithRest: StepRule = {
+export const continueWithRemaining: StepRule = {
   kind: 'goOnWithRest',
   phase: 'ifGone',
   concerns: (runbookState) =>
@@ -208,7 +208,7 @@ export const removePeer: StepRule = {
     const isKnown = found.every(({ conditions }) => conditions.freeServer.state === 'met');
     return {
       text: `Remove ${named([...gone], 'servers')} from the peers of ${named(names)}, so that another server can take over.`,
-      why: commands.includes(chooseSystem) ? unsure : isKnown ? copies : `${copies} ${ifFree}`,
+      why: commands.includes(chooseSystem) ? uncertain : isKnown ? copies : `${copies} ${ifFree}`,
       commands,
     };
   },
@@ -283,7 +283,7 @@ function restoreOf(names: readonly string[], { streams }: RunbookState): Runbook
 
 const copies = 'The new peer copies all messages from the other replicas, and nothing is lost.';
 const ifFree = 'If there is no spare server, the removal is rejected. In that case, add a server to the cluster first.';
-const unsure =
+const uncertain =
   'On nats-server 2.14 and earlier, a stream permanently loses the replica if there is no spare server. ' +
   'Choose a system account context to check whether there is one.';
 const chooseSystem: RunbookCommand = { id: 'chooseSystemContext', targets: [{}] };
@@ -294,8 +294,8 @@ const chooseSystem: RunbookCommand = { id: 'chooseSystemContext', targets: [{}] 
  */
 function removalOf(names: readonly string[], { streams, rules }: RunbookState): RunbookCommand[] {
   const found = find(names, streams);
-  const isUnsure = found.some(({ conditions }) => conditions.freeServer.state === 'notKnown');
-  if (isUnsure && !rules.refusedRemovalKeepsPeer) return [chooseSystem];
+  const isUncertain = found.some(({ conditions }) => conditions.freeServer.state === 'notKnown');
+  if (isUncertain && !rules.refusedRemovalKeepsPeer) return [chooseSystem];
   const byServer = new Map<string, { stream: string; server: string }[]>();
   for (const { name: stream, command } of found) {
     if (command?.id !== 'removePeer') continue;

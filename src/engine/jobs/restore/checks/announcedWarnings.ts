@@ -14,7 +14,7 @@ export function announcedWarnings(
   announced: StreamState,
   removals: readonly LimitRemoval[],
 ): string[] {
-  const removed = removals.reduce((most, { messages }) => Math.max(most, messages), 0);
+  const removed = removals.reduce((max, { messages }) => Math.max(max, messages), 0);
   const reappearing = countRemovedMessages(summary, announced) - removed;
   return [
     ...(reappearing <= 0

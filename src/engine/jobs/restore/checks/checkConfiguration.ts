@@ -23,8 +23,8 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
     await yielder.yieldIfDue();
     const found = evaluateRestore('consumer', config, { ...validationContext, stream: stream.config, consumers });
     const what = `Consumer ${name} of stream ${stream.config.name}`;
-    const refused = found.find(({ verdict }) => verdict === 'refused');
-    if (refused !== undefined) throw consumerRejectedError(what, refused.reason ?? refused.field);
+    const rejected = found.find(({ verdict }) => verdict === 'refused');
+    if (rejected !== undefined) throw consumerRejectedError(what, rejected.reason ?? rejected.field);
     warnings.push(...likelyRejectionWarnings(what, found));
     consumers.push(config);
   }
@@ -44,22 +44,25 @@ function consumerRejectedError(what: string, reason: string): BackupError {
 
 function checkStream({ config }: StreamToRestore, server: TargetServer & { version: string }): string[] {
   const what = `Stream ${config.name}`;
-  const answer = server.answers.get(config.name);
-  const found = evaluateRestore('stream', config, { ...server, ...(answer === undefined ? {} : { answer }) });
-  const refused = found.find(({ verdict }) => verdict === 'refused');
+  const validation = server.validations.get(config.name);
+  const found = evaluateRestore('stream', config, {
+    ...server,
+    ...(validation === undefined ? {} : { answer: validation }),
+  });
+  const rejected = found.find(({ verdict }) => verdict === 'refused');
   const next = 'Use the restore option "config" to set different values.';
-  if (refused !== undefined) {
-    throw new BackupError('serverError', `${what}: ${refused.reason ?? refused.field} ${next}`, { option: 'config' });
+  if (rejected !== undefined) {
+    throw new BackupError('serverError', `${what}: ${rejected.reason ?? rejected.field} ${next}`, { option: 'config' });
   }
   const warnings = likelyRejectionWarnings(what, found);
-  if (answer?.valid !== false) return warnings;
-  const rejectionText = `${what}: nats-server ${server.version} rejects its configuration: ${answer.text} (${answer.code}).`;
+  if (validation?.valid !== false) return warnings;
+  const rejectionText = `${what}: nats-server ${server.version} rejects its configuration: ${validation.text} (${validation.code}).`;
   // The server may accept the configuration once an origin that this plan restores first exists.
   const hasPendingOrigin = originsOf(config).some(
     (name) => server.streams.find(name) !== undefined && !server.present.has(name),
   );
   if (hasPendingOrigin) return [...warnings, rejectionText];
-  throw new BackupError('serverError', `${rejectionText} ${next}`, { option: 'config', serverCode: answer.code });
+  throw new BackupError('serverError', `${rejectionText} ${next}`, { option: 'config', serverCode: validation.code });
 }
 
 /**

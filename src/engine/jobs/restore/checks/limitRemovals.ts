@@ -62,9 +62,9 @@ export function removalWarnings(archive: LimitedArchive): string[] {
   const all = countOf(archive.summary.messages, 'message');
   return removalsByLimits(archive).flatMap(({ field, cause, messages, exact }) => {
     if (messages === 0) return [];
-    const happens = field === 'max_age' ? 'will be removed immediately as expired' : 'will be removed';
+    const effect = field === 'max_age' ? 'will be removed immediately as expired' : 'will be removed';
     const before = archive.summary.exact ? '' : ' Some of them may have been deleted before the backup.';
-    return [`${cause}: ${exact ? '' : 'up to '}${groupDigits(messages)} of ${all} ${happens}.${before}`];
+    return [`${cause}: ${exact ? '' : 'up to '}${groupDigits(messages)} of ${all} ${effect}.${before}`];
   });
 }
 

@@ -15,8 +15,8 @@ export function checkMessages({ config, summary }: StreamToRestore, { maxPayload
   if (format !== 'v2') return;
   const createRejection = (text: string, option?: string) =>
     new BackupError('notSupported', `Stream ${config.name}: ${text}`, option === undefined ? {} : { option });
-  const why = findNotRestorableReason(summary);
-  if (why !== undefined) throw createRejection(why);
+  const reason = findNotRestorableReason(summary);
+  if (reason !== undefined) throw createRejection(reason);
   if (largest === undefined) return;
   const size = `message ${largest.seq} is ${formatBytes(largest.size)} (${largest.size} bytes)`;
   const maxMessageSize = integer(config, 'max_msg_size');

@@ -47,7 +47,7 @@ export interface TargetServer {
   /** Highest replica count per placement among the existing streams. */
   placements: ReplicasByPlacement;
   /** The server's validation replies for the configurations to be sent. */
-  answers: ServerValidations;
+  validations: ServerValidations;
   /** Storage that the preceding streams of the plan will use. */
   planned: StoredBytes;
   /** Current time on this machine. The server's time is unknown until it has restored a stream. */

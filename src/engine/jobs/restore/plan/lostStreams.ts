@@ -4,7 +4,7 @@ import { countOf } from '../../../util/countOf';
 import { checkPlacement } from '../checks/checkPlacement';
 import type { TargetServer } from '../checks/targetServer';
 import type { ListedAccount } from './listAfterElections';
-import { refusePlanned, type PlannedStream, type RestoreRequest } from './restorePlan';
+import { rejectPlanned, type PlannedStream, type RestoreRequest } from './restorePlan';
 import type { UnreachableStream } from './streamAvailability';
 
 /**
@@ -18,17 +18,17 @@ export function planOverMissingStream(
   server: TargetServer,
 ): PlannedStream {
   const { name, upload } = planned;
-  const refuse = (error: BackupError) => refusePlanned(planned, error);
+  const reject = (error: BackupError) => rejectPlanned(planned, error);
   const reason = Object.entries(listing.keptOffline ?? {}).find(([stream]) => stream === name)?.[1];
-  if (reason !== undefined) return refuse(keptOfflineError(name, reason));
+  if (reason !== undefined) return reject(keptOfflineError(name, reason));
   const found = unreachable.get(name);
-  if (found === undefined) return refuse(nameTakenError(name));
+  if (found === undefined) return reject(nameTakenError(name));
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
-  if (found.kind !== 'peersOffline' && !assumeLost.includes(name)) return refuse(notKnownLostError(name, found));
+  if (found.kind !== 'peersOffline' && !assumeLost.includes(name)) return reject(notKnownLostError(name, found));
   const [placementWarning] = checkPlacement(upload.config, server);
   if (placementWarning !== undefined) {
     const text = `Stream ${name} will not be deleted for a restore that may fail. ${placementWarning}`;
-    return refuse(new BackupError('serverError', text, { option: 'tags', serverCode: serverCodes.noPeers }));
+    return reject(new BackupError('serverError', text, { option: 'tags', serverCode: serverCodes.noPeers }));
   }
   const loss =
     `The existing stream will be deleted without a safety backup. ${describeEvidence(found)} ` +

@@ -30,7 +30,7 @@ import { planOverMissingStream } from './lostStreams';
 import { planOutputs } from './outputs';
 import {
   chooseStreams,
-  refusedStream,
+  rejectedStream,
   type PlanEvent,
   type PlannedStream,
   type PlannedUpload,
@@ -43,7 +43,7 @@ import type { RunProgress } from '../../../progress';
 import { runEvents } from '../../run/runEvents';
 import { knownServer } from '../../run/knownServer';
 import { planUpdates } from './updateExisting';
-import { figuresOf } from '../../verify/archiveFigures';
+import { statisticsOf } from '../../verify/archiveFigures';
 import { assignedStreamsOf } from '../../run/streamAvailability';
 
 /**
@@ -106,14 +106,14 @@ async function planWith(
       present: new Set([...listed, ...listing.missing]),
       unanswered: new Set(listing.missing),
       placements: replicasByPlacement(listing.streams.map(({ config }) => config)),
-      answers: new Map(),
+      validations: new Map(),
       planned: before.map(bytesOf).reduce(sumOfBytes, { file: 0, memory: 0 }),
       now: new Date(),
     };
     const isOwnBackup = context === request.settings.context;
     const toSend = await mapYielding(verified, (each) => prepare(each, names, request, server, isOwnBackup));
-    const answers = request.askServer === false ? server.answers : await askServer(api, toSend, server, signal);
-    const checked = await planStreams(toSend, request, { ...server, answers });
+    const validations = request.askServer === false ? server.validations : await askServer(api, toSend, server, signal);
+    const checked = await planStreams(toSend, request, { ...server, validations });
     const warned = await warnOfDependents(api, checked, request.before ?? [], staying);
     const replaced = new Map(going.map((live) => [live.config.name, live]));
     const planned = await inParallel(warned, maxConcurrentApiRequests, async (stream) => {
@@ -197,11 +197,11 @@ async function askServer(
   const newConfigs = toSend.flatMap((each) =>
     'upload' in each && !present.has(each.name) ? [each.upload.config] : [],
   );
-  const questions = await mapYielding(newConfigs, (config) => {
-    const question = { kind: 'stream' as const, stream: config.name, wanted: config, changed: [] };
-    return canValidateOnServer(api, 'stream', config) ? [question] : [];
+  const requests = await mapYielding(newConfigs, (config) => {
+    const validationRequest = { kind: 'stream' as const, stream: config.name, wanted: config, changed: [] };
+    return canValidateOnServer(api, 'stream', config) ? [validationRequest] : [];
   });
-  return (await validateAllOnServer(api, questions.flat(), signal)).answers;
+  return (await validateAllOnServer(api, requests.flat(), signal)).answers;
 }
 
 /** Plans the streams in restore order, so that each is checked against those restored before it. */
@@ -220,7 +220,7 @@ async function planStreams(
     await yielder.yieldIfDue();
     const planned =
       'error' in each
-        ? { ...each, ...refusedStream(each.name, each.error) }
+        ? { ...each, ...rejectedStream(each.name, each.error) }
         : await planStream(each, request, { ...server, planned: bytes });
     streams.push(planned);
     if (planned.action !== 'restore' || planned.upload === undefined) continue;
@@ -240,7 +240,7 @@ async function planStream(
   const { missingConsumers } = source;
   const isRestoredBefore = uploadsOf(request.before ?? []).some((each) => each.config.name === name);
   const exists = isRestoredBefore || (server.present.has(name) && !server.unanswered.has(name));
-  const base = { ...stream, exists, trimmed: false, expected: figuresOf(summary, missingConsumers.length) };
+  const base = { ...stream, exists, trimmed: false, expected: statisticsOf(summary, missingConsumers.length) };
   if (exists && request.existing === 'skip') return { ...base, action: 'skip', warnings };
   try {
     if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
@@ -252,7 +252,7 @@ async function planStream(
     const atRisk = [incompleteWarnings, interestRetentionWarnings(upload)].flat();
     return { ...base, ...check, action: 'restore', warnings: [...warnings, ...atRisk, ...check.warnings] };
   } catch (error) {
-    const refused = refusedStream(name, toBackupError(error));
-    return { ...base, ...refused, exists, expected: base.expected, upload, warnings };
+    const rejected = rejectedStream(name, toBackupError(error));
+    return { ...base, ...rejected, exists, expected: base.expected, upload, warnings };
   }
 }

@@ -6,7 +6,7 @@ import { checkClusterSize } from '../checks/checkClusterSize';
 import { describeStreamPlacement } from '../checks/checkPlacement';
 import { describeConsumerChanges } from './consumerChanges';
 import { describeMessagesLost, findNewerMessages } from './messagesLost';
-import { refusePlanned, type PlannedStream, type RestoreRequest } from './restorePlan';
+import { rejectPlanned, type PlannedStream, type RestoreRequest } from './restorePlan';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */
 export function partitionReplacedStreams(
@@ -49,10 +49,10 @@ export async function asReplacement(
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
   // The plans that check a safety backup or resolve an interrupted operation handle intake themselves.
   const isInternal = askServer === false && safetyFolder === undefined;
-  if (!isInternal && isPaused(live.config)) return refusePlanned(planned, pausedStreamError(live.config.name));
-  const isProven = !api.clustered || provesPlacement(live, upload.config);
-  const tooSmall = isProven ? undefined : checkClusterSize(upload.config, api, listed);
-  if (tooSmall !== undefined) return refusePlanned(planned, tooSmall);
+  if (!isInternal && isPaused(live.config)) return rejectPlanned(planned, pausedStreamError(live.config.name));
+  const isPlacementVerified = !api.clustered || confirmsPlacement(live, upload.config);
+  const tooSmall = isPlacementVerified ? undefined : checkClusterSize(upload.config, api, listed);
+  if (tooSmall !== undefined) return rejectPlanned(planned, tooSmall);
   const newer = await findNewerMessages(api, live, upload);
   const consumers = await api.consumerListing(live.config.name);
   const intake = isInternal ? [] : await planIntakeWarnings(api, live.config);
@@ -63,16 +63,16 @@ export async function asReplacement(
     ...(hasCosts && { hasCosts }),
     action: 'replace',
     exists: true,
-    ...(isProven ? {} : { needsPlacementProbe: true }),
+    ...(isPlacementVerified ? {} : { needsPlacementProbe: true }),
     warnings: [describeMessagesLost(live, newer), ...consumerChanges, ...intake, ...planned.warnings],
   };
 }
 
 /** Returns whether the servers that hold the existing stream are enough for the new configuration. */
-function provesPlacement({ config, cluster }: StreamInfo, wanted: StreamConfig): boolean {
+function confirmsPlacement({ config, cluster }: StreamInfo, desired: StreamConfig): boolean {
   const online = 1 + (cluster?.replicas.filter(({ offline }) => !offline).length ?? 0);
-  const isSameStorage = (wanted.storage ?? 'file') === (config.storage ?? 'file');
+  const isSameStorage = (desired.storage ?? 'file') === (config.storage ?? 'file');
   const isSamePlace =
-    describeStreamPlacement(wanted) === '' || describeStreamPlacement(wanted) === describeStreamPlacement(config);
-  return (wanted.num_replicas ?? 1) <= online && isSameStorage && isSamePlace;
+    describeStreamPlacement(desired) === '' || describeStreamPlacement(desired) === describeStreamPlacement(config);
+  return (desired.num_replicas ?? 1) <= online && isSameStorage && isSamePlace;
 }

@@ -9,7 +9,7 @@ import type { StreamFigures, StreamRestoreResult } from '../../../results/runRes
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { KnownServer } from '../../run/knownServer';
-import { noFigures } from '../../verify/archiveFigures';
+import { emptyStatistics } from '../../verify/archiveFigures';
 import type { LossEvidence } from './streamAvailability';
 
 export interface RestoreRequest {
@@ -192,10 +192,10 @@ export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'st
     if (source.configurationOnly?.includes(name) === true) {
       const next = 'Restore its configuration instead.';
       const text = `${request.source} contains only the configuration of stream ${name}, and no data. ${next}`;
-      return refusedStream(name, new BackupError('notABackup', text));
+      return rejectedStream(name, new BackupError('notABackup', text));
     }
     const text = `Stream ${name} is not in ${request.source}. Available streams: ${availableNames}.`;
-    return refusedStream(name, new BackupError('streamNotFound', text));
+    return rejectedStream(name, new BackupError('streamNotFound', text));
   });
   return { chosen: inOrder(found), absent, warnings, context };
 }
@@ -224,20 +224,20 @@ function missingDataWarnings(streams: readonly string[]): string[] {
   ];
 }
 
-export function refusedStream(name: string, error: BackupError): PlannedStream {
+export function rejectedStream(name: string, error: BackupError): PlannedStream {
   return {
     name,
     action: 'refused',
     exists: false,
     trimmed: false,
-    expected: noFigures,
+    expected: emptyStatistics,
     warnings: [],
     error: toPlainError(error),
   };
 }
 
 /** Rejects a planned stream because of an existing stream with the same name. */
-export function refusePlanned(planned: PlannedStream, error: BackupError): PlannedStream {
+export function rejectPlanned(planned: PlannedStream, error: BackupError): PlannedStream {
   return { ...planned, exists: true, action: 'refused', error: toPlainError(error) };
 }
 

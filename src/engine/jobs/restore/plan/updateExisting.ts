@@ -6,7 +6,7 @@ import type { StreamRestoreResult } from '../../../results/runResults';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { createConfigurationPlan } from '../../configuration/plan/planSource';
 import { type PlannedStream, type RestoreRequest } from './restorePlan';
-import { figuresOfState, noFigures } from '../../verify/archiveFigures';
+import { statisticsOfState, emptyStatistics } from '../../verify/archiveFigures';
 
 /**
  * Plans configuration-only restores of existing streams. The result is the same as a configuration restore plan with
@@ -27,16 +27,16 @@ export async function planUpdates(
 
 function plannedUpdate({ name, state }: SourceStream, { items }: ConfigurationPlan): PlannedStream {
   const own = items.map(({ change }) => change).filter(({ stream }) => stream === name);
-  const refused = own.find(({ action }) => action === 'refused');
+  const rejected = own.find(({ action }) => action === 'refused');
   const changed = own.filter(({ action }) => action === 'create' || action === 'update');
   const warnings = own.flatMap(({ deletes }) => (deletes === undefined ? [] : [`deletes messages: ${deletes.reason}`]));
-  const isUnchanged = changed.length === 0 && refused === undefined;
+  const isUnchanged = changed.length === 0 && rejected === undefined;
   return {
     name,
     action: isUnchanged ? 'skip' : 'update',
     exists: true,
     trimmed: false,
-    expected: state === undefined ? noFigures : figuresOfState(toStreamState(state)),
+    expected: state === undefined ? emptyStatistics : statisticsOfState(toStreamState(state)),
     warnings: isUnchanged ? ['its configuration already matches the backup'] : warnings,
   };
 }

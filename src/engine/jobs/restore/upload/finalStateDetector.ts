@@ -18,7 +18,7 @@ const bytesRecoveredPerPoll = 10 * 1024 * 1024;
  */
 export class FinalStateDetector {
   private readonly needed: number;
-  private answers = 0;
+  private identicalReplies = 0;
   private last: string | undefined;
 
   constructor({ format, uncompressedBytes }: Pick<ArchiveSummary, 'format' | 'uncompressedBytes'>) {
@@ -33,8 +33,8 @@ export class FinalStateDetector {
    */
   isFinal(state: StreamState | undefined): boolean {
     const fingerprint = state === undefined ? '' : `${state.messages} ${state.bytes} ${state.lastSeq}`;
-    this.answers = fingerprint === this.last ? this.answers + 1 : 1;
+    this.identicalReplies = fingerprint === this.last ? this.identicalReplies + 1 : 1;
     this.last = fingerprint;
-    return this.answers >= this.needed;
+    return this.identicalReplies >= this.needed;
   }
 }

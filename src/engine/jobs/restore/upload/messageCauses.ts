@@ -16,7 +16,7 @@ export type MessageComparison = { same: true } | { same: false; why?: string };
 
 /** A reason why messages are removed, and the maximum number that it can account for. */
 interface Cause {
-  most: number;
+  maxRemoved: number;
   cause: string;
 }
 
@@ -48,11 +48,11 @@ export function explainMessageDifference(
  * Returns undefined if even those are not enough.
  */
 function explainFewerMessages(causes: readonly Cause[], removedCount: number): string | undefined {
-  const alone = causes.find(({ most }) => removedCount <= most);
-  if (alone !== undefined) return alone.cause;
-  const together = causes.filter(({ most }) => most > 0);
-  const most = together.reduce((sum, each) => sum + each.most, 0);
-  return removedCount <= most ? together.map(({ cause }) => cause).join('; ') : undefined;
+  const singleCause = causes.find(({ maxRemoved }) => removedCount <= maxRemoved);
+  if (singleCause !== undefined) return singleCause.cause;
+  const contributing = causes.filter(({ maxRemoved }) => maxRemoved > 0);
+  const maxRemoved = contributing.reduce((sum, each) => sum + each.maxRemoved, 0);
+  return removedCount <= maxRemoved ? contributing.map(({ cause }) => cause).join('; ') : undefined;
 }
 
 /** Lists the possible causes of missing messages. Each cause can remove different messages, so their counts add up. */
@@ -61,20 +61,20 @@ function causesOf(stream: RestoredStream, state: StreamState, arrived: number): 
   const limits = removalsByLimits(stream).map((removal) => ({
     removal,
     cause: removal.cause,
-    most: removal.messages + countEvicted(removal, stream, state, arrived),
+    maxRemoved: removal.messages + countEvicted(removal, stream, state, arrived),
   }));
   const oldest = limits.filter(({ removal }) => removal.field !== 'max_msgs_per_subject');
   const perSubject = limits.filter(({ removal }) => removal.field === 'max_msgs_per_subject');
   // Restoring a V2 archive drops messages whose TTL has expired, regardless of the configuration (measured on 2.15.2).
   const expires = sent['allow_msg_ttl'] === true || summary.format === 'v2';
   return [
-    ...oldest.sort((a, b) => b.most - a.most).slice(0, 1),
+    ...oldest.sort((a, b) => b.maxRemoved - a.maxRemoved).slice(0, 1),
     ...perSubject,
     consumerRemovals(stream),
     // An overdue schedule fires during the restore, and the message that it stores replaces it.
-    { most: sent['allow_msg_schedules'] === true ? Math.max(0, arrived) : 0, cause: 'message schedules fired' },
+    { maxRemoved: sent['allow_msg_schedules'] === true ? Math.max(0, arrived) : 0, cause: 'message schedules fired' },
     {
-      most: expires ? (summary.expiring ?? 0) : 0,
+      maxRemoved: expires ? (summary.expiring ?? 0) : 0,
       cause: 'per-message TTLs have expired',
     },
   ];
@@ -138,5 +138,5 @@ function consumerRemovals({ summary, sent, consumers }: RestoredStream): Cause {
   // A server keeps some messages that no consumer needs until it restarts or restores the stream (measured on 2.14.9
   // and 2.15.2).
   const cause = since > 0 ? 'messages have been consumed since the backup' : 'no consumer needs the removed messages';
-  return { most: since + before, cause };
+  return { maxRemoved: since + before, cause };
 }

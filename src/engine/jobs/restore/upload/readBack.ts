@@ -7,7 +7,7 @@ import { configuredStartSequence, resumeAfterSequence, isWorkQueue } from './rec
 import type { PlannedUpload } from '../plan/restorePlan';
 import { hasLostLastSequence } from '../../run/announcedState';
 import { hasNoConsumers } from '../../run/hasNoConsumers';
-import { figuresOfState } from '../../verify/archiveFigures';
+import { statisticsOfState } from '../../verify/archiveFigures';
 import { poll } from '../../../util/retry';
 
 /**
@@ -38,7 +38,7 @@ export async function readBack(
   api: JetStreamApi,
   expected: StreamFigures,
   upload: PlannedUpload,
-  answer: RestoreSuccessReply,
+  reply: RestoreSuccessReply,
 ): Promise<ReadBack> {
   let minUnsettled = Infinity;
   let deadline = Infinity;
@@ -46,7 +46,7 @@ export async function readBack(
   const read = () => {
     // A listing waits 4 seconds for a consumer that has no leader yet, so the result is dated by its start time.
     startedAt = performance.now();
-    return readOnce(api, expected, upload, answer);
+    return readOnce(api, expected, upload, reply);
   };
   const isDone = ({ unsettled }: { unsettled: number }) => {
     if (unsettled === 0 || !api.clustered) return true;
@@ -65,7 +65,7 @@ async function readOnce(
   api: JetStreamApi,
   expected: StreamFigures,
   upload: PlannedUpload,
-  answer: RestoreSuccessReply,
+  reply: RestoreSuccessReply,
 ): Promise<ReadBack & { unsettled: number }> {
   const { source, summary, config: sent } = upload;
   const recreated = source.missingConsumers;
@@ -73,7 +73,7 @@ async function readOnce(
   // removed.
   const { state, config } = await api.streamInfo(sent.name);
   const consumers = hasNoConsumers(api, { state }) ? [] : await api.listConsumers(sent.name);
-  const actual = figuresOfState(state, consumers.length);
+  const actual = statisticsOfState(state, consumers.length);
   const live = new Map(consumers.map((consumer) => [consumer.name, consumer]));
   const positions = summary.consumers.map((saved) => {
     const found = live.get(saved.name);
@@ -90,8 +90,8 @@ async function readOnce(
   );
   const known = new Set([...summary.consumers, ...recreated].map(({ name }) => name));
   const others = consumers.filter(({ name }) => !known.has(name));
-  const restoredStream = { summary, sent, consumers, now: Date.now() + answer.clockAhead, rules: api.rules };
-  const messages = compareMessages(restoredStream, expected, answer.state, state);
+  const restoredStream = { summary, sent, consumers, now: Date.now() + reply.clockAhead, rules: api.rules };
+  const messages = compareMessages(restoredStream, expected, reply.state, state);
   const differences = [
     ...messages.differences,
     ...difference('consumers', expected.consumers, actual.consumers),
@@ -111,7 +111,11 @@ async function readOnce(
  * that newer messages cannot hide a loss.
  */
 function compareMessages(stream: RestoredStream, expected: StreamFigures, replyState: StreamState, state: StreamState) {
-  const figures = compareFigures(expected, figuresOfState(state), comparableFigures(stream.sent.storage === 'memory'));
+  const statistics = compareStatistics(
+    expected,
+    statisticsOfState(state),
+    comparableStatistics(stream.sent.storage === 'memory'),
+  );
   const first = explainMessageDifference(stream, expected, replyState);
   const now = explainMessageDifference(stream, expected, state);
   const lost = !first.same && first.why === undefined;
@@ -120,19 +124,19 @@ function compareMessages(stream: RestoredStream, expected: StreamFigures, replyS
     : [];
   const because = now.same ? undefined : now.why;
   if (because !== undefined) {
-    return { lost, differences: replyDifferences, explained: figures.map((each) => ({ ...each, because })) };
+    return { lost, differences: replyDifferences, explained: statistics.map((each) => ({ ...each, because })) };
   }
   // For an inexact archive, the byte count and first sequence are only approximate.
-  const known = now.same && !stream.summary.exact ? [] : figures;
+  const known = now.same && !stream.summary.exact ? [] : statistics;
   return { lost, differences: [...known, ...(known.length === 0 ? replyDifferences : [])], explained: [] };
 }
 
 /** Returns the statistics that can be compared. Memory storage counts bytes differently from an archive. */
-function comparableFigures(inMemory: boolean): readonly (keyof StreamFigures)[] {
+function comparableStatistics(inMemory: boolean): readonly (keyof StreamFigures)[] {
   return inMemory ? ['messages', 'firstSeq', 'lastSeq'] : ['messages', 'bytes', 'firstSeq', 'lastSeq'];
 }
 
-function compareFigures(
+function compareStatistics(
   expected: StreamFigures,
   actual: StreamFigures,
   fields: readonly (keyof StreamFigures)[],

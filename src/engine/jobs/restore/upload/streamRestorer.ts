@@ -16,7 +16,7 @@ import type { RunMeter } from '../../run/runMeter';
 import type { ServerLockHandle } from '../../run/serverLock';
 import type { RestoreTaskResult, RestoreTaskSuccess } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
-import { figuresOfState } from '../../verify/archiveFigures';
+import { statisticsOfState } from '../../verify/archiveFigures';
 import { couldBeFromArchive, classifyLeftover } from './classifyLeftover';
 import { countOf } from '../../../util/countOf';
 
@@ -76,8 +76,8 @@ export class StreamRestorer {
     const leftBehind = await cleanUpFailedRestore(this.api, upload, left, confirmed, until);
     const error = this.signal.aborted ? canceledError(name) : sent.error;
     // Error messages from the server do not end with a period.
-    const why = /[.!?]$/.test(error.message) ? error.message : `${error.message}.`;
-    this.emit({ kind: 'message', level: 'error', text: `${why} ${describeLeftBehind(name, leftBehind)}` });
+    const reason = /[.!?]$/.test(error.message) ? error.message : `${error.message}.`;
+    this.emit({ kind: 'message', level: 'error', text: `${reason} ${describeLeftBehind(name, leftBehind)}` });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
     return { ...notRestoredResult(planned), outcome, leftBehind, error };
   }
@@ -103,7 +103,7 @@ export class StreamRestorer {
     };
     const renamed = format === 'v1' && source.name !== stream ? { renamed: true as const } : {};
     const archive = { archivePath, format, sha256, identity, archiveBytes, changes, ...renamed };
-    const alone = this.api.restoresAlone;
+    const isExclusive = this.api.restoresAlone;
     const what = `The restore of stream ${stream}`;
     try {
       throwIfAborted(this.signal, what);
@@ -117,10 +117,18 @@ export class StreamRestorer {
     } catch (error) {
       return { error: toPlainError(error) };
     }
-    let mayHaveSent = !alone;
+    let mayHaveSent = !isExclusive;
     try {
       return await this.pool.run(
-        { kind: 'restore', ...to, ...archive, ...idle, ...abortOptions, alone, isSmall: alone || isSmall(planned) },
+        {
+          kind: 'restore',
+          ...to,
+          ...archive,
+          ...idle,
+          ...abortOptions,
+          alone: isExclusive,
+          isSmall: isExclusive || isSmall(planned),
+        },
         (progress) => this.emit({ kind: 'progress', progress: this.meter.report(progress) }),
         this.signal,
         async () => {
@@ -193,7 +201,7 @@ export class StreamRestorer {
       const notComparedBecause = toBackupError(thrown).message;
       const text = `Stream ${name} was restored, but not compared with the backup. ${notComparedBecause}`;
       this.emit({ kind: 'message', level: 'warning', text });
-      const actual = figuresOfState(answer.state);
+      const actual = statisticsOfState(answer.state);
       return { ...to, actual, compared: 'notCompared', notComparedBecause, differences: [], explained: [] };
     }
   }

@@ -13,7 +13,7 @@ describe('detection of commands that a configuration would publish', () => {
     return command && [command.field, command.subject, ...(command.byMessages ? ['by messages'] : [])];
   };
   const republish = (dest: string, src = '>') => ({ republish: { src, dest } });
-  const sources = (more: JsonObject = {}) => ({ sources: [{ name: 'O', ...more }] });
+  const sources = (overrides: JsonObject = {}) => ({ sources: [{ name: 'O', ...overrides }] });
 
   it('finds a command subject in every destination field', () => {
     const external = (field: string) => sources({ external: { api: '$JS.hub.API', [field]: victim } });

@@ -6,17 +6,17 @@ import { Planner } from '../../../../../src/engine/jobs/configuration/plan/plann
 import type { StreamConfig, StreamInfo } from '../../../../../src/engine/model';
 import { assertNonBlocking } from '../../../../support/vscode/threadLoad';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const streams = 5000;
 
 describe(`a plan of ${streams} streams`, () => {
   const server = { version: '2.14.9', clustered: false };
-  const config = (number: number, more: object = {}): StreamConfig => ({
+  const config = (number: number, overrides: object = {}): StreamConfig => ({
     name: `S${number}`,
     subjects: [`s.${number}.>`],
     storage: 'file',
     num_replicas: 1,
-    ...more,
+    ...overrides,
   });
   const state = { messages: 0 } as StreamInfo['state'];
   const numbers = Array.from({ length: streams }, (_, index) => index);
@@ -44,7 +44,7 @@ describe(`a plan of ${streams} streams`, () => {
       [[], 'create'],
       [live, 'update'],
     ] as const) {
-      const planned = await assertNonBlocking(action, () => planner([...present]).planAll(sources, true, never));
+      const planned = await assertNonBlocking(action, () => planner([...present]).planAll(sources, true, neverAborted));
       assert.equal(planned.filter(({ change }) => change.action === action).length, streams);
     }
   });

@@ -24,9 +24,9 @@ export const verdictCases = [...streamCases, ...consumerCases];
  * @param settings Called when each test starts.
  * @param onChecked Called after all cases have run, even if there were mismatches.
  */
-export function itProvesVerdicts(
+export function itChecksPredictions(
   settings: () => ConnectionSettings,
-  onChecked?: (proof: PredictionChecker) => void,
+  onChecked?: (checker: PredictionChecker) => void,
 ): void {
   for (const kind of ['stream', 'consumer'] as const) {
     it(`cover exactly the ${kind} fields that the server supports`, async () => {
@@ -43,19 +43,19 @@ export function itProvesVerdicts(
 
   it('match the behavior of the server', async function () {
     await withApi(settings(), async (api) => {
-      const proof = new PredictionChecker(api);
+      const checker = new PredictionChecker(api);
       const numbered = verdictCases
         .map((each, number) => ({ each, number }))
-        .filter(({ each }) => getsReply(proof.server, each));
+        .filter(({ each }) => getsReply(checker.server, each));
       const concurrentCases = numbered.filter(({ each }) => each.alone !== true);
-      await inParallel(concurrentCases, 16, ({ each, number }) => proof.checkCase(each, number));
-      for (const { each, number } of numbered) if (each.alone === true) await proof.checkCase(each, number);
-      const { tried, refusedByServer, refusedByRule } = proof.counts;
+      await inParallel(concurrentCases, 16, ({ each, number }) => checker.checkCase(each, number));
+      for (const { each, number } of numbered) if (each.alone === true) await checker.checkCase(each, number);
+      const { tried, refusedByServer, refusedByRule } = checker.counts;
       const summary = `${tried} requests, ${refusedByServer} refused by its answer and ${refusedByRule} by a rule`;
       (this.test as Test).title += `: ${summary}`;
       assert.ok(tried >= verdictCases.length, summary);
-      onChecked?.(proof);
-      const mismatches = unknownDifferences(proof.mismatches, proof.server);
+      onChecked?.(checker);
+      const mismatches = unknownDifferences(checker.mismatches, checker.server);
       if (mismatches.length > 0) assert.fail(`${mismatches.length} mismatches:\n${formatMismatches(mismatches)}`);
     });
   });
