@@ -120,6 +120,7 @@ export { failBackSteps, promotionSteps } from './jobs/recovery/promotionSteps';
 export type { RecoveryRequest } from './jobs/recovery/recoveryRequest';
 export { offlineSteps } from './jobs/recovery/runbook/offlineSteps';
 export { runbookOf, type Runbook } from './jobs/recovery/runbook/runbook';
+export { namelessServers } from './jobs/recovery/runbook/serverSteps';
 export type { RunbookCommand, RunbookPhase, RunbookStep, RunbookTarget } from './jobs/recovery/runbook/step';
 export { extentOf } from './jobs/recovery/seenStreams';
 export { withoutServers } from './jobs/recovery/withoutServers';

@@ -6,6 +6,8 @@ interface Pacing {
   delayMs: number | ((attempts: number) => number);
   /** Ends a pause with the error `cancelled`. `what` names the operation in its message. */
   abort?: { signal: AbortSignal; what: string };
+  /** Ends a pause early without an error, for a caller that reports its last result after a cancellation. */
+  wake?: AbortSignal;
 }
 
 export interface PollOptions<T> extends Pacing {
@@ -39,10 +41,8 @@ export async function retry<T>(work: () => Promise<T>, options: RetryOptions): P
   }
 }
 
-async function pause({ delayMs, abort }: Pacing, attempts: number): Promise<void> {
-  await untilAborted(
-    delay(typeof delayMs === 'number' ? delayMs : delayMs(attempts)),
-    abort?.signal,
-    abort?.what ?? '',
-  );
+async function pause({ delayMs, abort, wake }: Pacing, attempts: number): Promise<void> {
+  const ms = typeof delayMs === 'number' ? delayMs : delayMs(attempts);
+  const waited = delay(ms, undefined, { signal: wake }).catch(() => undefined);
+  await untilAborted(waited, abort?.signal, abort?.what ?? '');
 }

@@ -1,10 +1,11 @@
-import type {
-  RecoveryReport,
-  RecoveryVerdict,
-  RunbookCommand,
-  RunbookPhase,
-  RunbookStep,
-  RunbookTarget,
+import {
+  namelessServers,
+  type RecoveryReport,
+  type RecoveryVerdict,
+  type RunbookCommand,
+  type RunbookPhase,
+  type RunbookStep,
+  type RunbookTarget,
 } from '../../engine';
 import { groupDigits, escapeInvisible } from '../../engine/helpers';
 import type { RunbookPage } from '../services/recovery/runbooks';
@@ -80,7 +81,8 @@ export function runbookText(page: RunbookPage): RunbookText {
 function titleOf(phase: RunbookPhase, steps: readonly RunbookStep[]): string {
   if (phase !== 'ifGone') return phase === 'first' ? t('First') : t('Afterward');
   const servers = steps.find(({ kind }) => kind === 'startServers')?.open ?? [];
-  if (servers.length === 0) return t('If the servers or their data cannot be recovered');
+  if (servers.length === 0 || servers.includes(namelessServers))
+    return t('If the servers or their data cannot be recovered');
   return t('If {0} cannot be restarted', formatNames(servers));
 }
 

@@ -67,11 +67,14 @@ export function describeTime(time: number): string {
 }
 
 /**
- * Replaces the UTC timestamps in a text with local times in the format of {@link describeTime}. Quoted values and
- * examples after "such as" are unchanged, because they show the exact syntax.
+ * Replaces the UTC timestamps in a text with local times in the format of {@link describeTime}. Quoted values, examples
+ * after "such as", and parts of paths, names and subjects are unchanged, because they must be exact.
  */
 export function withLocalTimes(text: string): string {
-  return text.replaceAll(/(?<!"|such as )\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, describeTimestamp);
+  return text.replaceAll(
+    /"[^"\n]*"|(?<![^\s(]|such as )(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z)(?![\w/\\-]|\.\w)/g,
+    (match, time?: string) => (time === undefined ? match : describeTimestamp(time)),
+  );
 }
 
 /** Formats an RFC 3339 timestamp like {@link describeTime}. Returns an invalid timestamp unchanged. */

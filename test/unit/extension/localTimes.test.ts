@@ -8,4 +8,17 @@ describe('withLocalTimes', () => {
     const shown = describeTime(Date.parse(time));
     assert.equal(withLocalTimes(`offline since ${time}, see ${folder}`), `offline since ${shown}, see ${folder}`);
   });
+
+  it('leaves a timestamp alone if it is part of a path, name, subject or quoted value', () => {
+    const time = '2026-12-01T10:00:00Z';
+    for (const text of [
+      `from /backups/${time}/prod`,
+      `Type snap-${time}`,
+      `orders.${time}`,
+      `${time}.orders`,
+      `"due ${time} UTC"`,
+    ]) {
+      assert.equal(withLocalTimes(text), text);
+    }
+  });
 });

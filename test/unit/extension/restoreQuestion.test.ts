@@ -16,4 +16,10 @@ describe('the restore confirmation', () => {
     assert.match(detail, /^From the backup of today:\n✓ LAST: 1 message, 10 B\. It loses its oldest messages\.\n✓ S0/);
     assert.match(detail, /… and 29 more$/);
   });
+
+  it('shows a warning once if several streams have it', () => {
+    const streams = [stream('A', { warnings: ['Shared.', 'Own.'] }), stream('B', { warnings: ['Shared.'] })];
+    const { detail } = restoreQuestion('prod', [{ from: 'today', streams }]);
+    assert.equal(detail, 'From today:\n✓ A: 1 message, 10 B. Own.\n✓ B: 1 message, 10 B\n⚠ A and B: Shared.');
+  });
 });

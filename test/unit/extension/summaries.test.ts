@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import type { BackupResult, StreamBackupResult, StreamRestoreResult } from '../../../src/engine';
 import { emptyResult } from '../../../src/engine/jobs/backup/backupStreams';
 import { isFlawless, summarizeBackup } from '../../../src/extension/commands/backup/summarizeBackup';
@@ -91,6 +92,19 @@ describe('the notification after a restore', () => {
       ]),
       'The restore was canceled. Restored 71 of 300 streams into prod: 0 messages in 2.0 s. ' +
         'The restored state was read back and matches the backup. 229 streams were canceled.',
+    );
+  });
+
+  it('names the folder of the safety backups once if several streams were replaced', () => {
+    const replaced = (name: string) =>
+      stream(name, {
+        outcome: 'restored',
+        compared: 'equal',
+        replaced: { now: 'replaced', savedIn: join('safe', name), steps: [] },
+      });
+    assert.match(
+      notificationFor(many(3, replaced)),
+      /matches the backup\. The safety backups of 3 streams are in safe\.$/,
     );
   });
 

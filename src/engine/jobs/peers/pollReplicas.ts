@@ -87,7 +87,7 @@ export async function pollReplicas(
   };
   const isDone = ({ shouldStop }: { shouldStop: boolean }) =>
     shouldStop || signal.aborted || watch.connection.lost !== undefined;
-  return (await poll(check, { delayMs: pollIntervalMs, isDone })).outcomes;
+  return (await poll(check, { delayMs: pollIntervalMs, wake: signal, isDone })).outcomes;
 }
 
 /** Returns the outcome for a stream that was changed but could not be checked afterward. */

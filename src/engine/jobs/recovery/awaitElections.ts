@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../util/abort';
@@ -34,6 +35,7 @@ export async function awaitElections(
     });
     waiting = waiting.filter(({ config: { name } }) => isUndecided(seen.get(name)));
   };
+  if (waiting.length > 0) await delay(pollIntervalMs);
   await poll(refresh, { delayMs: pollIntervalMs, isDone: () => waiting.length === 0 || performance.now() >= end });
   return seen;
 }

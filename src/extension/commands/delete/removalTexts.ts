@@ -61,8 +61,8 @@ export function summarizeRemoval(removal: Removal, { streams }: RemoveResult): s
   const names = removed.map(({ name }) => name);
   return [
     ...(removed.length === 0 ? [] : [describeCompletedRemoval(removal, names, messages)]),
-    ...streams.flatMap(({ warnings = [] }) => warnings),
-    ...streams.flatMap(({ error }) => error?.message ?? []),
+    ...new Set(streams.flatMap(({ warnings = [] }) => warnings)),
+    ...new Set(streams.flatMap(({ error }) => error?.message ?? [])),
     ...(folders.length === 0 ? [] : [t('The original data was backed up to {0}.', namesOf(folders))]),
   ].join(' ');
 }

@@ -14,7 +14,7 @@ export function findRestorableSources(context: string, { atStake }: ServerRemova
     const { directory: source, takenAt } = backup;
     const known = sources.get(source) ?? {
       source,
-      name: t('the backup of {0}', describeTimestamp(takenAt)),
+      name: t('the backup taken at {0}', describeTimestamp(takenAt)),
       streams: [],
     };
     sources.set(source, { ...known, streams: [...known.streams, name] });

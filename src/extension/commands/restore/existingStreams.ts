@@ -119,7 +119,7 @@ function choicesOf(
   };
   const update: Choice<Answer> = {
     label: t('Update the configuration only'),
-    detail: t('A plan shows what would change. Messages are not affected.'),
+    detail: t('A plan shows what would change. No messages are restored, and lower limits can delete existing ones.'),
     value: 'update',
   };
   const replace: Choice<Answer> = {

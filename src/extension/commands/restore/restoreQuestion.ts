@@ -1,6 +1,6 @@
 import type { PlannedStream } from '../../../engine';
-import { formatBytes, escapeInvisible } from '../../../engine/helpers';
-import { countOf, nameOrCount } from '../../ui/format';
+import { formatBytes, escapeInvisible, groupBy } from '../../../engine/helpers';
+import { countOf, joinWithAnd, nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** The part of a restore that comes from one backup. */
@@ -63,9 +63,25 @@ function describePart({ from, streams }: RestorePart, maxLines: number): string 
   const more = streams.length > maxLines ? [t('… and {0} more', streams.length - maxLines)] : [];
   const sorted = streams.toSorted((a, b) => importanceOf(b) - importanceOf(a));
   const shown = more.length > 0 ? sorted : streams;
-  return [t('From {0}:', from), ...shown.slice(0, maxLines).map(describePlanned), ...more]
-    .map(escapeInvisible)
-    .join('\n');
+  const shared = findSharedWarnings(streams);
+  const lines = shown.slice(0, maxLines).map((planned) => {
+    return describePlanned({
+      ...planned,
+      warnings: planned.warnings.filter((warning) => !shared.has(warning)),
+    }).trimEnd();
+  });
+  const sharedLines = [...shared].map(
+    ([warning, names]) => `⚠ ${names.length <= maxLines ? joinWithAnd(names) : nameOrCount(names)}: ${warning}`,
+  );
+  return [t('From {0}:', from), ...lines, ...more, ...sharedLines].map(escapeInvisible).join('\n');
+}
+
+/** Returns the warnings that several streams have word for word, with the names of those streams. */
+function findSharedWarnings(streams: readonly PlannedStream[]): Map<string, string[]> {
+  const shown = streams.filter(({ action }) => action !== 'skip' && action !== 'refused');
+  const all = shown.flatMap(({ name, warnings }) => warnings.map((warning) => ({ name, warning })));
+  const shared = [...groupBy(all, ({ warning }) => warning)].filter(([, group]) => group.length > 1);
+  return new Map(shared.map(([warning, group]) => [warning, group.map(({ name }) => name)]));
 }
 
 /**

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { describeLeftBehind, type ReplacedStream, type RestoreResult, type StreamRestoreResult } from '../../../engine';
 import { countOf, nameOrCount, streamsOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -16,19 +17,27 @@ export function summarizeRestore(context: string, result: RestoreResult, formatP
   const hasCause = (stream: StreamRestoreResult) => stream.outcome !== 'cancelled' || cancelled.length === 1;
   const describeOriginal = ({ restoredAs, replaced }: StreamRestoreResult) =>
     replaced === undefined ? '' : describeReplaced(restoredAs, replaced, formatPath);
+  const replaced = streams.filter(
+    (stream) => stream.replaced?.now === 'replaced' && stream.replaced.savedIn !== undefined,
+  );
+  const together = new Set(replaced.length > 1 ? replaced : []);
+  const location = together.size === 0 ? '' : formatPath(dirname(replaced[0]?.replaced?.savedIn ?? ''));
   const parts = [
     ...outcomeOf(context, result),
     ...streams.filter(mayBeLost).map(describeOriginal),
-    ...streams.flatMap(({ replaced }) => replaced?.warnings ?? []),
+    ...new Set(streams.flatMap((stream) => stream.replaced?.warnings ?? [])),
     cancelled.length > 1 ? t('{0} were canceled.', countOf(cancelled.length, 'stream')) : '',
     ...streams
       .toSorted((a, b) => severityOf(b) - severityOf(a))
       .flatMap((stream) => [
         ...(stream.outcome === 'restored' ? comparisonOf(stream) : []),
         hasCause(stream) ? (stream.error?.message ?? '') : '',
-        mayBeLost(stream) ? '' : describeOriginal(stream),
+        mayBeLost(stream) || together.has(stream) ? '' : describeOriginal(stream),
         isLeftBehind(stream) ? describeLeftBehind(stream.restoredAs, stream.leftBehind) : '',
       ]),
+    together.size === 0
+      ? ''
+      : t('The safety backups of {0} are in {1}.', nameOrCount(replaced.map(({ restoredAs }) => restoredAs)), location),
   ];
   return parts.filter((part) => part !== '').join(' ');
 }

@@ -71,7 +71,7 @@ describe('explaining message differences between a restored stream and its archi
     assert.match(explain({}, 190, { expiring: 10, format: 'v2' }), /per-message TTLs have expired/);
     assert.equal(
       explain({ retention: 'workqueue' }, 0, { delivered: 200 }),
-      'messages have been consumed since the backup',
+      'messages have been consumed since the restore',
     );
     assert.equal(explain({ retention: 'workqueue' }, 0, { delivered: 199 }), 'unexplained');
     assert.equal(explain({ retention: 'limits' }, 0, { delivered: 200 }), 'unexplained');
@@ -81,7 +81,7 @@ describe('explaining message differences between a restored stream and its archi
     const queue = { retention: 'workqueue', max_msgs: 100 };
     assert.equal(
       explain(queue, 70, { delivered: 30 }),
-      'max_msgs is 100; messages have been consumed since the backup',
+      'max_msgs is 100; messages have been consumed since the restore',
     );
     assert.equal(explain(queue, 69, { delivered: 30 }), 'unexplained');
     const limits = { max_msgs: 100, max_bytes: 5000, max_msgs_per_subject: 2 };

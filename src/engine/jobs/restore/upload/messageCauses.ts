@@ -119,7 +119,7 @@ function explainExtraMessages({ summary }: RestoredStream): string | undefined {
 }
 
 /**
- * Returns the maximum number of messages that consumers can have removed: those delivered since the backup, and those
+ * Returns the maximum number of messages that consumers can have removed: those delivered since the restore, and those
  * that were pending acknowledgment or before a consumer's position at backup time. If the stream was in use, consumers
  * are saved last and may have acknowledged messages that the archive still contains. Other messages precede the start
  * of every consumer.
@@ -137,6 +137,6 @@ function consumerRemovals({ summary, sent, consumers }: RestoredStream): Cause {
   }
   // A server keeps some messages that no consumer needs until it restarts or restores the stream (measured on 2.14.9
   // and 2.15.2).
-  const cause = since > 0 ? 'messages have been consumed since the backup' : 'no consumer needs the removed messages';
+  const cause = since > 0 ? 'messages have been consumed since the restore' : 'no consumer needs the removed messages';
   return { maxRemoved: since + before, cause };
 }

@@ -120,7 +120,7 @@ function compareMessages(stream: RestoredStream, expected: StreamFigures, replyS
   const now = explainMessageDifference(stream, expected, state);
   const lost = !first.same && first.why === undefined;
   const replyDifferences = lost
-    ? difference('messages immediately after the restore', expected.messages, replyState.messages)
+    ? difference('messages when it was restored', expected.messages, replyState.messages)
     : [];
   const because = now.same ? undefined : now.why;
   if (because !== undefined) {
@@ -166,7 +166,7 @@ function comparePosition(saved: ConsumerSnapshot, live: ConsumerInfo | undefined
 
 /** Explains why a consumer's position differs from the backup. Returns undefined if there is no explanation. */
 function explainPositionChange(saved: ConsumerPosition, live: ConsumerPosition, firstSeq: bigint): string | undefined {
-  if (live.delivered.consumer > saved.delivered.consumer) return 'the consumer has been used since the backup';
+  if (live.delivered.consumer > saved.delivered.consumer) return 'the consumer has been used since the restore';
   // Measured on 2.15.2: the messages above the ack floor are redelivered.
   const isReset = live.delivered.consumer === 0n && live.delivered.stream < firstSeq;
   if (isReset && saved.ackFloor.stream < firstSeq - 1n) {
@@ -220,7 +220,7 @@ export function compareStart(
     given === 0n && saved.config['deliver_policy'] === 'by_start_sequence' && passed >= beforeStart;
   if (hasOnlySkipped && normalize(delivered.stream) === normalize(beforeStart)) return [];
   return difference(
-    `consumer ${saved.name}: resumes after`,
+    `consumer ${saved.name}: goes on after`,
     normalize(resumeAfterSequence(saved)),
     normalize(delivered.stream),
   );
