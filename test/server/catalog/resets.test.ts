@@ -97,7 +97,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     assert.equal((await backUp()).resets, undefined);
   });
 
-  it('does not take the safety backup of a repair, or an earlier empty backup, for the latest one', async () => {
+  it('does not treat the safety backup of a repair, or an earlier empty backup, as the latest backup', async () => {
     await create(500);
     const good = await backUp();
     await create(0);
@@ -205,7 +205,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     });
   });
 
-  it('offers the safety backup of a deleted stream that has no other', async () => {
+  it('offers the safety backup of a deleted stream that has no other backup', async () => {
     await create(5);
     const [deleted] = (await remove({ kind: 'stream' })).result.streams;
     const { directory, safety } = (await assess()).onlyInBackups?.[0]?.lastVerifiedBackup ?? {};

@@ -90,7 +90,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     assert.equal((await jsm((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait, 30_000_000_000);
   });
 
-  it('saves no undo that would bring back the swapped subjects of an interrupted replace', async () => {
+  it('saves no undo file that would restore the placeholder subject of an interrupted replace', async () => {
     await jsm((manager) => manager.streams.add({ name: 'OTHER', subjects: ['other'] }));
     await backUp();
     const pause = () => jsm((manager) => manager.streams.update('ORDERS', { subjects: [createPausedSubject()] }));

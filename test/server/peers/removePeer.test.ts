@@ -66,7 +66,8 @@ for (const version of natsServerVersions) {
       const healthy = await cluster.assess();
       const [refused] = planStreamRemoval(healthy, { streams: ['PAIR'], peer: 'n3' });
       assert.match(refused?.error?.message ?? '', /Cannot remove n3 from stream PAIR: the peer is online/);
-      // Simulates a plan that was created while the server was down, if the server restarts before the user confirms.
+      // Simulate a stale plan: it was created while the server was down, and the server restarted before the user
+      // confirmed.
       const stale = { settings: cluster.settings, peer: 'n3', streams: [{ name: 'PAIR', cautions: [] }] };
       const [kept] = (await finishRun(removePeer(stale, neverAborted))).result.streams;
       assert.match(kept?.error?.message ?? '', /^n3 is back online and was not removed from stream PAIR/);

@@ -59,7 +59,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
   /**
    * Runs promotion and failback in a cluster.
    *
-   * @param as Name under which the mirror is promoted.
+   * @param promotedName Name under which the mirror is promoted.
    */
   const inCluster = async (version: string, as: string) => {
     const cluster = await startCluster({ version, small: ['n3'], config: (server) => `server_tags: [${server}]` });

@@ -24,7 +24,7 @@ async function publish(nc: NatsConnection, count: number): Promise<void> {
   for (let id = 0; id < count; id += 1) await nc.jetstream().publish('busy', `body ${id}`);
 }
 
-/** Fetches up to `count` messages, acknowledges those that match `acknowledged`, and returns all fetched sequences. */
+/** Fetches up to `count` messages, acknowledges those that match `shouldAck`, and returns all fetched sequences. */
 async function fetchMessages(
   nc: NatsConnection,
   name: string,
