@@ -67,7 +67,7 @@ describe('the catalog', () => {
     assert.deepEqual([(await backupOf())?.directory, (await backupOf())?.reset], [regular, undefined]);
   });
 
-  it('reports the sequence that the last time belongs to if messages arrived during the snapshot', async () => {
+  it('reports which sequence the last timestamp belongs to if messages arrived during the snapshot', async () => {
     await add(1, { ...full, state: { last_seq: 498 } });
     assert.deepEqual([(await backupOf())?.lastSeq, (await backupOf())?.lastTimeSeq], ['500', '498']);
   });
@@ -105,7 +105,7 @@ describe('the catalog', () => {
     assert.deepEqual([(await backupOf())?.directory, (await backupOf())?.reset], [good, undefined]);
   });
 
-  it('does not take the restore of an archive that ends after its announced state for a rewind', async () => {
+  it('does not report a rewind after restoring an archive that extends past its announced state', async () => {
     const busy = { ...full, state: { last_seq: 480 } };
     await add(1, busy);
     const archive = { messages: 500, lastSeq: 500n } as ArchiveSummary;
@@ -151,7 +151,7 @@ describe('the catalog', () => {
     assert.deepEqual([(await backupOf())?.directory, (await backupOf())?.reset?.count], [after, 1]);
   });
 
-  it('does not take a confirmed purge for a reset', async () => {
+  it('does not report a confirmed purge as a reset', async () => {
     await add(1, full);
     await observe(2, full, false);
     await observe(2, { first: 501, last: 500 }, true);
@@ -159,7 +159,7 @@ describe('the catalog', () => {
     assert.equal((await backupOf())?.reset, undefined);
   });
 
-  it('does not let a confirmed deletion accept a loss that happened before it', async () => {
+  it('keeps an earlier reset open after a confirmed deletion', async () => {
     const good = await add(1, full);
     await observe(2, empty, false);
     await observe(2, undefined, true);
@@ -167,7 +167,7 @@ describe('the catalog', () => {
     assert.deepEqual([(await backupOf())?.directory, (await backupOf())?.reset?.count], [good, 1]);
   });
 
-  it('reports an accepted reset again if its files are lost or damaged', async () => {
+  it("reports an accepted reset again if the catalog's history files are missing or damaged", async () => {
     await add(1, full);
     await add(2, empty);
     await accept();

@@ -13,7 +13,7 @@ export interface FakeStream {
   first: number;
   last: number;
   created?: number;
-  /** Default: no gaps. */
+  /** Number of messages. Default: one for each sequence from `first` to `last`. */
   messages?: number;
   config?: JsonObject;
   state?: JsonObject;
@@ -26,7 +26,7 @@ export interface SetOptions {
   consumers?: boolean;
   verified?: boolean;
   safety?: SafetyReason;
-  /** Writes the manifest as release fcc6d35 did. */
+  /** Whether to write the manifest in the format of release fcc6d35, without state samples. */
   isOldFormat?: boolean;
 }
 

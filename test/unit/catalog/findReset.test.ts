@@ -76,7 +76,7 @@ describe('findReset', () => {
       { first: 1, last: 3, config: { retention: 'workqueue' } },
     ],
   };
-  it('does not let allow_msg_ttl explain the loss of messages that had no time to live', () => {
+  it('reports a purge despite allow_msg_ttl if the lost messages had no TTL', () => {
     const config = { allow_msg_ttl: true };
     const purged = decodeSample(encodeSample(config, stateOf({ first: 501, last: 500 })));
     const withTtl = (expiring: number) => {

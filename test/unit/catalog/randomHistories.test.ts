@@ -10,12 +10,12 @@ import { deletedBy, runPrune } from '../../support/engine/catalogRun';
 import { SeededRandom } from '../../support/mutation/seededRandom';
 import { dayMs, stateOf, writeSet, type FakeStream, type SetOptions } from './catalogSets';
 
-/** A restore point as the model knows it. The model tracks what really happened and shares no logic with the catalog. */
+/** A restore point in the test model, which tracks the actual history and shares no logic with the catalog. */
 interface Point {
   directory: string;
   stream: string;
   state: FakeStream;
-  /** Changes whenever the stream loses its messages without the user's consent. */
+  /** Generation of the stream's data. It changes whenever the stream loses its messages without the user's consent. */
   era: number;
   kind: 'regular' | 'safety' | 'future' | 'lesser';
   isDamaged: boolean;
@@ -24,7 +24,7 @@ interface Point {
 interface LiveStream {
   state: FakeStream | undefined;
   era: number;
-  /** Eras whose loss is neither repaired nor accepted. */
+  /** Generations whose data loss has been neither repaired nor accepted. */
   open: Set<number>;
 }
 
@@ -93,7 +93,7 @@ class World {
     this.points.push(...existing.map((each) => ({ ...each, directory, kind, isDamaged: false })));
   }
 
-  /** Deletes or replaces a stream as the product does: a safety backup, then the observations. */
+  /** Deletes or replaces a stream as the extension does: takes a safety backup, then records the observations. */
   private async confirm(stream: string, live: LiveStream, restored: FakeStream | undefined): Promise<void> {
     await this.backUp([stream], 'safety', { safety: restored ? 'replace' : 'delete' });
     const observe = (state: FakeStream | undefined, isConfirmed: boolean) => {
@@ -104,7 +104,7 @@ class World {
     live.state = restored;
   }
 
-  /** Restores the last good point from before a loss, or else the latest one. */
+  /** Restores the last good restore point from before an open data loss, or the latest one if there is no such loss. */
   private async replace(stream: string, live: LiveStream): Promise<void> {
     const [era = live.era] = live.open;
     const source = this.good(stream).findLast((point) => point.era === era && countOf(point.state) > 0);

@@ -19,16 +19,16 @@ describe('retention', () => {
     sets.push(await writeSet(temp(), time.length === 5 ? `2026-${time}T01:00Z` : time, streams, options));
   }
   const plan = (rule: RetentionRule) => planPruning({ folders: [temp()], rule, now });
-  /** Returns the sets that are kept, by the order in which they were added. */
+  /** Returns the indexes of the sets that a rule keeps, in the order in which they were added. */
   const kept = async (rule: RetentionRule) =>
     (await plan(rule)).flatMap(({ action, directory }) => (action === 'keep' ? sets.indexOf(directory) : [])).sort();
 
-  it('keeps the last backups', async () => {
+  it('keeps the newest keepLast backups', async () => {
     for (const day of ['12-20', '12-21', '12-22']) await add(day, { A: full, B: full });
     assert.deepEqual(await kept({ keepLast: 2 }), [1, 2]);
   });
 
-  it('keeps the last backup of each UTC day, week from Monday, and month', async () => {
+  it('keeps the last backup of each UTC day, week (starting on Monday) and month', async () => {
     const times = [
       '12-22T23:59:59',
       '12-22T00:00:00',
@@ -44,14 +44,14 @@ describe('retention', () => {
     assert.deepEqual(await kept({ keepLast: 2, daily: 3, weekly: 3, monthly: 2 }), [0, 1, 2, 3, 5, 6]);
   });
 
-  it('does not let a backup of one stream replace one of the account', async () => {
+  it('does not let a single-stream backup supersede a backup of the whole account', async () => {
     await add('12-21', { A: full, B: full });
     await add('12-22', { A: full, B: full });
     await add('2026-12-22T02:00Z');
     assert.deepEqual(await kept({ daily: 1 }), [1, 2]);
   });
 
-  it('gives an unverified backup no slot, and keeps it until a newer one is verified', async () => {
+  it('does not count an unverified backup toward the rule, and keeps it until a newer one is verified', async () => {
     await add('12-20', { A: full }, { verified: false });
     assert.deepEqual(await kept({ keepLast: 1 }), [0]);
     await add('12-21');
@@ -65,7 +65,7 @@ describe('retention', () => {
     'an offline consumer': [{ ...full, isPartial: true }, {}],
   };
   for (const [what, [stream, options]] of Object.entries(lessComplete)) {
-    it(`lets a backup without ${what} replace only its own kind`, async () => {
+    it(`lets a backup without ${what} supersede only backups that are equally incomplete`, async () => {
       await add('12-18');
       for (const day of ['12-19', '12-20']) await add(day, { A: stream }, options);
       assert.deepEqual(await kept({ keepLast: 1 }), [0, 2]);
@@ -74,7 +74,7 @@ describe('retention', () => {
     });
   }
 
-  it('keeps a set from the future without giving it a slot', async () => {
+  it('keeps a future-dated set without counting it toward the rule', async () => {
     for (const time of ['12-21', '12-22', '2027-12-22T01:00Z']) await add(time);
     assert.deepEqual(await kept({ keepLast: 1 }), [1, 2]);
   });

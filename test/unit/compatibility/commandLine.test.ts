@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { readArguments } from '../../../src/cli/readArguments';
 import { exitCodes } from '../../../src/engine';
 
-/** Each command and flag of a release stays in this file. Add the new ones of later releases; never remove one. */
+/** Covers every released command and flag. Add those of later releases, and never remove one. */
 describe('the command line of release fcc6d35', () => {
   const common: [string, object][] = [
     ['', { directory: resolve('jetstream-backups'), context: undefined, source: undefined, quiet: false }],

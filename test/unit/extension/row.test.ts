@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Row } from '../../../src/extension/views/row';
 
-/** A row whose description is an age and whose tooltip is the value of `seen`. */
+/** A row whose description is an age and whose tooltip text can be changed. */
 class AgingRow extends Row {
   seen = 'n1';
 

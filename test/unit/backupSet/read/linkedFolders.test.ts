@@ -103,7 +103,7 @@ describe('symbolic links in a backup location', () => {
     return planned.map(({ action, directory }) => `${action} ${basename(directory).slice(0, 10)}`);
   }
 
-  it('has the sets of a linked context folder in the catalog and in a prune', async () => {
+  it('includes the sets of a linked context folder in the catalog and in a prune plan', async () => {
     backdateSet(await writeLinkedContext(), '2020-02-01');
     const latest = backdateSet(await writeSet('location'), '2020-02-02');
     const catalog = await new CatalogReader().read([temp('location')], 'local');
