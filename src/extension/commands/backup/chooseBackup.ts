@@ -12,9 +12,9 @@ import { safetyLabel } from '../../ui/safetyLabel';
 /** What the caller needs from a backup: only its configuration, its messages, or the backup set itself. */
 export type BackupPurpose = 'configuration' | 'data' | 'set';
 
-/** The catalog's advice for a picker of backups. */
+/** Recommendation from the backup catalog, shown in the backup quick pick. */
 export interface Recommendation {
-  /** Remarks by the directory of a set. */
+  /** Notes to show next to backup sets, keyed by set directory. */
   notes: ReadonlyMap<string, string>;
   /** Directory of the default choice. */
   preselected?: string;

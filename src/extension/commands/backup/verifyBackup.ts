@@ -57,7 +57,7 @@ function problemsOf({ archives, problems }: VerifyResult): VerifyProblem[] {
 
 function reportResult(result: VerifyResult, source: string, notifier: Notifier): void {
   const found = withoutCancellations(problemsOf(result));
-  // Not translated: only the English article is known not to be part of a name.
+  // Not translated: capitalizes only a leading English "the", which is known not to be part of a name.
   const name = source.replace(/^the /, 'The ');
   const notRestorableReasons = result.archives.flatMap(({ notRestorable }) => notRestorable ?? []);
   if (result.whole && notRestorableReasons.length > 0) {

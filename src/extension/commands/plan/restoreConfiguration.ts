@@ -7,7 +7,7 @@ import { readPermit } from '../options/readPermit';
 import type { ConfigurationPrompts } from './configurationPrompts';
 
 /**
- * Creates the command that creates missing streams and consumers and, with update-streams, updates those that differ.
+ * Creates the command that creates missing streams and consumers and, with `updateStreams`, updates those that differ.
  */
 export function restoreConfiguration(
   configurations: Configurations,

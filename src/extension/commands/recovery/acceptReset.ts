@@ -15,7 +15,10 @@ import { onlyContext } from '../options/selection';
 /** Maximum number of streams that the confirmation describes. */
 const maxDescribed = 10;
 
-/** Accepts that streams were reset, so that the loss is no longer reported and older backups can be pruned. */
+/**
+ * Creates the command that accepts stream resets, so that the loss is no longer reported and older backups can be
+ * pruned.
+ */
 export function acceptReset(resets: Resets, contexts: ContextPrompts, notifier: Notifier): Command<'acceptReset'> {
   return {
     run: async (options) => {
