@@ -93,7 +93,7 @@ eachServerTiered('predicting server rejections', (server, version) => {
     }
   });
 
-  it('rejects a consumer whose configuration has a different name', async () => {
+  it('rejects a consumer whose archived name differs from its configured name', async () => {
     const consumers = [{ ...consumer('OTHER'), name: 'OWN' }];
     const request = await write(folder('renamed'), { RENAMED: { config: {}, consumers } });
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;

@@ -44,7 +44,7 @@ eachServerTiered('the plan of a replace', (server) => {
     assert.match(consumer ?? '', /BILLING is reset from ack floor 0 to 150: up to 150 messages/);
   });
 
-  it('counts every message that a stream got after it was rewound @full', async () => {
+  it('counts every message that a stream received after it was rewound @full', async () => {
     const planOlder = await backUp();
     await publish(server().url, 100);
     const planNewer = await backUp();
@@ -53,7 +53,7 @@ eachServerTiered('the plan of a replace', (server) => {
     assert.match((await planNewer()).planned.warnings[0] ?? '', /its 430 messages, including up to 130 messages/);
   });
 
-  it('reports a consumer that moves back, and one that is deleted', async () => {
+  it('reports a consumer whose ack floor moves back and a consumer that is deleted', async () => {
     const plan = await backUp();
     await acknowledge(server().url, 100);
     await withClient(server().url, (_, jsm) =>
