@@ -89,7 +89,7 @@ export async function restoreWithNatsCli(url: string, folder: string, attempts =
 }
 
 /**
- * Compares a restore result with the server's state. `truth.before` is the state that was backed up.
+ * Compares a restore result with the server's state. `observed.before` is the state that was backed up.
  *
  * @param isForeign Returns whether a stream belongs to another client or another restore.
  */

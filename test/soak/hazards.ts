@@ -48,7 +48,7 @@ export class HazardDriver {
     }
   }
 
-  /** Stops writing to the busy bucket. `Place.heal` restarts servers. */
+  /** Stops writing to the busy bucket. Servers stay down until `Deployment.recover` restarts them. */
   async stop(): Promise<void> {
     this.isWriting = false;
     await this.writing;

@@ -7,7 +7,7 @@ interface Failure {
   file: string;
   title: string;
   error: string;
-  /** State of the resources that the test used. See evidence.ts. */
+  /** State of the resources that the test used, as registered with `reportOnFailure`. */
   evidence: string;
 }
 

@@ -12,7 +12,7 @@ import { startCluster, type Cluster } from './cluster';
 
 const neverAborted = new AbortController().signal;
 
-/** Number of messages in each stream that {@link AccountCluster.make} creates. */
+/** Number of messages in each stream that {@link AccountCluster.createStream} creates. */
 export const placedMessages = 20;
 
 /** A cluster with two application accounts and a system account. Each server is tagged with its name. */

@@ -14,7 +14,7 @@ export interface Surface {
   definitions: Definitions;
 }
 
-/** Holds one `<release>.json` for each release. */
+/** Folder that holds one `<release>.json` for each release. */
 export const surfaceFolder = join(repositoryRoot, 'test', 'fixtures', 'surface');
 
 /** Returns the recorded surface of each release, by the name of the release. */

@@ -51,7 +51,10 @@ export class ScriptedPrompts {
   private inputs: FakeInput[] = [];
   private readonly messages = new Set<Message>();
 
-  /** Runs `jetstream.<verb>` on the given rows, the clicked row first, or as from the palette. Resolves when it ends. */
+  /**
+   * Runs `jetstream.<command>` on the given rows, with the clicked row first. Without rows, runs it as the Command
+   * Palette does. Resolves when the command ends.
+   */
   async run(command: string, ...rows: CommandTarget[]): Promise<void> {
     const targets = rows.map((row) => new RowTarget(row));
     await vscode.commands.executeCommand(`jetstream.${command}`, ...(rows.length === 0 ? [] : [targets[0], targets]));
