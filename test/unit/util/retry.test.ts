@@ -11,13 +11,13 @@ describe('retry', () => {
     assert.equal(await retry(failing(2), { delayMs: 0, shouldRetry: () => true }), 3);
   });
 
-  it('throws the last error once it may not try again', async () => {
+  it('throws the last error once shouldRetry returns false', async () => {
     await assert.rejects(retry(failing(9), { delayMs: 0, shouldRetry: (_, attempts) => attempts < 3 }), /failure 3/);
   });
 });
 
 describe('poll', () => {
-  it('returns the first final result', async () => {
+  it('returns the first result for which isDone is true', async () => {
     let calls = 0;
     assert.equal(await poll(() => Promise.resolve(++calls), { delayMs: 0, isDone: (count) => count === 3 }), 3);
   });

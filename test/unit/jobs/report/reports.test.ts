@@ -9,7 +9,7 @@ describe('run reports', () => {
     streams: [{ ...emptyResult('A'), outcome: 'backedUp' as const, ...overrides }],
   });
 
-  it('mark a backup as incomplete if any part is in doubt', () => {
+  it('mark a backup as incomplete if a stream was not compared, cannot be restored or may be missing', () => {
     assert.equal(reportBackup(backupOf()).status, 'ok');
     assert.equal(reportBackup(backupOf({ compared: 'notCompared' })).status, 'incomplete');
     assert.equal(reportBackup(backupOf({ notRestorable: 'Why.' })).status, 'incomplete');

@@ -21,7 +21,7 @@ describe('a stream that the server reports as not found', () => {
     await assert.rejects(findAssignedStream(createApi(['ORDERS']), 'ORDERS'), { code: 'timeout', message: /ORDERS/ });
   });
 
-  it('does not count as having its subjects back if the cluster still lists its name', async () => {
+  it('makes resuming its intake fail if the cluster still lists its name', async () => {
     const original = { name: 'ORDERS', subjects: ['orders'] };
     await assert.rejects(resumeIntake(createApi(['ORDERS']), original, 'paused'), { code: 'timeout' });
   });

@@ -65,7 +65,7 @@ describe('pruneSets', () => {
     assert.deepEqual(deletedBy(results.flat()), sets.slice(0, 3));
   });
 
-  it('does not create a reset by removing the steps of a gradual change', async () => {
+  it('does not report a false reset after removing an intermediate set of a stream that changed gradually', async () => {
     const [first = '', second = ''] = await history(full, { first: 251, last: 750 }, { first: 501, last: 1000 });
     assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 }, { isConfirmed: (set) => set === second })), [
       second,

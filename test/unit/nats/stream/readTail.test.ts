@@ -3,7 +3,7 @@ import { readTail, type TailRequest } from '../../../../src/engine/nats/stream/r
 
 const neverAborted = new AbortController().signal;
 
-/** A bucket with a history of 1. */
+/** A fake key-value bucket that keeps only the latest message of each subject. */
 class Bucket {
   private readonly sequences = new Map<string, bigint>();
   private last = 0n;
