@@ -9,7 +9,8 @@ import { encodeSample } from './streamSample';
 /**
  * Accepts the open resets of streams, so that they are no longer reported and the retention rule applies across them.
  *
- * @param streams The live state of each stream by name, if it is known. It accepts a loss that no backup has seen yet.
+ * @param streams Live state of each stream by name, if known. It is recorded so that a loss that happened after the
+ * last backup is accepted too.
  * @throws BackupError `fileAccess` or `diskFull` if a location cannot be written to
  */
 export async function acceptResets(

@@ -5,23 +5,23 @@ import type { HistoryLog } from './historyLog';
 import { rangeOf, toVerifiedBackup, type CatalogSet, type RestorePoint } from './restorePoint';
 import { buildHistory, type StreamHistory } from './streamHistory';
 
-/** A date up to this far ahead is not in the future, because machines that share a location have different clocks. */
+/** Tolerance for timestamps in the future, because machines that share a backup location have different clocks. */
 const clockSkewMs = 60_000;
 
-/** Everything that the catalog's answers are derived from. */
+/** Input data from which the catalog is built. */
 export interface CatalogInput {
   context: string;
   sets: readonly CatalogSet[];
   log: HistoryLog;
   /** Restore points that are known to be damaged. */
   damaged: ReadonlySet<RestorePoint>;
-  /** Milliseconds since 1970. */
+  /** Current time in milliseconds since the Unix epoch. */
   now: number;
 }
 
 /** Decides which restore points of one context are good, which is the latest, and where a stream was reset. */
 export class Catalog {
-  /** By stream name. */
+  /** History of each stream, keyed by stream name. */
   readonly histories = new Map<string, StreamHistory>();
 
   private constructor(readonly input: CatalogInput) {}
@@ -64,7 +64,9 @@ export class Catalog {
     return point.wasVerified && !this.input.damaged.has(point) && !this.isFuture(point.set);
   }
 
-  /** Returns the latest good backup of the whole account. One with messages also counts as one of the configuration. */
+  /**
+   * Returns the latest good backup of the whole account. A backup with messages also counts as a configuration backup.
+   */
   lastAccountBackup(content: 'messages' | 'configuration'): CatalogSet | undefined {
     return this.input.sets
       .filter(({ account }) => account === 'messages' || account === content)

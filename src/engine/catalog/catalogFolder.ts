@@ -9,7 +9,7 @@ export function catalogPath(contextFolder: string, ...names: string[]): string {
   return join(contextFolder, catalogFolderName, ...names);
 }
 
-/** Creates the catalog's folder. A context's folder is often in git, so git is told to ignore it. */
+/** Creates the catalog's folder with a `.gitignore`, because a context's folder is often under version control. */
 export async function createCatalogFolder(contextFolder: string): Promise<void> {
   const isNew = (await createPrivateFolder(catalogPath(contextFolder))) !== undefined;
   if (isNew) await replaceFile(catalogPath(contextFolder, '.gitignore'), '*\n');

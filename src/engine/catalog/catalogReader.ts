@@ -18,7 +18,9 @@ import { stringifyJson } from '../util/json/losslessJson';
 
 export interface CatalogOptions {
   signal?: AbortSignal | undefined;
-  /** Whether to check the files of every set. Default: only of the sets that the catalog's answers refer to. */
+  /**
+   * Whether to check the files of every set. By default, only the sets that the catalog's results refer to are checked.
+   */
   checksAllSets?: boolean;
   /** The current time in milliseconds since 1970. Default: the system clock. */
   now?: number | undefined;
@@ -121,7 +123,8 @@ export class CatalogReader {
     if (changes === undefined) return points;
     if (cached !== undefined) cached.changes = changes;
     const { damage } = assessSet(directory, changes, await this.verifications.read(directory, 'failures'));
-    // The samples of an older set come from files that may be repaired.
+    // Invalidate the cache entry, because a set whose manifest has no samples reads them from files that may be
+    // repaired later.
     if (damage.size > 0 && cached !== undefined) cached.stamp = '';
     return points.filter(({ stream }) => damage.has(stream));
   }
@@ -131,7 +134,7 @@ async function readLogs(sets: readonly CatalogSet[], context: string): Promise<H
   const folders = new Set(sets.map(({ directory }) => dirname(directory)));
   const logs = await Promise.all([...folders].map((folder) => readHistory(folder, context)));
   return {
-    // An operation records the same observations in every location.
+    // Deduplicate, because an operation records the same observations in every location.
     observations: [
       ...new Map(logs.flatMap(({ observations }) => observations).map((each) => [stringifyJson(each), each])).values(),
     ],

@@ -3,16 +3,16 @@ import type { MessageRange } from '../results/recoveryResults';
 import { countOf } from '../util/countOf';
 import { isKnownTime, type StreamSample } from './streamSample';
 
-/** A stream has lost nearly all its messages if at most this share of them is left. */
+/** Maximum fraction of surviving messages at which a stream counts as having lost nearly all of them. */
 const maxSurvivingShare = 0.1;
 
 /** Allowance for the difference between the clocks of the server and of the machine that took the backup. */
 const clockSkewMs = 60_000;
 
 /**
- * Returns the evidence that `newer` does not continue `older`, as a clause, or undefined if it does.
+ * Returns a clause that explains why `newer` is not a continuation of `older`, or undefined if it is one.
  *
- * @param time When `newer` was sampled, in milliseconds since 1970.
+ * @param time Time at which `newer` was sampled, in milliseconds since the Unix epoch.
  */
 export function findReset(stream: string, older: StreamSample, newer: StreamSample, time: number): string | undefined {
   const rewind = findRewind(older, newer);
@@ -29,8 +29,9 @@ export function findReset(stream: string, older: StreamSample, newer: StreamSamp
 }
 
 /**
- * Returns the evidence that a stream has reissued or lost sequences that `older` holds, as a clause. The creation time is
- * no evidence: a restore changes it, and a stream that comes up empty on another server keeps it.
+ * Returns a clause that explains how a stream has reissued or lost sequences that `older` contains, or undefined if it
+ * has not. The creation time is not used as evidence: a restore changes it, and a stream that comes up empty on another
+ * server keeps it.
  */
 export function findRewind(older: MessageRange, newer: MessageRange): string | undefined {
   if (older.messages === 0) return undefined;
@@ -50,9 +51,9 @@ export function findRewind(older: MessageRange, newer: MessageRange): string | u
 }
 
 /**
- * Whether `newer` holds the messages of `lost` again. The mere absence of a reset does not show that.
+ * Returns whether `newer` contains the messages of `lost` again. The absence of a reset alone does not prove that.
  *
- * @param previous The state before `newer`. A stream that was rewound and merely grew from there has other messages.
+ * @param previous The state before `newer`. A stream that was rewound and then grew has different messages.
  */
 export function isRestored(lost: MessageRange, newer: MessageRange, previous: MessageRange | undefined): boolean {
   const { firstTime } = newer;
@@ -96,7 +97,10 @@ function haveExpired(older: StreamSample, newer: StreamSample, time: number): bo
   return oldestLost === undefined || Date.parse(oldestLost) + maxAgeMs <= time + clockSkewMs;
 }
 
-/** Compares two times as servers write them: in UTC, with up to nine decimals and no trailing zeros. */
+/**
+ * Returns whether `a` is later than `b`. Both must be in the server's format: UTC, with up to nine decimals and no
+ * trailing zeros.
+ */
 function isLater(a: string, b: string): boolean {
   return a.replace('Z', '') > b.replace('Z', '');
 }

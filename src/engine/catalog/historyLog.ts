@@ -5,12 +5,12 @@ import type { JsonObject } from '../model';
 import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import { catalogPath, writeCatalogFile } from './catalogFolder';
 
-/** The state of a stream between two backups, as an operation saw or left it. */
+/** The state of a stream between two backups, recorded before or after an operation. */
 export interface Observation {
   stream: string;
-  /** Milliseconds since 1970. */
+  /** Time of the observation, in milliseconds since the Unix epoch. */
   time: number;
-  /** From `encodeSample`. Undefined if the stream did not exist. */
+  /** Stream state as encoded by `encodeSample`. Undefined if the stream did not exist. */
   sample?: JsonObject;
   /** Whether the user confirmed the change that led to this state, so that it is not a reset. */
   isConfirmed: boolean;
@@ -19,13 +19,16 @@ export interface Observation {
 /** The acceptance of a reset, identified by the period in which the lost restore points were taken. */
 export interface Acceptance {
   stream: string;
-  /** Milliseconds since 1970. */
+  /** Start of the period, in milliseconds since the Unix epoch. */
   from: number;
-  /** Milliseconds since 1970, inclusive. */
+  /** Inclusive end of the period, in milliseconds since the Unix epoch. */
   through: number;
 }
 
-/** What happened to the streams of a context apart from backups. Without it, more resets are reported, never fewer sets kept. */
+/**
+ * Events other than backups that affected a context's streams. If the log is lost, more resets are reported, but no
+ * additional sets are pruned.
+ */
 export interface HistoryLog {
   observations: Observation[];
   acceptances: Acceptance[];
@@ -42,7 +45,7 @@ const maxFileBytes = 64 * 1024 * 1024;
 export async function appendToHistory(contextFolder: string, context: string, log: Partial<HistoryLog>): Promise<void> {
   const { observations = [], acceptances = [] } = log;
   if (observations.length + acceptances.length === 0 || (await ifExists(stat(contextFolder))) === undefined) return;
-  // Names in microseconds keep the order of observations that were made in the same millisecond.
+  // Name the file in microseconds to preserve the order of observations made in the same millisecond.
   const name = `${Math.round((performance.timeOrigin + performance.now()) * 1000)}-${randomBytes(4).toString('hex')}.json`;
   await writeCatalogFile(contextFolder, [folderName, name], { context, observations, acceptances });
 }

@@ -8,7 +8,7 @@ import { findRewind, isRestored } from './findReset';
 export function applyLiveState(backup: VerifiedBackup | undefined, live: MessageRange): VerifiedBackup | undefined {
   if (backup === undefined || backup.safety !== undefined) return undefined;
   const { reset, baseline, ...point } = backup;
-  // A reset without a time was found in this same live state.
+  // A reset without `seenAt` was detected from this same live state.
   if (reset !== undefined)
     return reset.seenAt !== undefined && reset.count === 1 && isRestored(point, live, baseline ?? reset.latest)
       ? point

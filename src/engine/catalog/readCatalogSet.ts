@@ -11,7 +11,7 @@ import { decodeSample, encodeSample } from './streamSample';
 
 const maxConcurrentReads = 16;
 
-/** The archive and `backup.json`. */
+/** Number of data files per stream: the archive and `backup.json`. */
 const filesPerStream = 2;
 
 /** Lists the restore points of a set. Reads no archive, and `backup.json` only if the manifest has no samples. */
@@ -58,7 +58,10 @@ function accountContentOf({ options, streams, mayLackStreams }: Manifest): Catal
   return options['data'] === true ? 'messages' : 'configuration';
 }
 
-/** Another attempt would not help if the server or the connection does not support a complete backup of the stream. */
+/**
+ * Returns whether a stream's backup is complete, or lacks only what the server or the connection does not support, so
+ * that a retry would not help.
+ */
 function isAsCompleteAsPossible({ outcome, error }: ManifestStream): boolean {
   return outcome !== 'failed' && outcome !== 'cancelled' && (error === undefined || error.code === 'notSupported');
 }

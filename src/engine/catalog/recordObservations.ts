@@ -5,10 +5,10 @@ import { appendToHistory, type Observation } from './historyLog';
 import { encodeLiveSample } from './streamSample';
 
 /**
- * Returns the observations of a change that the user confirmed. The state before it is included, so that the confirmation
- * does not also accept an earlier loss.
+ * Returns the observations for a change that the user confirmed. The state before the change is included, so that the
+ * confirmation does not also accept an earlier loss.
  *
- * @param before Undefined if no server answered for the stream.
+ * @param before Undefined if no server responded for the stream.
  * @param after Undefined if the stream was deleted.
  */
 export function confirmedChange(stream: string, before: StreamInfo | undefined, after?: StreamInfo): Observation[] {

@@ -4,18 +4,21 @@ import type { StreamSample } from './streamSample';
 
 /** A backup set, as its manifest describes it. */
 export interface CatalogSet {
-  /** Absolute path. */
+  /** Absolute path of the set's folder. */
   directory: string;
   context: string;
   /** Start of the backup, in milliseconds since 1970. */
   started: number;
   /** End of the backup, in milliseconds since 1970. */
   finished: number;
-  /** Total size of its files. */
+  /** Total size of the set's files. */
   bytes: number;
-  /** Undefined unless the set was taken automatically before a destructive operation. */
+  /** Destructive operation before which the set was taken automatically. Undefined for an ordinary backup. */
   safety: SafetyReason | undefined;
-  /** Undefined unless the set has every stream of its account with consumers, as completely as the server allows. */
+  /**
+   * Content of a full account backup. Undefined unless the set has every stream of its account with consumers, as
+   * completely as the server allows.
+   */
   account: 'messages' | 'configuration' | undefined;
   points: RestorePoint[];
 }
@@ -28,11 +31,14 @@ export interface RestorePoint {
   takenAt: string;
   /** {@link takenAt} in milliseconds since 1970. */
   time: number;
-  /** Undefined if only the configuration was saved. */
+  /** Stream state at the time of the backup. Undefined if only the configuration was saved. */
   sample: StreamSample | undefined;
   /** Number of consumers in the archive. Undefined if the backup left consumers out. */
   consumers: number | undefined;
-  /** False if it lacks subjects or consumers that were requested, or if no server accepts its archive unchanged. */
+  /**
+   * False if the restore point lacks subjects or consumers that were requested, or if no server accepts its archive
+   * unchanged.
+   */
   isComplete: boolean;
   /** Whether the archive was verified while it was written. */
   wasVerified: boolean;

@@ -39,7 +39,7 @@ const explanations: Readonly<Record<Reason, (streams: string, rule: RetentionRul
 
 export interface Decision {
   isKept: boolean;
-  /** One sentence. */
+  /** One sentence that explains the decision. */
   why: string;
 }
 
@@ -81,7 +81,10 @@ export async function applyRetention(catalog: Catalog, rule: RetentionRule): Pro
   };
 }
 
-/** Returns the groups of restore points that compete for the same slots. Nothing supersedes a point across an open reset. */
+/**
+ * Returns the groups of restore points that compete for the same retention slots. Points on different sides of an open
+ * reset never supersede each other.
+ */
 function groupsOf({ points, resets }: StreamHistory): RestorePoint[][] {
   const lost = new Set<RestorePoint>(resets.flatMap((reset) => reset.lost));
   const others = points.filter((point) => point.set.safety === undefined && !lost.has(point));
@@ -92,13 +95,16 @@ function evaluateSafety(point: RestorePoint, history: StreamHistory, catalog: Ca
   const { latest, onlyCopy, resets } = history;
   if (point === onlyCopy) return 'onlyCopy';
   if (catalog.input.now - point.time < minSafetyAgeMs) return 'recentSafety';
-  // It may have messages that were published after the last backup and lost in the reset.
+  // The safety backup may contain messages that were published after the last backup and lost in the reset.
   const mayBeLost = resets.some(({ before, seenAt }) => (before?.time ?? 0) < point.time && point.time < seenAt);
   const isReplaced = latest !== undefined && latest.time > point.time && !mayBeLost && !isLostUnnoticed(point, history);
   return isReplaced ? undefined : 'neededSafety';
 }
 
-/** Whether the stream lost the messages of a safety backup before any other backup had them, without the user's consent. */
+/**
+ * Returns whether the stream lost the messages of a safety backup without the user's consent and before any other
+ * backup captured them.
+ */
 function isLostUnnoticed({ set, stream, sample, time }: RestorePoint, { points }: StreamHistory): boolean {
   if (set.safety === 'replace' || set.safety === 'delete' || set.safety === 'purge') return false;
   const first = points.filter(isDataPoint).find((point) => point.set.safety === undefined);

@@ -14,7 +14,7 @@ const dayMs = 24 * 60 * 60 * 1000;
 /** Maps a time to its period. Periods are in UTC, so that all machines that prune a location agree. */
 const periods = {
   monthly: (time: number) => new Date(time).getUTCFullYear() * 12 + new Date(time).getUTCMonth(),
-  // 1970 began on a Thursday.
+  // Offset by three days, because January 1, 1970 was a Thursday.
   weekly: (time: number) => Math.floor((time / dayMs + 3) / 7),
   daily: (time: number) => Math.floor(time / dayMs),
 } as const;
@@ -25,14 +25,15 @@ export type SlotReason = 'newest' | 'keepLast' | Period;
 
 /** The slots that the restore points of one kind of content have taken. */
 interface UsedSlots {
-  /** The reason for keeping each point, by its start time. Copies of a set have the same one and count once. */
+  /** Reason for keeping each point, keyed by start time. Copies of a set share a start time and count once. */
   reasons: Map<number, SlotReason | undefined>;
   periods: Record<Period, Set<number>>;
 }
 
 /**
- * Assigns the slots of a retention rule to the good restore points of one stream, newest first. Each kind of content has
- * its own slots. A point also takes those of lesser kinds, but never those of a kind that has something it lacks.
+ * Assigns the slots of a retention rule to the good restore points of one stream, newest first. Each combination of
+ * content (messages, consumers, completeness) has its own slots. A point also fills the slots of every subset of its
+ * content, but never those of a combination that has something it lacks.
  */
 export class RetentionSlots {
   private readonly byContent = new Map<number, UsedSlots>();

@@ -12,7 +12,7 @@ export interface SetHealth {
   unverified: ReadonlyMap<string, string>;
 }
 
-/** Combines the two sources of knowledge about a set's files. */
+/** Determines a set's health from the detected file changes and the stored verification results. */
 export function assessSet(set: string, changes: SetChanges, verifications: readonly Verification[]): SetHealth {
   const damage = new Map<string | undefined, string[]>();
   const addDamage = (stream: string | undefined, text: string) => {

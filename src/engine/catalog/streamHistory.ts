@@ -7,13 +7,13 @@ import { decodeSample, type StreamSample } from './streamSample';
 export interface Reset {
   /** The restore points whose messages the stream lost, oldest first. */
   lost: DataPoint[];
-  /** The last good one of them that has messages. Undefined if there is none. */
+  /** The last good restore point in `lost` that has messages. Undefined if there is none. */
   before: DataPoint | undefined;
   /** The restore point that revealed the reset. Undefined if an operation did. */
   after: DataPoint | undefined;
   /** When the reset was first seen, in milliseconds since 1970. */
   seenAt: number;
-  /** The evidence, as a clause. */
+  /** Clause that explains why this is a reset. */
   reason: string;
 }
 
@@ -24,7 +24,7 @@ export interface StreamHistory {
   latest: DataPoint | undefined;
   /** The newest good safety backup, if the stream has no other good restore point. */
   onlyCopy: DataPoint | undefined;
-  /** Oldest first. */
+  /** Open resets, oldest first. */
   resets: Reset[];
   /** The stream's last known state, if that is not the state in {@link latest}. */
   baseline: StreamSample | undefined;

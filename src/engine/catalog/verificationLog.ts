@@ -9,18 +9,18 @@ import { catalogPath, writeCatalogFile } from './catalogFolder';
 
 /** The outcome of reading one file of a set. */
 export interface FileResult {
-  /** Relative to the set, with forward slashes. */
+  /** Path relative to the set, with forward slashes. */
   file: string;
-  /** Undefined if the file is intact. */
+  /** Description of the damage. Undefined if the file is intact. */
   problem?: string;
 }
 
 export interface Verification extends FileResult {
   /** Time of the verification, in milliseconds since 1970. */
   time: number;
-  /** Modification time of the file then, in milliseconds since 1970. */
+  /** Modification time of the file when it was verified, in milliseconds since the Unix epoch. */
   modified: number;
-  /** Whether the file has been written to since. */
+  /** Whether the file has been modified since the verification. */
   isOutdated: boolean;
 }
 
@@ -35,7 +35,10 @@ export function isDamage(code: ErrorCode): boolean {
   return code === 'archiveDamaged' || code === 'archiveTruncated' || code === 'archiveMismatch';
 }
 
-/** Stores the results of verifications next to the sets. Results for a read-only location last as long as this object. */
+/**
+ * Stores verification results next to the sets. Results for a read-only location are kept in memory for the lifetime of
+ * this object.
+ */
 export class VerificationLog {
   private readonly unsaved = new Map<string, Stored[]>();
   private lastWrite = Promise.resolve();

@@ -71,8 +71,9 @@ function resolveStream(
 }
 
 /**
- * Returns the stream specified by the name of a consumer file in an undo folder. Commit 066f190 saved overwritten
- * consumer files there without their stream file. In other folders, the file name is not reliable enough for this.
+ * Returns the stream specified by the name of a consumer file in an undo folder, which may hold overwritten consumer
+ * files without their stream file (as written by commit 066f190). In other folders, the file name is not reliable
+ * enough for this.
  */
 function streamOfUndoFile(file: string, consumer: string): string | undefined {
   const folder = dirname(file);

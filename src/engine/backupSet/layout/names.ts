@@ -18,7 +18,7 @@ const hashMark = '~';
  */
 const unsafeCharacter = /[<>:"/\\|?*%~\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
 
-/** Fast path for the majority of names, which need no escaping. */
+/** Pattern for names that need no escaping, used as a fast path. */
 const plain = /^[\w$-]+$/;
 const ascii = /^[\x20-\x7e]*$/;
 
@@ -26,9 +26,9 @@ const ascii = /^[\x20-\x7e]*$/;
 const device = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9\u00b9\u00b2\u00b3])\s*(\.|$)/i;
 
 /**
- * Assigns each stream a part for file and folder names: the stream's name, escaped if necessary (`a:b` becomes
- * `a%3Ab`). A short hash is appended (`ORDERS~1f2e3d4c`) if the part is too long, and to all parts that collide on a
- * file system that ignores case or Unicode normalization. The same set of streams always gets the same parts.
+ * Assigns each stream its component ("part") of file and folder names: the stream's name, escaped if necessary (`a:b`
+ * becomes `a%3Ab`). A short hash is appended (`ORDERS~1f2e3d4c`) if the part is too long, and to all parts that collide
+ * on a file system that ignores case or Unicode normalization. The same set of streams always gets the same parts.
  */
 export function assignStreamNames(streams: Iterable<string>): Map<string, string> {
   return assign(streams, escapeStream);

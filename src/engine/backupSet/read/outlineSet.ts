@@ -8,7 +8,7 @@ import type { BackupSource, SourceStream } from './source';
  * Lists the streams of a set from its manifest alone. No stream's files are checked, so the result is only for display:
  * it has no configurations, states or problems.
  *
- * @throws BackupError what `readManifest` throws
+ * @throws BackupError in the same cases as `readManifest`.
  */
 export async function outlineSet(path: string): Promise<BackupSource> {
   const manifest = await readManifest(path);

@@ -1,6 +1,9 @@
 import { fieldsOf, structFields, type Fields } from './knownFields';
 
-/** The known properties of a JSON object in output order. Each value is the shape of that property's nested object. */
+/**
+ * The known properties of a JSON object in output order. Each value is the field order of that property's nested
+ * object.
+ */
 export interface Shape {
   readonly [key: string]: Shape;
 }
