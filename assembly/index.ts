@@ -2,8 +2,8 @@
  * Performance-critical routines that operate on the module's own memory: S2 block decoding, checksums, and parsing of
  * records and entries. Written in AssemblyScript; `npm run wasm` compiles it to `src/engine/archive/bytes/wasmCode.ts`.
  */
-import { makeTables } from './crc32c';
-import { makeMasks } from './highwayHash';
+import { initCrcTables } from './crc32c';
+import { initByteMasks } from './highwayHash';
 
 export { crc32c } from './crc32c';
 export { addToHash, beginHash, endHash } from './highwayHash';
@@ -11,5 +11,5 @@ export { entry, record } from './messages';
 export { decode } from './s2Block';
 export { broughtAt, broughtBytes, keyAt, plainAt, plainBytes, resultsAt, stateAt, stateBytes } from './layout';
 
-makeTables();
-makeMasks();
+initCrcTables();
+initByteMasks();

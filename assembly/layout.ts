@@ -16,10 +16,10 @@ export const stateBytes: u32 = 128;
 export const masksAt: u32 = 512;
 
 /** Address of the eight 256-word CRC-32C lookup tables. */
-export const tablesAt: u32 = 4096;
-/** Address of the CRC-32C folding window. `foldedEndAt` holds the bytes that remain after folding. */
-export const foldedAt: u32 = 16384;
-export const foldedEndAt: u32 = 40960;
+export const crcTablesAt: u32 = 4096;
+/** Address of the CRC-32C folding window. `foldRemainderAt` holds the bytes that remain after folding. */
+export const foldWindowAt: u32 = 16384;
+export const foldRemainderAt: u32 = 40960;
 
 /**
  * Address of the output buffer for one block. It is followed by slack for 16-byte copies that read or write past its
@@ -27,7 +27,7 @@ export const foldedEndAt: u32 = 40960;
  */
 export const plainAt: u32 = 65536;
 export const plainBytes: u32 = 4 * 1024 * 1024;
-export const slack: u32 = 65536;
+export const slackBytes: u32 = 65536;
 /** Address of the input buffer for data copied in from JavaScript, such as a compressed block or one record. */
-export const broughtAt: u32 = plainAt + plainBytes + slack;
+export const broughtAt: u32 = plainAt + plainBytes + slackBytes;
 export const broughtBytes: u32 = 32 * 1024 * 1024;

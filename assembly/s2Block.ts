@@ -1,7 +1,7 @@
 import { resultsAt } from './layout';
 
 /** Return codes of {@link decode}. */
-const whole = 0;
+const success = 0;
 const badLiteral = 1;
 const badCopy = 2;
 const badLength = 3;
@@ -17,7 +17,7 @@ export function decode(source: u32, end: u32, target: u32, length: u32): i32 {
   let d = target;
   // An offset of 0 is invalid, so a repeat before the first copy fails.
   let offset: u32 = 0;
-  let failure = whole;
+  let status = success;
   while (s < end) {
     const tag: u32 = load<u8>(s++);
     const kind = tag & 3;
@@ -25,29 +25,29 @@ export function decode(source: u32, end: u32, target: u32, length: u32): i32 {
     if (kind === 0) {
       if (size >= 60) {
         const bytes = size - 59;
-        size = number(s, bytes);
+        size = readLittleEndian(s, bytes);
         s += bytes;
       }
       // Compare before adding one, because the size could be the maximum u32 and overflow.
       if (s > end || size >= end - s || size >= targetEnd - d) {
-        failure = badLiteral;
+        status = badLiteral;
         break;
       }
       size++;
-      if (size > longCopy) memory.copy(d, s, size);
+      if (size > bulkCopyThreshold) memory.copy(d, s, size);
       else for (let i: u32 = 0; i < size; i += 16) v128.store(d + i, v128.load(s + i));
       s += size;
       d += size;
       continue;
     }
     if (kind === 1) {
-      const given = ((tag & 0xe0) << 3) | load<u8>(s++);
+      const encodedOffset = ((tag & 0xe0) << 3) | load<u8>(s++);
       size &= 7;
-      if (given !== 0) offset = given;
+      if (encodedOffset !== 0) offset = encodedOffset;
       else if (size >= 5) {
         // A repeat of the previous offset, with its length in one to three extra bytes.
         const bytes = size - 4;
-        size = number(s, bytes) + (bytes === 1 ? 4 : bytes === 2 ? 1 << 8 : 1 << 16);
+        size = readLittleEndian(s, bytes) + (bytes === 1 ? 4 : bytes === 2 ? 1 << 8 : 1 << 16);
         s += bytes;
       }
       size += 4;
@@ -61,24 +61,24 @@ export function decode(source: u32, end: u32, target: u32, length: u32): i32 {
       size++;
     }
     if (s > end || offset === 0 || offset > d - target || size > targetEnd - d) {
-      failure = badCopy;
+      status = badCopy;
       break;
     }
-    repeat(d, offset, size);
+    copyBackReference(d, offset, size);
     d += size;
   }
-  if (failure === whole && d !== targetEnd) failure = badLength;
+  if (status === success && d !== targetEnd) status = badLength;
   store<u32>(resultsAt, d - target);
-  return failure;
+  return status;
 }
 
 /** Length in bytes above which `memory.copy` is faster than a loop. */
-const longCopy: u32 = 512;
+const bulkCopyThreshold: u32 = 512;
 
 /**
  * Copies `size` bytes from `offset` bytes before `d`. An overlapping copy repeats the bytes that it has just written.
  */
-function repeat(d: u32, offset: u32, size: u32): void {
+function copyBackReference(d: u32, offset: u32, size: u32): void {
   const from = d - offset;
   const end = d + size;
   // Each copy doubles the pattern, until it is long enough to copy 16 bytes at a time.
@@ -87,6 +87,6 @@ function repeat(d: u32, offset: u32, size: u32): void {
 }
 
 /** Reads a little-endian integer of one to four bytes. */
-function number(at: u32, bytes: u32): u32 {
+function readLittleEndian(at: u32, bytes: u32): u32 {
   return load<u32>(at) & (0xffff_ffff >>> (32 - 8 * bytes));
 }

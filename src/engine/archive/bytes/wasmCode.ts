@@ -1,7 +1,7 @@
 // Written by `npm run wasm` from assembly/. Do not edit.
 
 /** SHA-256 of that source. */
-export const wasmSource = '8131a6c56354a8ab1596b121360bf26710269b9229d1cfa846160efa69b329b2';
+export const wasmSource = 'bfd2ad53a7ef16d81b11e3108cdbc5bd59e158dfb3ffc4302a24be489dc8a5d2';
 
 /** The module, in base64. */
 export const wasmCode =
