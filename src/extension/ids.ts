@@ -3,7 +3,7 @@ import type { JetStreamVerbs } from './api';
 
 export type ApiCommandName = keyof JetStreamVerbs;
 
-/** The options object of a command. */
+/** Name of an API method and of its command. */
 export type OptionsOf<V extends ApiCommandName> = Parameters<JetStreamVerbs[V]>[0];
 export type ResultOf<V extends ApiCommandName> = Awaited<ReturnType<JetStreamVerbs[V]>>;
 

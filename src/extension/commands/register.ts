@@ -26,7 +26,7 @@ interface AnyCommand {
 }
 
 /**
- * Registers each command as `jetstream.<verb>`. When called with an options object, a command returns its result or
+ * Registers each command as `jetstream.<name>`. When called with an options object, a command returns its result or
  * throws its error. When called in any other way (Command Palette, row, key binding without arguments), it shows the
  * error. Each button in a view's title bar has a separate command that ignores the selection.
  */

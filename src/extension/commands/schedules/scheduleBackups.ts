@@ -27,7 +27,7 @@ import { onlyContext } from '../options/selection';
 import type { BackupPrompts } from '../backup/backupPrompts';
 import { askHours, askRetention, askTimeOfDay } from './schedulePrompts';
 
-/** Sets, changes or ends the schedule of a context. */
+/** Creates the command that sets, changes or removes the backup schedule of a context. */
 export function scheduleBackups(
   { contexts, transfers, notifier }: { contexts: Contexts; transfers: Transfers; notifier: Notifier },
   contextPrompts: ContextPrompts,

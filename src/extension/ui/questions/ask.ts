@@ -69,7 +69,7 @@ export async function pickMany<T>(
 /**
  * Asks for confirmation in a modal dialog. Any response other than the button counts as no.
  *
- * @param detail Text that may span several lines. Escape any names in it with `visible`.
+ * @param detail Text that may span several lines. Escape any names in it with `escapeInvisible`.
  */
 export async function confirm(question: string, detail: string, button: string): Promise<boolean> {
   return (await showModal('warning', question, detail, button)) === button;
