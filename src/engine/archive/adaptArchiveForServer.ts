@@ -5,7 +5,7 @@ import { IndexDowngrader } from './v1/indexDowngrader';
 
 /** Describes the changes that a restore makes to the saved archive while sending it. */
 export interface ArchiveAdjustments extends Pick<ArchiveSummary, 'index' | 'ahead'> {
-  /** Whether push consumers get their inactive deliver subject; see `redirected`. */
+  /** Whether push consumers are redirected to their inactive deliver subject; see `redirectArchiveConsumers`. */
   redirectsConsumers?: true;
 }
 

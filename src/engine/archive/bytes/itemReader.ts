@@ -8,7 +8,8 @@ import { withinLimit } from './limits';
 export type ReadItem = (bytes: Uint8Array, start: number, end: number) => number;
 
 /**
- * Splits input slices of any size into items. Copies only items that span slices, and never more than `maxItem` bytes.
+ * Splits input slices of any size into items. Copies only items that span slices, and never more than `maxItemBytes`
+ * bytes.
  */
 export class ItemReader {
   private buffer = new Uint8Array(64);

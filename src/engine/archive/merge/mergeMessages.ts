@@ -4,7 +4,10 @@ import { withinLimit } from '../bytes/limits';
 import type { ArchiveEntry } from '../v2/readEntries';
 import { filterEntries, forEachEntry, type MessageSource } from './messageSource';
 
-/** The merge holds about 150 bytes for each subject of the newer messages, and nothing for the older ones. */
+/**
+ * Maximum number of subjects in the newer messages. The merge holds about 150 bytes for each, and nothing for the older
+ * messages.
+ */
 const maxNewerSubjects = 500_000;
 
 /** Messages that the newer messages supersede. */

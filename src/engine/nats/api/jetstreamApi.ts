@@ -68,7 +68,7 @@ export class JetStreamApi {
 
   /**
    * Detects exact server versions from a stream listing. Call this if exact versions matter. See
-   * {@link ApiServer.hearLeaders}.
+   * {@link ApiServer.detectLeaderVersions}.
    */
   async detectLeaderVersions(streams: readonly StreamInfo[]): Promise<void> {
     await this.apiServer.detectLeaderVersions(streams);
@@ -288,7 +288,10 @@ export class JetStreamApi {
   }
 }
 
-/** An ephemeral consumer may have no name in its configuration. It is then identified only if every missing consumer is listed. */
+/**
+ * Removes ephemeral consumers from the missing names. An ephemeral consumer may have no name in its configuration, in
+ * which case it can be identified only if every missing consumer is listed.
+ */
 function withoutEphemeral(missing: string[], offline: readonly ConsumerConfig[]): string[] {
   const durable = new Set(offline.map((config) => config.durable_name));
   const listed = new Set(offline.map((config) => config.name));

@@ -43,7 +43,7 @@ export interface UploadSource {
   readonly streamCreatedAfterBytes?: number | undefined;
   /**
    * For a cluster: bytes that can safely be sent any number of times before the first chunk. See
-   * {@link UploadWindow.untilTaken}.
+   * {@link UploadWindow.probeUntilAcknowledged}.
    */
   readonly probe?: Uint8Array | undefined;
 }

@@ -211,7 +211,10 @@ class SnapshotReceiver {
     return snapshotSubject(reply, 'ACK', `Backing up stream ${this.stream}`);
   }
 
-  /** Chunks carry their number, from 1, as the last token of the reply subject. */
+  /**
+   * Checks that no chunk was lost. Each chunk carries its number, starting at 1, as the last token of the reply
+   * subject.
+   */
   private checkOrder(reply: string | undefined): void {
     if (!reply) return;
     const number = Number(reply.slice(reply.lastIndexOf('.') + 1));
