@@ -12,7 +12,7 @@ import { withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import { writeSet } from '../unit/catalog/catalogSets';
 
-describe('The catalog in the workbench', () => {
+describe('Stream resets and pruning in the workbench', () => {
   // Hooks run in this order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
@@ -80,7 +80,7 @@ describe('The catalog in the workbench', () => {
     await vscode.screenshot('reset-repaired');
   });
 
-  it('remembers damage after a reload, and prunes around damaged, lesser and future sets in a linked folder @full', async () => {
+  it('remembers damage after a reload, and prunes a linked folder while keeping damaged, less complete and future-dated sets @full', async () => {
     const { create, open, backUp } = await start();
     mkdirSync(temp('disk'));
     mkdirSync(location(), { recursive: true });

@@ -22,7 +22,8 @@ describe('live updates of the Contexts tree @full', () => {
   const owned = new Disposables();
   let server: NatsServer;
   /**
-   * A server whose tree is always visible. When it has been polled again, every other server has had its chance too.
+   * A control server whose tree is always visible. Once it has been polled again, any other server that is still
+   * refreshed has been polled too.
    */
   let witness: NatsServer;
   let shown: TestedTree;

@@ -60,7 +60,7 @@ describe('protected contexts', () => {
     await server.stop();
   });
 
-  it('are covered by an effect classification for every registered command', async () => {
+  it('rely on an effect classification that covers every registered command', async () => {
     const ours = (await commands.getCommands(true)).filter((id) => /^jetstream\.[a-zA-Z]+$/.test(id)).sort();
     const classified = Object.keys(commandEffects).map((command) => commandId(command as ApiCommandName));
     assert.deepEqual(ours, classified.sort());

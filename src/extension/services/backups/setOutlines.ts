@@ -2,7 +2,7 @@ import { outlineSet, type BackupSource, type SetSummaryCache, type SetSummary } 
 
 /** Largest number of streams for which opening a set reads the files of every stream, at about 1 ms each. */
 const maxStreamsToInspect = 200;
-/** The outline of 10,000 streams takes about 15 MB of memory. */
+/** Maximum number of cached outlines. The outline of 10,000 streams takes about 15 MB of memory. */
 const maxCachedOutlines = 4;
 
 /** Provides the streams of large sets from their manifests. */

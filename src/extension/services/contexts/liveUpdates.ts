@@ -134,7 +134,7 @@ class ContextPoller implements Disposable {
   private isDisposed = false;
   /** Whether advisories have arrived since the last refresh. */
   private hasAdvisory = false;
-  /** Duration of the last refresh in milliseconds. `failures` counts the failures since the last success. */
+  /** Duration of the last refresh in milliseconds. */
   private lastDurationMs = 0;
   private failures = 0;
   private subscription: { connection: ServerConnection; end: () => void } | undefined;

@@ -5,7 +5,10 @@ import { InfoRow } from '../noteRows';
 import type { Row } from '../row';
 import { RowTree } from '../rowTree';
 
-/** VS Code shows no row of a branch until it has received all of them, which takes seconds for 10,000 rows. */
+/**
+ * Maximum number of rows returned in one step. VS Code shows no row of a branch until it has received all of them,
+ * which takes seconds for 10,000 rows.
+ */
 const maxRowsInOneStep = 1000;
 const firstRowCount = 256;
 const remainingRowsDelayMs = 200;
