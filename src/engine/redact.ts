@@ -150,7 +150,7 @@ const addresses = /\b((?!https?:|file:)[a-z][a-z0-9+.-]*:\/\/)((?:(?!"(?:[,}\]\s
 const bareAddress =
   /(?<![\w/%.\u2026-])(?!mailto:)[\w.%+~-]+:(?!\/\/|\\)[^\s"]*@(?=[\w[])|(?<=\bhttps?:\/\/)[^\s/]+@/gi;
 
-/** `"password": "x"`, `token=x` */
+/** Matches a secret that is assigned to a named field, such as `"password": "x"` or `token=x`. */
 const namedValue =
   /((?:password|passwd|token|user_seed|user_jwt|secret)["']?\s*[:=]\s*)("(?:[^"\\]|\\.)*"|'[^']*'|[^\s,;}]+)/gi;
 

@@ -70,8 +70,8 @@ export function subjectProblem(file: ContextFile): string | undefined {
 }
 
 /**
- * Returns whether the text is a literal subject or, if `dots` is false, a single token. Tolerates a trailing dot, as
- * the NATS CLI does.
+ * Returns whether the text is a literal subject or, if `allowDots` is false, a single token. Tolerates a trailing dot,
+ * as the NATS CLI does.
  */
 function isSubjectPart(text: string, allowDots: boolean): boolean {
   const tokens = text.replace(/\.$/, '').split('.');

@@ -170,9 +170,9 @@ export interface CompareWithLiveResult {
 }
 
 /**
- * Result of comparing two backups. `onlyLeft`: deleted between the backups. `onlyRight`: created between them.
- * `notInLeft` and `notInRight`: that backup has no information, because it covered other streams, excluded consumers or
- * failed to save the item.
+ * Result of comparing two backups, which can be in either chronological order. `onlyLeft` and `onlyRight`: the item
+ * exists only in that backup. `notInLeft` and `notInRight`: that backup has no information, because it covered other
+ * streams, excluded consumers or failed to save the item.
  */
 export type BackupState = 'same' | 'differs' | 'onlyLeft' | 'onlyRight' | 'notInLeft' | 'notInRight';
 

@@ -1,4 +1,4 @@
-/** Results of changes to a stream's replicas or leader. Plain JSON, as in `results.ts`. */
+/** Results of changes to a stream's replicas or leader. Plain JSON, as in `runResults.ts`. */
 import type { PlainError } from '../errors';
 import type { VerifiedBackup } from './recoveryResults';
 

@@ -1,6 +1,6 @@
 /**
  * Results of a recovery assessment: whether each stream of an account would survive, and whether it recovers
- * automatically. Plain JSON, as in `results.ts`: sequences are decimal strings and times are RFC 3339.
+ * automatically. Plain JSON, as in `runResults.ts`: sequences are decimal strings and times are RFC 3339.
  */
 import type { JsonObject } from '../model';
 
@@ -121,7 +121,10 @@ export interface StreamExtent extends HeldMessages {
 /** The operation before which a safety backup was taken. */
 export type SafetyReason = 'replace' | 'delete' | 'purge' | 'deleteMessage' | 'deleteConsumer' | 'copy';
 
-/** The restore point that recovers a stream: its latest good one or, while a reset is open, the last good one before that. */
+/**
+ * The restore point to use for recovering a stream: the latest good backup or, while a reset is open, the last good
+ * backup before the reset.
+ */
 export interface VerifiedBackup extends MessageRange {
   /** Absolute path of the set, to be used as the source of a restore. */
   directory: string;
@@ -141,7 +144,7 @@ export interface VerifiedBackup extends MessageRange {
 
 /** A loss of messages that normal operation does not explain: the stream was recreated, rewound or purged. */
 export interface StreamReset {
-  /** The evidence, as a clause, such as "it ends at sequence 0, but it had reached 500". */
+  /** Clause that describes the evidence of the reset, such as "it ends at sequence 0, but it had reached 500". */
   reason: string;
   /** Time when the reset was first recorded. Absent if so far only the live stream shows it. */
   seenAt?: string;

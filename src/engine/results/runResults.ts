@@ -63,7 +63,7 @@ export interface AccountBackup extends Pick<BackupResult, 'resets' | 'missingStr
 /** A stream that no longer holds the messages of its previous backup. */
 export interface FoundReset {
   stream: string;
-  /** The evidence, as a clause. */
+  /** Clause that describes the evidence of the reset. */
   reason: string;
   /** Absolute path of the set with the last good backup before the reset. */
   directory: string;

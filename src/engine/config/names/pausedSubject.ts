@@ -1,6 +1,6 @@
 import { BackupError } from '../../errors';
 
-/** A single token, so that only the patterns `*` and `>` overlap it. */
+/** Prefix of the placeholder subject. The subject is a single token, so only the patterns `*` and `>` overlap it. */
 const prefix = '_JETSTREAM_BACKUP_PAUSED_';
 
 /** Returns an unused subject. It replaces the subjects of a stream to stop intake before the stream is deleted. */

@@ -1,4 +1,4 @@
-/** JSON Schema keywords shared by several fields. */
+/** Returns the JSON Schema keywords that validate a stream or consumer name. */
 
 export const nameOf = (kind: 'stream' | 'consumer') => ({
   pattern: '^[^ \\t\\r\\n\\f.*>]+$',

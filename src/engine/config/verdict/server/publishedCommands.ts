@@ -13,7 +13,10 @@ export interface PublishedCommand {
   field: string;
   /** Destination subject, with wildcards for the tokens that depend on the message. */
   subject: string;
-  /** Whether it depends on the messages, not on the destination alone, that commands are published. */
+  /**
+   * Whether commands are published only if the messages have certain subjects, rather than because of the destination
+   * alone.
+   */
   byMessages: boolean;
 }
 
