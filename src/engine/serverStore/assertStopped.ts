@@ -65,11 +65,13 @@ export async function findFolderUsers(folder: string): Promise<FolderUse> {
   // Exclude this process. It is not a server, and its open files belong to the streams that it is extracting.
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name) && name !== String(process.pid));
   const seen = await inParallel(pids, maxConcurrentProcesses, async (pid) => ({
-    told: `${await nameOf(pid)} (process ${pid})`,
-    where: await locateOpenFiles(pid, folder, (path) => isSameFolder(pid, path)),
+    processLabel: `${await nameOf(pid)} (process ${pid})`,
+    location: await locateOpenFiles(pid, folder, (path) => isSameFolder(pid, path)),
   }));
-  const openBy = seen.flatMap(({ told, where }) => (where === 'here' ? [told] : []));
-  const servers = seen.flatMap(({ told, where }) => (where === 'unknown' && told.startsWith(serverName) ? [told] : []));
+  const openBy = seen.flatMap(({ processLabel, location }) => (location === 'here' ? [processLabel] : []));
+  const servers = seen.flatMap(({ processLabel, location }) =>
+    location === 'unknown' && processLabel.startsWith(serverName) ? [processLabel] : [],
+  );
   if (servers.length > 0) {
     const more = servers.length > maxNamedServers ? ` and ${servers.length - maxNamedServers} more` : '';
     const named = `${servers.slice(0, maxNamedServers).join(', ')}${more}`;

@@ -29,7 +29,11 @@ export async function poll<T>(read: () => Promise<T>, options: PollOptions<T>): 
   }
 }
 
-/** Calls `work` until it succeeds. @throws The error of the last attempt. */
+/**
+ * Calls `work` until it succeeds or `shouldRetry` returns false.
+ *
+ * @throws The error of the last attempt.
+ */
 export async function retry<T>(work: () => Promise<T>, options: RetryOptions): Promise<T> {
   for (let attempts = 1; ; attempts += 1) {
     try {

@@ -1,4 +1,6 @@
-/** Rejects with `late()` unless `work` settles within `milliseconds`. The work itself is not stopped. */
+/**
+ * Rejects with the error from `timeout` unless `work` settles within `milliseconds`. The work itself is not stopped.
+ */
 export async function withTimeout<T>(work: Promise<T>, milliseconds: number, timeout: () => Error): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const tooLate = new Promise<never>((_, reject) => {

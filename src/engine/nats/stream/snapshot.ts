@@ -36,7 +36,7 @@ export interface SnapshotAnnouncement {
   state: JsonObject;
 }
 
-/** Receives the snapshot data, and controls the rate through `waiting` and `room`. */
+/** Receives the snapshot data, and controls the transfer rate through its {@link ChunkReceiverState}. */
 export interface SnapshotSink extends ChunkReceiverState {
   announce(announcement: SnapshotAnnouncement): void;
   /**
