@@ -15,7 +15,9 @@ import type { Target } from './withApi';
 export interface SafetyBackupRequest extends Target, Pick<RestoreRequest, 'parallel' | 'workerFile'> {
   /** Absolute path of the folder that receives the safety backup. */
   safetyFolder: string;
-  /** Absolute paths of further backup locations that must learn of the change, so that they do not report it as a reset. */
+  /**
+   * Absolute paths of other backup locations in which the change is recorded, so that it is not reported as a reset.
+   */
   otherLocations?: readonly string[];
   toolVersion: string;
 }

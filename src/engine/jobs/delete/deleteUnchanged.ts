@@ -92,7 +92,9 @@ export async function deleteStream(api: JetStreamApi, target: Target, stream: st
   }
 }
 
-/** Returns the target for the connections that follow the first write, when the stream may no longer exist. */
+/**
+ * Returns the target with `stream` excluded from the server identity check, because the stream may have been deleted.
+ */
 export function afterFirstWrite<T extends Target>(target: T, stream: string): T {
   return target.server === undefined ? target : { ...target, server: withoutStream(target.server, stream) };
 }

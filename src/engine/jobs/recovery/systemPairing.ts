@@ -71,7 +71,10 @@ async function identifyRemote(api: JetStreamApi, system: ServerConnection): Prom
   return { account: undefined, isOwnServer: (report) => isSameSystem && report.domain === domain };
 }
 
-/** Returns undefined for an imported JetStream API, whose streams belong to another account than the user. */
+/**
+ * Returns `account`, or undefined if the JetStream API is imported, because the streams then belong to an account other
+ * than the user's.
+ */
 async function unlessImported(
   connection: ServerConnection,
   domain: string,

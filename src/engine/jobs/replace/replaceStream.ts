@@ -114,7 +114,10 @@ function changedAfterDeleteError({ difference }: ServerMismatch): BackupError {
   return new BackupError('changedMeanwhile', text);
 }
 
-/** Returns the state of each restored stream. It lets the catalog close a reset, and detect a new one before the next backup. */
+/**
+ * Returns the state of each restored stream, which the catalog uses to resolve a reset and to detect a new one before
+ * the next backup.
+ */
 export function observeRestored(
   streams: readonly PlannedStream[],
   results: readonly StreamRestoreResult[],

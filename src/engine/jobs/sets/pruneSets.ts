@@ -98,7 +98,7 @@ async function planVerified(
   }
 }
 
-/** Returns the kept restore points of the streams that would lose one. */
+/** Returns the restore points that the plan relies on to replace those that it removes. */
 function findJustifying(
   { sets, catalogs, reliedOn: relied }: PrunePlan,
   isRemoved: (set: PrunedSet) => boolean,

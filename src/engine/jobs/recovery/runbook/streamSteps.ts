@@ -268,7 +268,7 @@ export const backUp: StepRule = {
   describeDone: describeBackedUp,
 };
 
-/** Looks up streams by name in the map, because there may be thousands. */
+/** Returns the streams with the given names, skipping unknown names. */
 function find(names: readonly string[], streams: RunbookState['streams']): StreamRecovery[] {
   return names.map((name) => streams.get(name)).filter((stream) => stream !== undefined);
 }
