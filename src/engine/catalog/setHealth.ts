@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { SetChanges } from '../backupSet/manifest/changesOfSet';
 import type { Verification } from './verificationLog';
 
-/** What is known about the files of a set, from their sizes and times and from stored verifications. */
+/** Health of a set's files, derived from their sizes and times and from stored verification results. */
 export interface SetHealth {
   /** Descriptions of the damage, by stream. Damage that belongs to no stream is under `undefined`. */
   damage: ReadonlyMap<string | undefined, readonly string[]>;
