@@ -1,9 +1,9 @@
-/** Name of an API method and of its command. This file holds the identifiers that `package.json` and the code share. */
+/** Name of an API method and of its command. */
 import type { JetStreamVerbs } from './api';
 
 export type ApiCommandName = keyof JetStreamVerbs;
 
-/** Name of an API method and of its command. */
+/** The options object of a command. */
 export type OptionsOf<V extends ApiCommandName> = Parameters<JetStreamVerbs[V]>[0];
 export type ResultOf<V extends ApiCommandName> = Awaited<ReturnType<JetStreamVerbs[V]>>;
 
