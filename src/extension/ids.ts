@@ -1,6 +1,7 @@
-/** Name of an API method and of its command. */
+// Identifiers that `package.json` and the code share.
 import type { JetStreamVerbs } from './api';
 
+/** Name of an API method and of its command. */
 export type ApiCommandName = keyof JetStreamVerbs;
 
 /** The options object of a command. */
