@@ -114,7 +114,10 @@ function findRestoreProblem(
   const { name, outcome, leftBehind, compared } = result;
   if (outcome === 'restored') {
     if (isForeign) return 'it is the stream of another client';
-    const problem = compareStreamCopy(observed.after.get(name), { ...observed, after: observed.before }, name, []);
+    // Wrong consumer positions are no false success if the result tells the user to check them.
+    const serverKilled = observed.serverKilled || /positions of its consumers/.test(result.notComparedBecause ?? '');
+    const expected = { ...observed, after: observed.before, serverKilled };
+    const problem = compareStreamCopy(observed.after.get(name), expected, name, []);
     return compared === 'differs' ? undefined : problem;
   }
   const exists = observed.after.has(name) && !isForeign;

@@ -93,7 +93,7 @@ export class StreamRestorer {
     const { archivePath, state } = source;
     const { settings, idleTimeoutMs, cleanUp } = this.request;
     const idle = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
-    const abortOptions = cleanUp.includes(stream) ? { farewellMs: cleanupAbortReplyTimeoutMs } : {};
+    const abortOptions = cleanUp.includes(stream) ? { abortReplyTimeoutMs: cleanupAbortReplyTimeoutMs } : {};
     const { rules, clustered } = this.api;
     const to = { settings, serverVersion: rules.version, clustered, stream, config, state };
     const changes = {
@@ -198,7 +198,10 @@ export class StreamRestorer {
       this.emit({ kind: 'message', level: 'error', text: error.message });
       return { ...result, outcome: 'failed', leftBehind: 'partial', error };
     } catch (thrown) {
-      const notComparedBecause = toBackupError(thrown).message;
+      // A cluster creates the consumers after its reply, and can lose their positions if a server fails in between.
+      const mayLosePositions = this.api.clustered && expected.consumers > 0;
+      const advice = mayLosePositions ? ' Check the positions of its consumers, which a failing server can reset.' : '';
+      const notComparedBecause = toBackupError(thrown).message + advice;
       const text = `Stream ${name} was restored, but not compared with the backup. ${notComparedBecause}`;
       this.emit({ kind: 'message', level: 'warning', text });
       const actual = statisticsOfState(answer.state);
