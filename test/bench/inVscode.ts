@@ -116,7 +116,7 @@ async function measureAccountListing(steps: Steps, owned: Disposables): Promise<
   await waitUntilIdle();
   await steps.measure('account: first rows', () => view.reveal(context, { expand: true }));
   context.forget();
-  await steps.measure('account: all rows, anew', async () => {
+  await steps.measure('account: all rows, again', async () => {
     tree.redraw(context);
     await view.reveal((await tree.getChildren(context)).at(-1) ?? context);
   });

@@ -347,14 +347,14 @@ describe('the rows of the Backups view', () => {
       'stream_A.json | 12 B',
       'stream_A_consumer_C.json | 12 B',
       'stream_B.json | 12 B',
-      'Before changes | saved 1 time',
+      'Previous configurations | saved 1 time',
     ]);
     const [saved = ''] = await read(tree, /prod/, /Before/);
     assert.match(saved, /^Before the change at 2026-11-2\d \d\d:\d\d:00$/);
     assert.deepEqual(await read(tree, /prod/, /Before/, /Before/), ['stream_A.json | 12 B']);
     rmSync(join(context, 'config'), { recursive: true });
     await eventually(async () => {
-      assert.equal((await read(tree))[0], 'Before changes | prod:eu · saved 1 time');
+      assert.equal((await read(tree))[0], 'Previous configurations | prod:eu · saved 1 time');
     });
   });
 

@@ -51,7 +51,7 @@ describe('backup schedules', () => {
 
   /** Simulates another window, which never runs a backup itself. Returns a function that reads its icon, badge and tooltip. */
   function openWindow() {
-    const services = { contexts: { mayConnectUnasked: () => false }, notifier: { warn: () => undefined } };
+    const services = { contexts: { canAutoConnect: () => false }, notifier: { warn: () => undefined } };
     const requests = owned.add(new RefreshRequests());
     const schedules = owned.add(new Schedules(services as unknown as ScheduleServices, requests, temp('state')));
     const { tree } = createContextsTree(owned, schedules);

@@ -20,7 +20,7 @@ export interface RestoreUpload {
   /** Timeout for an acknowledgment while chunks are in flight, in milliseconds. Default: 30,000. */
   idleTimeoutMs?: number;
   /** Timeout for the server's reply to an aborted restore, in milliseconds. Default: 1000. */
-  farewellMs?: number;
+  abortReplyTimeoutMs?: number;
 }
 
 /** The source of the data to upload. */
@@ -109,7 +109,7 @@ export async function restoreStream(
   const what = `Restoring stream ${upload.stream}`;
   const failure = new FailureTracker(connection, what, signal);
   const idleTimeoutMs = upload.idleTimeoutMs ?? defaultIdleTimeoutMs;
-  const abortReplyTimeoutMs = upload.farewellMs ?? defaultAbortReplyTimeoutMs;
+  const abortReplyTimeoutMs = upload.abortReplyTimeoutMs ?? defaultAbortReplyTimeoutMs;
   const window = new UploadWindow(connection, { ...rules.restoreWindow, idleTimeoutMs }, what);
   failure.watchSubjects(window.replySubject);
   const pending: { answer?: Promise<Subject>; subject?: Subject | undefined } = {};

@@ -113,7 +113,7 @@ export interface RestoreTask {
   /** True if the archive contains a different stream name, so that it must be rewritten during the upload. */
   renamed?: true;
   idleTimeoutMs?: number;
-  farewellMs?: number;
+  abortReplyTimeoutMs?: number;
   /** Whether the task runs concurrently with other small ones over one connection. */
   isSmall?: boolean;
   /** Whether no other restore may run on the server concurrently, so that the task must request the server lock. */

@@ -245,7 +245,7 @@ function canShareWorker(task: TransferTask): boolean {
 }
 
 function graceOf(task: TransferTask): number {
-  return task.kind === 'restore' ? (task.farewellMs ?? abortGraceMs) + restoreAbortGraceMs : abortGraceMs;
+  return task.kind === 'restore' ? (task.abortReplyTimeoutMs ?? abortGraceMs) + restoreAbortGraceMs : abortGraceMs;
 }
 
 const taskDescriptions = {

@@ -110,7 +110,7 @@ export class LiveDocuments implements Disposable {
     this.updateWatchers();
     const expected = this.prefetched.get(uri.query);
     if (expected === undefined) await this.query(document);
-    else Object.assign(document, { answer: expected, askedAt: Date.now() });
+    else [document.answer, document.fetchedAt] = [expected, Date.now()];
     this.prefetched.delete(uri.query);
     document.text = await this.render(document);
     this.schedulePoll();

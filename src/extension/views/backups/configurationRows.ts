@@ -87,7 +87,7 @@ export class UndoRow extends Row {
     const context = this.parent instanceof ConfigurationFolderRow ? '' : nameOfConfigurationFolder(path);
     const item = {
       id: `undo:${path}`,
-      label: t('Before changes'),
+      label: t('Previous configurations'),
       description: phrase(context, t('saved {0}', countOf(this.folder.saved.length, 'time'))),
       icon: icons.saved,
       contextValue: 'undo',
@@ -97,7 +97,7 @@ export class UndoRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return buildTooltip(t('Before changes'), [
+    return buildTooltip(t('Previous configurations'), [
       [t('Contents'), t('the previous configuration of the streams and consumers that were changed')],
       [t('Folder'), this.path],
     ]);

@@ -21,7 +21,7 @@ export function checkMessages({ config, summary }: StreamToRestore, { maxPayload
   const size = `message ${largest.seq} is ${formatBytes(largest.size)} (${largest.size} bytes)`;
   const maxMessageSize = integer(config, 'max_msg_size');
   if (maxMessageSize > 0n && BigInt(largest.size) > maxMessageSize) {
-    const next = `Restore it with a max_msg_size of ${largest.size} or more.`;
+    const next = `Restore the stream with a max_msg_size of ${largest.size} or more.`;
     throw createRejection(`${size}, but the stream's max_msg_size is ${maxMessageSize}. ${next}`, 'config');
   }
   if (maxPayload !== undefined && largest.size > maxPayload) {

@@ -53,7 +53,7 @@ export function describeMessagesLost(
   const newer = count === 1 ? '1 message that is' : `up to ${countOf(count, 'message')} that are`;
   const reused = hasReusedSequences ? ' It was recreated or rewound after the backup.' : '';
   const unchecked =
-    isEstimate === true ? ' If the stream was rewound, which could not be checked, more messages are newer.' : '';
+    isEstimate === true ? ' More messages may be lost if the stream was rewound, which could not be checked.' : '';
   return `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${reused}${unchecked}`;
 }
 
