@@ -17,21 +17,23 @@ const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8'
  */
 function readDiagram() {
   const text = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8');
-  const drawing = /```arrows\n([\s\S]*?)```/.exec(text)?.[1];
-  if (drawing === undefined)
+  const diagramText = /```arrows\n([\s\S]*?)```/.exec(text)?.[1];
+  if (diagramText === undefined)
     throw new Error('ARCHITECTURE.md has no dependency diagram (a block that starts with ```arrows)');
   /** @type {Map<string, Set<string>>} */
   const arrows = new Map();
   let layer = '';
-  for (const line of drawing.split('\n').filter((each) => each.trim() !== '')) {
+  for (const line of diagramText.split('\n').filter((each) => each.trim() !== '')) {
     if (!line.startsWith(' ')) {
       layer = line.trim();
       continue;
     }
-    const links = line.split('->').map((link) => link.split(',').map((name) => resolveModulePath(name.trim(), layer)));
-    for (const [index, link] of links.entries()) {
-      for (const moduleName of link)
-        arrows.set(moduleName, new Set([...(arrows.get(moduleName) ?? []), ...(links[index + 1] ?? [])]));
+    const chainSteps = line
+      .split('->')
+      .map((chainStep) => chainStep.split(',').map((name) => resolveModulePath(name.trim(), layer)));
+    for (const [index, chainStep] of chainSteps.entries()) {
+      for (const moduleName of chainStep)
+        arrows.set(moduleName, new Set([...(arrows.get(moduleName) ?? []), ...(chainSteps[index + 1] ?? [])]));
     }
   }
   return arrows;
@@ -66,7 +68,7 @@ const arrows = readDiagram();
  */
 const moduleOf = (file) => (arrows.has(file.slice(0, -3)) ? file.slice(0, -3) : dirname(file));
 /** @param {Set<string>} moduleNames */
-const filesIn = (moduleNames) =>
+const buildFilePatterns = (moduleNames) =>
   files.filter((file) => moduleNames.has(moduleOf(file))).map((file) => `^${file.replace('.', '\\.')}$`);
 
 const missingFromDiagram = new Set(files.map(moduleOf).filter((moduleName) => !arrows.has(moduleName)));
@@ -79,8 +81,8 @@ const { output, exitCode } = await cruise(['src'], {
       ...[...arrows.keys()].map((moduleName) => ({
         name: 'import not allowed by the diagram',
         severity: /** @type {const} */ ('error'),
-        from: { path: filesIn(new Set([moduleName])) },
-        to: { path: '^src/', pathNot: filesIn(findReachableModules(moduleName)) },
+        from: { path: buildFilePatterns(new Set([moduleName])) },
+        to: { path: '^src/', pathNot: buildFilePatterns(findReachableModules(moduleName)) },
       })),
     ],
   },

@@ -6,10 +6,10 @@ import { fileURLToPath } from 'node:url';
 import { messageOf } from './tools/say.mjs';
 import { namesInZip } from './tools/unzip.mjs';
 
-const maximumBytes = 1_000_000;
+const maxVsixBytes = 1_000_000;
 
 /** Expected files, as vsce names them. All files in dist/ and media/ are also expected. */
-const files = [
+const expectedFiles = [
   '[Content_Types].xml',
   'extension.vsixmanifest',
   'extension/package.json',
@@ -24,25 +24,25 @@ const files = [
  * @param {string} name
  * @returns {string[]}
  */
-function filesOf(name) {
+function listPackagedFiles(name) {
   const folder = fileURLToPath(new URL(`../${name}`, import.meta.url));
   const entries = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  const below = entries.map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1));
-  return below.map((path) => `extension/${name}/${path.replaceAll('\\', '/')}`);
+  const relativePaths = entries.map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1));
+  return relativePaths.map((path) => `extension/${name}/${path.replaceAll('\\', '/')}`);
 }
 
 /**
  * @param {Buffer} vsix
  * @returns {string[]} A description of each problem.
  */
-function problemsOf(vsix) {
-  const expected = new Set([...files, ...filesOf('dist'), ...filesOf('media')]);
-  const found = new Set(namesInZip(vsix));
+function findVsixProblems(vsix) {
+  const expected = new Set([...expectedFiles, ...listPackagedFiles('dist'), ...listPackagedFiles('media')]);
+  const actualFiles = new Set(namesInZip(vsix));
   const problems = [];
-  if (vsix.length >= maximumBytes)
-    problems.push(`the size is ${vsix.length} bytes, but must be less than ${maximumBytes}`);
-  for (const name of found) if (!expected.has(name)) problems.push(`unexpected file ${name}`);
-  for (const name of expected) if (!found.has(name)) problems.push(`${name} is missing`);
+  if (vsix.length >= maxVsixBytes)
+    problems.push(`the size is ${vsix.length} bytes, but must be less than ${maxVsixBytes}`);
+  for (const name of actualFiles) if (!expected.has(name)) problems.push(`unexpected file ${name}`);
+  for (const name of expected) if (!actualFiles.has(name)) problems.push(`${name} is missing`);
   return problems;
 }
 
@@ -50,7 +50,7 @@ const path = process.argv[2];
 try {
   if (path === undefined) throw new Error('usage: node scripts/check-vsix.mjs FILE');
   const vsix = readFileSync(path);
-  const problems = problemsOf(vsix);
+  const problems = findVsixProblems(vsix);
   for (const problem of problems) console.error(`${path}: ${problem}`);
   console.log(`${path}: ${(vsix.length / 1000).toFixed(1)} kB, ${namesInZip(vsix).length} files`);
   process.exitCode = problems.length === 0 ? 0 : 1;

@@ -13,23 +13,23 @@ import versions from './versions.json' with { type: 'json' };
 const root = join(import.meta.dirname, '..');
 const fieldsFolder = join(root, 'src', 'engine', 'config', 'fields');
 
-async function writeTable() {
+async function writeFieldTable() {
   // The versions that the tests use, plus the last release of each minor version between them.
-  const read = [...versions.natsServer, ...versions.natsServerBetween].sort((a, b) =>
+  const serverVersions = [...versions.natsServer, ...versions.natsServerBetween].sort((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
   );
-  const structs = mergeVersions(await reflectServers(read));
+  const structs = mergeVersions(await reflectServers(serverVersions));
   const lines = Object.entries(structs).map(([struct, fields]) => {
     const members = Object.entries(fields).map(([name, field]) => `${name}: ${JSON.stringify(field)},\n`);
     return `${struct}: {\n${members.join('')}},\n`;
   });
-  await write(
+  await writeFormattedFile(
     join(fieldsFolder, 'declaredFields.ts'),
     `// Written by \`npm run fields\` from the Go source of nats-server. Do not edit.
     import type { DeclaredField } from './fieldTypes';
 
     /** The servers whose source was read, oldest first. */
-    export const serversRead = ${JSON.stringify(read)} as const;
+    export const serversRead = ${JSON.stringify(serverVersions)} as const;
 
     /** The JSON members of each Go struct that a configuration consists of, in the order of their declaration. */
     export const declaredFields = {\n${lines.join('')}} as const satisfies Record<string, Record<string, DeclaredField>>;`,
@@ -48,22 +48,22 @@ async function writeSchemas() {
   /** @type {typeof import('../src/engine/config/schema/schemaText.js')} */
   const { draftSchemaText, schemaText } = await import(`data:text/javascript;base64,${bundle}`);
   for (const kind of /** @type {const} */ (['stream', 'consumer'])) {
-    await write(join(root, 'media', 'schemas', `${kind}.schema.json`), schemaText(kind));
+    await writeFormattedFile(join(root, 'media', 'schemas', `${kind}.schema.json`), schemaText(kind));
   }
-  await write(join(root, 'media', 'schemas', 'draft.schema.json'), draftSchemaText());
+  await writeFormattedFile(join(root, 'media', 'schemas', 'draft.schema.json'), draftSchemaText());
 }
 
 /**
  * @param {string} file
  * @param {string} text
  */
-async function write(file, text) {
+async function writeFormattedFile(file, text) {
   writeFileSync(file, await format(text, { ...(await resolveConfig(file)), filepath: file }));
   logStatus(file, 'written');
 }
 
 try {
-  if (!process.argv.includes('--schemas')) await writeTable();
+  if (!process.argv.includes('--schemas')) await writeFieldTable();
   await writeSchemas();
 } catch (error) {
   console.error(messageOf(error));

@@ -9,10 +9,10 @@ import { fileURLToPath } from 'node:url';
 /** Root folder of the repository. */
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-const windows = process.platform === 'win32';
+const isWindows = process.platform === 'win32';
 
 /** Path of Node 24 from the npm package `node`. It exists once {@link launch} has installed the packages. */
-export const node24 = join(root, 'node_modules', 'node', 'bin', windows ? 'node.exe' : 'node');
+export const node24Path = join(root, 'node_modules', 'node', 'bin', isWindows ? 'node.exe' : 'node');
 
 /**
  * Runs `script` (relative to scripts/) on Node 24 with this process's arguments, and forwards its exit code.
@@ -37,7 +37,7 @@ function requireNode20() {
 
 function installPackages() {
   const modules = join(root, 'node_modules');
-  if (existsSync(modules) && isInstalled(modules) && existsSync(node24)) return;
+  if (existsSync(modules) && isInstalled(modules) && existsSync(node24Path)) return;
   if (existsSync(modules) && lstatSync(modules).isSymbolicLink()) {
     console.log(
       'packages: node_modules differs from package-lock.json, but is left unchanged because it is a symbolic link',
@@ -49,7 +49,7 @@ function installPackages() {
   const result = spawnSync('npm', ['ci', '--include=dev'], {
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
-    shell: windows,
+    shell: isWindows,
   });
   if (result.status === 0) return;
   const failureReason = result.error?.message ?? `exit code ${result.status}`;
@@ -66,10 +66,10 @@ function isInstalled(modules) {
   /** @typedef {{ packages: Record<string, { version?: string, optional?: boolean, devOptional?: boolean }> }} Lock */
   try {
     const lockfile = /** @type {Lock} */ (JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')));
-    const found = /** @type {Lock} */ (JSON.parse(readFileSync(join(modules, '.package-lock.json'), 'utf8')));
+    const installed = /** @type {Lock} */ (JSON.parse(readFileSync(join(modules, '.package-lock.json'), 'utf8')));
     return Object.entries(lockfile.packages).every(([path, entry]) => {
       if (path === '' || entry.optional || entry.devOptional) return true;
-      return found.packages[path]?.version === entry.version;
+      return installed.packages[path]?.version === entry.version;
     });
   } catch {
     return false;
@@ -81,11 +81,11 @@ function isInstalled(modules) {
  * scripts.
  */
 function requireNode24() {
-  const result = existsSync(node24) ? spawnSync(node24, ['--version'], { encoding: 'utf8' }) : undefined;
+  const result = existsSync(node24Path) ? spawnSync(node24Path, ['--version'], { encoding: 'utf8' }) : undefined;
   if (result?.stdout?.startsWith('v24.')) return;
   const statusText = result === undefined ? 'is missing' : `is ${result.stdout?.trim() || result.error?.message}`;
   throw new Error(
-    `Node 24 (${node24}) ${statusText}. It comes with the install script of the npm package "node": allow install scripts\n` +
+    `Node 24 (${node24Path}) ${statusText}. It comes with the install script of the npm package "node": allow install scripts\n` +
       '(npm config get ignore-scripts must print false) and run "npm ci" again.',
   );
 }
@@ -97,12 +97,12 @@ function requireNode24() {
  */
 function runToCompletion(script, args) {
   // Make programs that the script starts by name (npx, npm, node) resolve to the repository's own copies first.
-  const path = [dirname(node24), join(root, 'node_modules', '.bin'), process.env['PATH']].join(delimiter);
-  const env = { ...process.env, PATH: path, ...proxySwitch() };
-  const child = spawn(node24, ['--enable-source-maps', script, ...args], { cwd: root, env, stdio: 'inherit' });
+  const path = [dirname(node24Path), join(root, 'node_modules', '.bin'), process.env['PATH']].join(delimiter);
+  const env = { ...process.env, PATH: path, ...buildProxyEnv() };
+  const child = spawn(node24Path, ['--enable-source-maps', script, ...args], { cwd: root, env, stdio: 'inherit' });
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
     // On Windows, the console also sends Ctrl-C to the child, and `kill` would terminate it before it can clean up.
-    process.on(signal, () => (windows && signal === 'SIGINT') || child.kill(signal));
+    process.on(signal, () => (isWindows && signal === 'SIGINT') || child.kill(signal));
   }
   return new Promise((resolve, reject) => {
     child.on('error', reject);
@@ -114,9 +114,9 @@ function runToCompletion(script, args) {
  * Returns the proxy environment variables. Node's fetch honors HTTPS_PROXY only with NODE_USE_ENV_PROXY. Localhost is
  * excluded because a proxy cannot reach the test servers.
  */
-function proxySwitch() {
+function buildProxyEnv() {
   const { env } = process;
-  const direct = [env['no_proxy'] || env['NO_PROXY'], 'localhost', '127.0.0.1'].filter(Boolean).join(',');
-  const uses = env['HTTPS_PROXY'] || env['https_proxy'] ? { NODE_USE_ENV_PROXY: '1' } : {};
-  return { ...uses, NO_PROXY: direct, no_proxy: direct };
+  const noProxyHosts = [env['no_proxy'] || env['NO_PROXY'], 'localhost', '127.0.0.1'].filter(Boolean).join(',');
+  const proxyFlagEnv = env['HTTPS_PROXY'] || env['https_proxy'] ? { NODE_USE_ENV_PROXY: '1' } : {};
+  return { ...proxyFlagEnv, NO_PROXY: noProxyHosts, no_proxy: noProxyHosts };
 }

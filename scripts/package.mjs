@@ -11,16 +11,16 @@ const vsce = join('node_modules', '@vscode', 'vsce', 'vsce');
  * @param {string[]} args Arguments for Node.
  * @returns {Promise<boolean>} Whether the program succeeded without warnings.
  */
-async function passes(...args) {
+async function runsWithoutWarnings(...args) {
   const { code, output } = await runProgram(process.execPath, args, { cwd: root });
   process.stdout.write(output);
   // The second pattern is the warning format of GitHub Actions.
-  const warned = / WARNING |^::warning::/m.test(output);
-  if (warned) console.error(`${vsix} is not ready to publish. Fix the warning above.`);
-  return code === 0 && !warned;
+  const hasWarning = / WARNING |^::warning::/m.test(output);
+  if (hasWarning) console.error(`${vsix} is not ready to publish. Fix the warning above.`);
+  return code === 0 && !hasWarning;
 }
 
 // VS Code shows MARKETPLACE.md as the extension's details page. README.md opens with instructions for a clone.
 const options = ['--no-dependencies', '--readme-path', 'MARKETPLACE.md', '--out', vsix];
-const packed = await passes(vsce, 'package', ...options, ...process.argv.slice(2));
-process.exitCode = packed && (await passes(join('scripts', 'check-vsix.mjs'), vsix)) ? 0 : 1;
+const isPackaged = await runsWithoutWarnings(vsce, 'package', ...options, ...process.argv.slice(2));
+process.exitCode = isPackaged && (await runsWithoutWarnings(join('scripts', 'check-vsix.mjs'), vsix)) ? 0 : 1;

@@ -36,7 +36,7 @@ writeFileSync(logFile, '');
  * @param {string} name
  * @returns {string}
  */
-function required(name) {
+function requireOption(name) {
   const value = values[name];
   if (typeof value !== 'string') throw new Error(`servedVscode: --${name} is missing`);
   return value;
@@ -46,8 +46,8 @@ function required(name) {
 async function runTestsInPage() {
   const server = await startVscodeServer({
     server: await getVscodeServer(),
-    userDataDir: required('user-data-dir'),
-    extensionsDir: required('extensions-dir'),
+    userDataDir: requireOption('user-data-dir'),
+    extensionsDir: requireOption('extensions-dir'),
     trust: values['disable-workspace-trust'] === true,
     testDriver: true,
   });
@@ -56,11 +56,12 @@ async function runTestsInPage() {
     const page = await openPage(browser);
     const exit = new Promise((resolve) => void page.exposeFunction('codeAutomationExit', resolve));
     const crash = new Promise((resolve) => page.once('crash', () => resolve(1)));
-    await page.exposeFunction('codeAutomationLog', relay);
-    const remote = (/** @type {string} */ path) => `vscode-remote://${server.authority}${pathToFileURL(path).pathname}`;
+    await page.exposeFunction('codeAutomationLog', forwardLogMessage);
+    const toRemoteUri = (/** @type {string} */ path) =>
+      `vscode-remote://${server.authority}${pathToFileURL(path).pathname}`;
     const address = server.pageOf(resolve(positionals[0] ?? '.'), [
-      ['extensionDevelopmentPath', remote(required('extensionDevelopmentPath'))],
-      ['extensionTestsPath', remote(required('extensionTestsPath'))],
+      ['extensionDevelopmentPath', toRemoteUri(requireOption('extensionDevelopmentPath'))],
+      ['extensionTestsPath', toRemoteUri(requireOption('extensionTestsPath'))],
     ]);
     // The workbench loads slowly on a busy machine. The parent process kills this one if it hangs.
     await page.goto(address, { timeout: 0 });
@@ -77,7 +78,7 @@ async function runTestsInPage() {
  * @param {string} type
  * @param {unknown[]} args
  */
-function relay(type, args) {
+function forwardLogMessage(type, args) {
   const text = format(...args);
   if (text.startsWith(testOutputMark)) console.log(text.slice(testOutputMark.length));
   else appendFileSync(logFile, `${type} ${text}\n`);

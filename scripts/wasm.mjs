@@ -6,21 +6,40 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import { root } from './launch.mjs';
-import { runProgramOk } from './tools/runProgram.mjs';
+import { runProgramOrThrow } from './tools/runProgram.mjs';
 import { messageOf, logStatus } from './tools/say.mjs';
 import { sourceHash } from './tools/wasmSource.mjs';
 
 const compiler = 'assemblyscript@0.28.20';
 const target = join(root, 'src', 'engine', 'archive', 'bytes', 'wasmCode.ts');
 /** Number of 64 KiB memory pages needed for the layout in `assembly/layout.ts`. */
-const pages = 640;
+const memoryPages = 640;
 
 const folder = mkdtempSync(join(tmpdir(), 'wasm-'));
 try {
   const file = join(folder, 'code.wasm');
-  const options = ['-O3', '--runtime', 'stub', '--noAssert', '--enable', 'simd', '--initialMemory', String(pages)];
-  const asc = ['exec', '--yes', `--package=${compiler}`, '--', 'asc', 'assembly/index.ts', '-o', file, ...options];
-  await runProgramOk('npm', asc, { cwd: root });
+  const options = [
+    '-O3',
+    '--runtime',
+    'stub',
+    '--noAssert',
+    '--enable',
+    'simd',
+    '--initialMemory',
+    String(memoryPages),
+  ];
+  const compilerArgs = [
+    'exec',
+    '--yes',
+    `--package=${compiler}`,
+    '--',
+    'asc',
+    'assembly/index.ts',
+    '-o',
+    file,
+    ...options,
+  ];
+  await runProgramOrThrow('npm', compilerArgs, { cwd: root });
   const text = `// Written by \`npm run wasm\` from assembly/. Do not edit.
 
     /** SHA-256 of that source. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
-import { peakMemory, resetPeak, watchPeak } from './memory.mjs';
+import { readPeakMemory, resetPeakMemory, watchPeakMemory } from './memory.mjs';
 import { readCpuSeconds } from './processor.mjs';
 
 /**
@@ -37,32 +37,36 @@ export function createEngineContestant(parallel, shouldRestartProcess) {
   /** @type {import('node:child_process').ChildProcess | undefined} */
   let engine;
   /** @type {number | undefined} */
-  let idle;
+  let idleMemory;
   let directory = '';
   const run = async (/** @type {import('./engine.mjs').Order} */ order) => {
     if (shouldRestartProcess || engine === undefined) {
       engine?.kill();
       engine = fork(join(root, 'scripts', 'bench', 'engine.mjs'), { stdio: 'inherit', execArgv: [] });
       await once(engine, 'message');
-      idle = undefined;
+      idleMemory = undefined;
     }
-    const now = resetPeak(engine.pid);
-    idle ??= now;
+    const currentMemory = resetPeakMemory(engine.pid);
+    idleMemory ??= currentMemory;
     const cpuSecondsBefore = readCpuSeconds([engine.pid]);
     if (order.what !== 'verify') {
       // As in VS Code, the first thread starts while the user answers the prompt. Its memory and CPU time are counted.
       engine.send({ what: 'prepare', kind: order.what });
       await once(engine, 'message');
     }
-    const begin = performance.now();
+    const startTime = performance.now();
     engine.send(order);
     const [answer] = /** @type {[import('./engine.mjs').Answer]} */ (await once(engine, 'message'));
-    const seconds = (performance.now() - begin) / 1000;
+    const seconds = (performance.now() - startTime) / 1000;
     const processor = readCpuSeconds([engine.pid]) - cpuSecondsBefore;
-    const peak = peakMemory(engine.pid);
+    const peak = readPeakMemory(engine.pid);
     if (answer.error !== undefined) throw new Error(`${order.what}: ${answer.error}`);
     directory = answer.directory ?? directory;
-    return { seconds, processor, memory: idle === undefined || peak === undefined ? undefined : peak - idle };
+    return {
+      seconds,
+      processor,
+      memory: idleMemory === undefined || peak === undefined ? undefined : peak - idleMemory,
+    };
   };
   return {
     name: 'this tree',
@@ -77,28 +81,32 @@ export function createEngineContestant(parallel, shouldRestartProcess) {
  * Creates the contestant for the NATS CLI, which verifies one stream at a time, and only archives from server 2.15 or
  * later.
  * @param {string} program
- * @param {boolean} verifies
+ * @param {boolean} canVerify
  * @returns {Contestant}
  */
-export function createNatsCliContestant(program, verifies) {
+export function createNatsCliContestant(program, canVerify) {
   const run = async (/** @type {string[]} */ ...args) => {
-    const [begin, cpuSecondsBefore, own] = [performance.now(), readCpuSeconds([process.pid]), process.cpuUsage()];
+    const [startTime, cpuSecondsBefore, ownCpuUsage] = [
+      performance.now(),
+      readCpuSeconds([process.pid]),
+      process.cpuUsage(),
+    ];
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-    const endWatch = watchPeak(child.pid);
+    const stopWatchingMemory = watchPeakMemory(child.pid);
     /** @type {Buffer[]} */
     const output = [];
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => output.push(chunk));
     const [code] = await once(child, 'close');
-    const seconds = (performance.now() - begin) / 1000;
-    const memory = endWatch();
+    const seconds = (performance.now() - startTime) / 1000;
+    const memory = stopWatchingMemory();
     if (code !== 0) throw new Error(`nats ${args.join(' ')}: ${Buffer.concat(output).toString().slice(-1000)}`);
-    const { user, system } = process.cpuUsage(own);
+    const { user, system } = process.cpuUsage(ownCpuUsage);
     return { seconds, processor: readCpuSeconds([process.pid]) - cpuSecondsBefore - (user + system) / 1e6, memory };
   };
   return {
     name: 'nats',
     backup: (url, folder) => run('--server', url, 'backup', 'account', folder, '--force'),
-    verify: verifies ? (folder) => run('backup', 'validate', join(folder, readdirSync(folder)[0] ?? '')) : undefined,
+    verify: canVerify ? (folder) => run('backup', 'validate', join(folder, readdirSync(folder)[0] ?? '')) : undefined,
     restore: (url, folder) => run('--server', url, 'backup', 'restore', 'account', folder),
     stop: () => undefined,
   };

@@ -21,7 +21,7 @@ require(join(root, 'out', 'src', 'engine', 'nats', 'connection', 'dial.js'));
 const workerFile = join(root, 'dist', 'worker.js');
 const neverAbortedSignal = new AbortController().signal;
 /** Time that a fast user needs to answer a prompt. */
-const answerMs = 500;
+const promptAnswerDelayMs = 500;
 
 process.on('message', (/** @type {Order} */ order) => {
   executeOrder(order).then(
@@ -39,35 +39,35 @@ process.send?.('ready');
 async function executeOrder(order) {
   if (order.what === 'prepare') {
     engine.prepareThread(workerFile, order.kind);
-    return await delay(answerMs, {});
+    return await delay(promptAnswerDelayMs, {});
   }
   const { parallel } = order;
   if (order.what === 'verify') {
     const { source } = order;
-    const { whole, archives } = await resultOf(
+    const { whole, archives } = await awaitRunResult(
       engine.verifyBackup({ source, parallel, workerFile }, neverAbortedSignal),
     );
     return whole ? {} : { error: archives.flatMap(({ problems }) => problems).join('\n') };
   }
   const settings = { context: 'bench', servers: [new URL(order.url).host], credentials: {}, apiPrefix: '$JS.API' };
-  const shared = { settings, parallel, workerFile };
+  const sharedOptions = { settings, parallel, workerFile };
   if (order.what === 'backup') {
     const options = { data: true, consumers: true, checkMessages: false, keepPartial: false, toolVersion: '0.0.0' };
-    const result = await resultOf(
-      engine.backup({ ...shared, ...options, backupFolder: order.folder }, neverAbortedSignal),
+    const result = await awaitRunResult(
+      engine.backup({ ...sharedOptions, ...options, backupFolder: order.folder }, neverAbortedSignal),
     );
-    return { ...failureIn(result, 'backedUp'), directory: result.directory ?? '' };
+    return { ...findStreamFailure(result, 'backedUp'), directory: result.directory ?? '' };
   }
   const request = {
-    ...shared,
+    ...sharedOptions,
     source: order.source,
     existing: /** @type {const} */ ('fail'),
     overrides: {},
     cleanUp: [],
   };
-  const plan = await resultOf(engine.planRestore(request, neverAbortedSignal));
-  return failureIn(
-    await resultOf(
+  const plan = await awaitRunResult(engine.planRestore(request, neverAbortedSignal));
+  return findStreamFailure(
+    await awaitRunResult(
       engine.restore({ ...request, safetyFolder: request.source, toolVersion: '0.0.0' }, plan, neverAbortedSignal),
     ),
     'restored',
@@ -79,7 +79,7 @@ async function executeOrder(order) {
  * @param {string} outcome
  * @returns {Answer}
  */
-function failureIn({ streams }, outcome) {
+function findStreamFailure({ streams }, outcome) {
   const failed = streams.find((stream) => stream.outcome !== outcome);
   return failed === undefined ? {} : { error: `${failed.name} ${failed.outcome}: ${failed.error?.message}` };
 }
@@ -89,7 +89,7 @@ function failureIn({ streams }, outcome) {
  * @param {AsyncIterable<import('../../src/engine/progress.js').RunEvent<Result>>} run
  * @returns {Promise<Result>}
  */
-async function resultOf(run) {
+async function awaitRunResult(run) {
   for await (const event of run) if (event.kind === 'finished') return event.result;
   throw new Error('the run ended without a result');
 }

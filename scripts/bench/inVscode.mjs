@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, StorageType } from 'nats';
 import { getNatsServer } from '../tools/nats.mjs';
-import { timed } from '../tools/say.mjs';
-import { runInside } from '../vscode/inside.mjs';
+import { runTimed } from '../tools/say.mjs';
+import { runInExtensionHost } from '../vscode/inside.mjs';
 import { forEachConcurrently, createStreams } from './streams.mjs';
-import { startTarget } from './target.mjs';
+import { startBenchServers } from './target.mjs';
 
 /**
- * @typedef {object} InVscode A measurement from test/bench/steps.ts.
+ * @typedef {object} InVscode A measurement from test/bench/measurementRecorder.ts.
  * @property {string} what
  * @property {number} seconds
  * @property {number} longestBlock Longest event loop stall in milliseconds.
@@ -37,12 +37,12 @@ export async function benchInVscode(version, { streams, big }) {
   const [account, other] = await Promise.all(
     ['account', 'other'].map((name) => {
       mkdirSync(join(folder, name));
-      return startTarget(program, join(folder, name), false);
+      return startBenchServers(program, join(folder, name), false);
     }),
   );
-  const result = join(folder, 'result.json');
+  const resultFile = join(folder, 'result.json');
   try {
-    await timed(`in VS Code, nats-server ${version}`, `creating ${streams} streams`, () =>
+    await runTimed(`in VS Code, nats-server ${version}`, `creating ${streams} streams`, () =>
       createTestStreams(account?.url, streams),
     );
     const nc = await connect({ servers: other?.url ?? '' });
@@ -50,11 +50,11 @@ export async function benchInVscode(version, { streams, big }) {
     const env = {
       JETSTREAM_BENCH_URL: account?.url,
       JETSTREAM_BENCH_OTHER: other?.url,
-      JETSTREAM_BENCH_RESULT: result,
+      JETSTREAM_BENCH_RESULT: resultFile,
     };
-    await runInside(join('test', 'bench', 'inVscode.js'), { env, inactive: true });
-    const measured = /** @type {InVscode[]} */ (JSON.parse(readFileSync(result, 'utf8')));
-    print(version, streams, measured);
+    await runInExtensionHost(join('test', 'bench', 'inVscode.js'), { env, inactive: true });
+    const measured = /** @type {InVscode[]} */ (JSON.parse(readFileSync(resultFile, 'utf8')));
+    printMeasurements(version, streams, measured);
     return measured;
   } finally {
     await Promise.all([account?.stop(), other?.stop()]);
@@ -82,13 +82,13 @@ async function createTestStreams(url, streams) {
  * @param {number} streams
  * @param {readonly InVscode[]} measured
  */
-function print(version, streams, measured) {
+function printMeasurements(version, streams, measured) {
   console.log(`\n${streams} streams in VS Code, nats-server ${version}`);
-  const line = (/** @type {string} */ rowLabel, /** @type {string[]} */ cells) =>
+  const printRow = (/** @type {string} */ rowLabel, /** @type {string[]} */ cells) =>
     console.log(`${rowLabel.padEnd(26)}${cells.map((cell) => cell.padStart(18)).join('')}`);
-  line('', ['s', 'longest stall ms', 'peak MB', 'young gen MB', 'retained MB', 'slowness']);
+  printRow('', ['s', 'longest stall ms', 'peak MB', 'young gen MB', 'retained MB', 'slowness']);
   for (const { what: rowLabel, seconds, longestBlock, memory, young, kept, slowness } of measured) {
     const megabytes = [memory, young, kept].map((bytes) => (bytes / 1e6).toFixed(0));
-    line(rowLabel, [seconds.toFixed(2), longestBlock.toFixed(0), ...megabytes, slowness.toFixed(1)]);
+    printRow(rowLabel, [seconds.toFixed(2), longestBlock.toFixed(0), ...megabytes, slowness.toFixed(1)]);
   }
 }

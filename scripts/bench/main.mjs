@@ -5,24 +5,26 @@ import { join } from 'node:path';
 import { connect } from 'nats';
 import { root } from '../launch.mjs';
 import { getNatsCli, getNatsServer } from '../tools/nats.mjs';
-import { runProgramOk } from '../tools/runProgram.mjs';
-import { messageOf, logStatus, timed } from '../tools/say.mjs';
+import { runProgramOrThrow } from '../tools/runProgram.mjs';
+import { messageOf, logStatus, runTimed } from '../tools/say.mjs';
 import { createNatsCliContestant, createEngineContestant } from './contestants.mjs';
 import { benchInVscode } from './inVscode.mjs';
 import { startRelay } from './link.mjs';
-import { benchOptions } from './options.mjs';
+import { parseBenchOptions } from './options.mjs';
 import { readCpuSeconds } from './processor.mjs';
 import { countMessages, createStreams, removeStreams } from './streams.mjs';
-import { printTable, summarize } from './table.mjs';
-import { startTarget } from './target.mjs';
+import { printTable, summarizeMeasurements } from './table.mjs';
+import { startBenchServers } from './target.mjs';
 
 /** @type {import('./table.mjs').Measurement[]} */
 const measurements = [];
 try {
-  const options = benchOptions(process.argv.slice(2));
-  await timed('build', 'the engine and the production bundle', async () => {
-    await runProgramOk(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], { cwd: root });
-    await runProgramOk(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
+  const options = parseBenchOptions(process.argv.slice(2));
+  await runTimed('build', 'the engine and the production bundle', async () => {
+    await runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], {
+      cwd: root,
+    });
+    await runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
   });
   for (const workload of options.workloads) {
     for (const version of options.servers) await benchWorkload(workload, version, options);
@@ -33,7 +35,7 @@ try {
   if (options.json !== undefined) {
     writeFileSync(
       options.json,
-      `${JSON.stringify({ rows: summarize(measurements), measurements, inVscode }, undefined, 2)}\n`,
+      `${JSON.stringify({ rows: summarizeMeasurements(measurements), measurements, inVscode }, undefined, 2)}\n`,
     );
   }
 } catch (error) {
@@ -50,22 +52,22 @@ async function benchWorkload(workload, version, { runs, parallel }) {
   const topic = `${workload.id}, nats-server ${version}`;
   const [program, cli] = [await getNatsServer(version), await getNatsCli()];
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-bench-'));
-  const target = await startTarget(program, folder, workload.cluster);
-  const link = await startRelay(target.url, workload.roundTripMs);
+  const target = await startBenchServers(program, folder, workload.cluster);
+  const relay = await startRelay(target.url, workload.roundTripMs);
   const nc = await connect({ servers: target.url });
-  const validates = workload.streams === 1 && Number(version.split('.')[1]) >= 15;
+  const canCliVerify = workload.streams === 1 && Number(version.split('.')[1]) >= 15;
   const contestants = [
     createEngineContestant(parallel, workload.streams === 1),
-    createNatsCliContestant(cli, validates),
+    createNatsCliContestant(cli, canCliVerify),
   ];
   try {
-    const bytes = await timed(topic, `creating ${workload.title}`, () => createStreams(nc, workload));
+    const bytes = await runTimed(topic, `creating ${workload.title}`, () => createStreams(nc, workload));
     for (let run = 1; run <= runs; run++) {
       logStatus(topic, `run ${run} of ${runs}, load ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} CPUs`);
       // Alternate the order, because the second contestant benefits from warm caches.
       for (const contestant of run % 2 === 1 ? contestants : contestants.toReversed()) {
-        const own = join(folder, `${contestant.name} ${run}`);
-        for (const [operation, cost] of await measure(nc, contestant, link.url, own, target.pids)) {
+        const runFolder = join(folder, `${contestant.name} ${run}`);
+        for (const [operation, cost] of await measureContestant(nc, contestant, relay.url, runFolder, target.pids)) {
           const { title } = workload;
           measurements.push({ workload: title, server: version, operation, who: contestant.name, ...cost, bytes });
         }
@@ -74,7 +76,7 @@ async function benchWorkload(workload, version, { runs, parallel }) {
   } finally {
     for (const contestant of contestants) contestant.stop();
     await nc.close();
-    link.stop();
+    relay.stop();
     await target.stop();
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   }
@@ -87,20 +89,20 @@ async function benchWorkload(workload, version, { runs, parallel }) {
  * @param {string} folder
  * @param {readonly (number | undefined)[]} servers Process IDs of the servers.
  */
-async function measure(nc, { name, backup, verify, restore }, url, folder, servers) {
-  const before = await countMessages(nc);
+async function measureContestant(nc, { name, backup, verify, restore }, url, folder, servers) {
+  const originalCounts = await countMessages(nc);
   mkdirSync(folder);
-  const costOf = async (/** @type {() => Promise<import('./contestants.mjs').Cost>} */ work) => {
+  const measureCost = async (/** @type {() => Promise<import('./contestants.mjs').Cost>} */ work) => {
     // Flush earlier writes and deletions now, or the next operation that flushes would pay for them.
     spawnSync('sync');
     const cpuSecondsBefore = readCpuSeconds(servers);
     return { ...(await work()), serverProcessor: readCpuSeconds(servers) - cpuSecondsBefore };
   };
-  const costs = new Map([['backup', await costOf(() => backup(url, folder))]]);
-  if (verify !== undefined) costs.set('verify', await costOf(() => verify(folder)));
+  const costs = new Map([['backup', await measureCost(() => backup(url, folder))]]);
+  if (verify !== undefined) costs.set('verify', await measureCost(() => verify(folder)));
   await removeStreams(nc);
-  costs.set('restore', await costOf(() => restore(url, folder)));
-  if ((await countMessages(nc)) !== before) throw new Error(`${name} did not restore every message`);
+  costs.set('restore', await measureCost(() => restore(url, folder)));
+  if ((await countMessages(nc)) !== originalCounts) throw new Error(`${name} did not restore every message`);
   rmSync(folder, { recursive: true });
   return costs;
 }

@@ -6,21 +6,21 @@ const sampleIntervalMs = 20;
  * Returns the peak memory of a process so far in bytes, or undefined if it is unavailable. Only Linux reports it.
  * @param {number | undefined} pid
  */
-export function peakMemory(pid) {
-  return statusOf(pid, 'VmHWM');
+export function readPeakMemory(pid) {
+  return readProcStatusBytes(pid, 'VmHWM');
 }
 
 /**
  * Resets the peak memory of a process to its current usage, and returns that usage in bytes.
  * @param {number | undefined} pid
  */
-export function resetPeak(pid) {
+export function resetPeakMemory(pid) {
   try {
     writeFileSync(`/proc/${pid}/clear_refs`, '5');
   } catch {
     return undefined;
   }
-  return statusOf(pid, 'VmRSS');
+  return readProcStatusBytes(pid, 'VmRSS');
 }
 
 /**
@@ -28,10 +28,10 @@ export function resetPeak(pid) {
  * @param {number | undefined} pid
  * @returns {() => number | undefined} A function that stops polling and returns the peak.
  */
-export function watchPeak(pid) {
+export function watchPeakMemory(pid) {
   /** @type {number | undefined} */
   let peak;
-  const samplePeak = () => (peak = peakMemory(pid) ?? peak);
+  const samplePeak = () => (peak = readPeakMemory(pid) ?? peak);
   const timer = setInterval(samplePeak, sampleIntervalMs);
   return () => {
     clearInterval(timer);
@@ -43,10 +43,10 @@ export function watchPeak(pid) {
  * @param {number | undefined} pid
  * @param {string} field
  */
-function statusOf(pid, field) {
+function readProcStatusBytes(pid, field) {
   try {
-    const found = new RegExp(`^${field}:\\s*(\\d+) kB`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
-    return found === null ? undefined : Number(found[1]) * 1024;
+    const match = new RegExp(`^${field}:\\s*(\\d+) kB`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
+    return match === null ? undefined : Number(match[1]) * 1024;
   } catch {
     return undefined;
   }

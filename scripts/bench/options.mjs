@@ -3,7 +3,7 @@ import versions from '../versions.json' with { type: 'json' };
 import { workloads } from './workloads.mjs';
 
 /** Value of `--only` that selects the benchmark of a large account inside VS Code. */
-const vscodeId = 'vscode';
+const vscodeBenchmarkId = 'vscode';
 
 /**
  * @typedef {object} BenchOptions
@@ -20,7 +20,7 @@ const vscodeId = 'vscode';
  * @param {string[]} args
  * @returns {BenchOptions}
  */
-export function benchOptions(args) {
+export function parseBenchOptions(args) {
   const { values } = parseArgs({
     args,
     options: {
@@ -33,31 +33,33 @@ export function benchOptions(args) {
     },
   });
   const { quick, only, json } = values;
-  const chosen =
+  const chosenIds =
     only ?? workloads.flatMap(({ id, inQuick, onlyByName }) => (onlyByName || (quick && !inQuick) ? [] : [id]));
-  const inVscode = only === undefined || only.includes(vscodeId);
+  const inVscode = only === undefined || only.includes(vscodeBenchmarkId);
   return {
-    workloads: chosen.filter((id) => id !== vscodeId).map(workloadOf),
-    inVscode: inVscode ? { streams: quick ? 1_500 : 10_000, big: workloadOf(quick ? 'far' : 'big') } : undefined,
-    runs: wholeNumber('--runs', values.runs ?? (quick ? '1' : '5')),
+    workloads: chosenIds.filter((id) => id !== vscodeBenchmarkId).map(findWorkload),
+    inVscode: inVscode ? { streams: quick ? 1_500 : 10_000, big: findWorkload(quick ? 'far' : 'big') } : undefined,
+    runs: parsePositiveInteger('--runs', values.runs ?? (quick ? '1' : '5')),
     servers: values.server ?? (quick ? versions.natsServer.slice(-1) : versions.natsServer.slice(1)),
-    parallel: wholeNumber('--parallel', values.parallel),
+    parallel: parsePositiveInteger('--parallel', values.parallel),
     json,
   };
 }
 
 /** @param {string} requested */
-function workloadOf(requested) {
+function findWorkload(requested) {
   const found = workloads.find(({ id }) => id === requested);
   if (found !== undefined) return found;
-  throw new Error(`--only ${requested}: expected one of ${[...workloads.map(({ id }) => id), vscodeId].join(', ')}`);
+  throw new Error(
+    `--only ${requested}: expected one of ${[...workloads.map(({ id }) => id), vscodeBenchmarkId].join(', ')}`,
+  );
 }
 
 /**
  * @param {string} name
  * @param {string} text
  */
-function wholeNumber(name, text) {
+function parsePositiveInteger(name, text) {
   const number = Number(text);
   if (!Number.isSafeInteger(number) || number < 1) throw new Error(`${name} ${text}: expected a positive integer`);
   return number;

@@ -4,7 +4,7 @@ import { StorageType } from 'nats';
 /**
  * Size of the random pool that supplies the incompressible half of the message bodies. The other half compresses well.
  */
-const poolBytes = 64 * 1024 * 1024;
+const randomPoolBytes = 64 * 1024 * 1024;
 /** Number of bytes to publish before waiting for the server to catch up. */
 const batchBytes = 8 * 1024 * 1024;
 const maxConcurrentStreams = 16;
@@ -17,18 +17,23 @@ const maxConcurrentStreams = 16;
  */
 export async function createStreams(nc, { streams, messages, messageSize }) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
-  const random = randomBytes(Math.min(poolBytes, messages * messageSize + messageSize));
+  const random = randomBytes(Math.min(randomPoolBytes, messages * messageSize + messageSize));
   const text = Buffer.alloc(messageSize, 'one order of many, ');
-  const perBatch = Math.max(1, Math.floor(batchBytes / messageSize));
+  const messagesPerBatch = Math.max(1, Math.floor(batchBytes / messageSize));
   const names = Array.from({ length: streams }, (_, index) => `BENCH-${String(index).padStart(4, '0')}`);
   let bytes = 0;
   await forEachConcurrently(names, async (name) => {
     await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File });
-    await publishFirst(nc, `${name}.0`, text);
-    for (let at = 1; at < messages; at++) {
-      const offset = random.length === messageSize ? 0 : (at * messageSize * 7) % (random.length - messageSize);
-      nc.publish(`${name}.${at % 100}`, at % 2 === 0 ? random.subarray(offset, offset + messageSize) : text);
-      if (at % perBatch === perBatch - 1 || at === messages - 1) await stored(jsm, name, at + 1);
+    await publishFirstMessage(nc, `${name}.0`, text);
+    for (let messageIndex = 1; messageIndex < messages; messageIndex++) {
+      const offset =
+        random.length === messageSize ? 0 : (messageIndex * messageSize * 7) % (random.length - messageSize);
+      nc.publish(
+        `${name}.${messageIndex % 100}`,
+        messageIndex % 2 === 0 ? random.subarray(offset, offset + messageSize) : text,
+      );
+      if (messageIndex % messagesPerBatch === messagesPerBatch - 1 || messageIndex === messages - 1)
+        await waitForMessageCount(jsm, name, messageIndex + 1);
     }
     bytes += (await jsm.streams.info(name)).state.bytes;
   });
@@ -64,9 +69,9 @@ export async function countMessages(nc) {
  * @param {(name: string) => Promise<unknown>} work
  */
 export async function forEachConcurrently(names, work) {
-  const left = names.toReversed();
+  const remainingNames = names.toReversed();
   const worker = async () => {
-    for (let name = left.pop(); name !== undefined; name = left.pop()) await work(name);
+    for (let name = remainingNames.pop(); name !== undefined; name = remainingNames.pop()) await work(name);
   };
   await Promise.all(Array.from({ length: maxConcurrentStreams }, worker));
 }
@@ -78,7 +83,7 @@ export async function forEachConcurrently(names, work) {
  * @param {string} subject
  * @param {Uint8Array} body
  */
-async function publishFirst(nc, subject, body) {
+async function publishFirstMessage(nc, subject, body) {
   for (;;) {
     try {
       await nc.jetstream().publish(subject, body);
@@ -96,7 +101,7 @@ async function publishFirst(nc, subject, body) {
  * @param {string} name
  * @param {number} count
  */
-async function stored(jsm, name, count) {
+async function waitForMessageCount(jsm, name, count) {
   for (;;) {
     const { state } = await jsm.streams.info(name);
     if (state.messages >= count) return;

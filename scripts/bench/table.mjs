@@ -24,17 +24,17 @@ const header = [
   'cpu s ours+server',
   'nats+server',
 ];
-const widths = [10, 9, 9, 14, 9, 14, 13, 11, 19, 19, 14];
+const columnWidths = [10, 9, 9, 14, 9, 14, 13, 11, 19, 19, 14];
 
 /**
  * Prints one row per operation, with the median, minimum and maximum time of both contestants.
  * @param {readonly Measurement[]} measurements
  */
 export function printTable(measurements) {
-  for (const workloadMeasurements of groupsOf(measurements, ({ workload }) => workload)) {
+  for (const workloadMeasurements of groupMeasurements(measurements, ({ workload }) => workload)) {
     console.log(`\n${workloadMeasurements[0]?.workload}`);
     printLine(header);
-    for (const row of summarize(workloadMeasurements)) printLine(cellsOf(row));
+    for (const row of summarizeMeasurements(workloadMeasurements)) printLine(formatCells(row));
   }
 }
 
@@ -42,8 +42,10 @@ export function printTable(measurements) {
  * Returns one row for each combination of workload, operation and server. Values that were not measured are NaN.
  * @param {readonly Measurement[]} measurements
  */
-export function summarize(measurements) {
-  return groupsOf(measurements, ({ workload, server, operation }) => `${workload} ${operation} ${server}`).map(rowOf);
+export function summarizeMeasurements(measurements) {
+  return groupMeasurements(measurements, ({ workload, server, operation }) => `${workload} ${operation} ${server}`).map(
+    rowOf,
+  );
 }
 
 /**
@@ -51,44 +53,47 @@ export function summarize(measurements) {
  * @param {readonly Measurement[]} measurements
  * @param {(each: Measurement) => string} keyOf
  */
-function groupsOf(measurements, keyOf) {
+function groupMeasurements(measurements, keyOf) {
   const keys = [...new Set(measurements.map(keyOf))];
   return keys.map((key) => measurements.filter((each) => keyOf(each) === key));
 }
 
 /** @param {string[]} cells */
 function printLine(cells) {
-  console.log(cells.map((cell, index) => cell[index < 2 ? 'padEnd' : 'padStart'](widths[index] ?? 0)).join(''));
+  console.log(cells.map((cell, index) => cell[index < 2 ? 'padEnd' : 'padStart'](columnWidths[index] ?? 0)).join(''));
 }
 
 /** @param {readonly Measurement[]} group Measurements of one operation on one server. */
 function rowOf(group) {
   const { workload = '', server = '', operation = '', bytes = NaN } = group[0] ?? {};
-  const ours = sideOf(group.filter(({ who }) => who !== 'nats'));
-  const nats = sideOf(group.filter(({ who }) => who === 'nats'));
+  const ours = summarizeRuns(group.filter(({ who }) => who !== 'nats'));
+  const nats = summarizeRuns(group.filter(({ who }) => who === 'nats'));
   return { workload, server, operation, bytes, ours, nats, ratio: nats.seconds.median / ours.seconds.median };
 }
 
 /** @param {readonly Measurement[]} runs */
-function sideOf(runs) {
+function summarizeRuns(runs) {
   return {
-    seconds: spreadOf(runs.map(({ seconds }) => seconds)),
-    processor: spreadOf(runs.map(({ processor }) => processor)).median,
-    serverProcessor: spreadOf(runs.map(({ serverProcessor }) => serverProcessor)).median,
-    memory: spreadOf(runs.flatMap(({ memory }) => memory ?? [])).max,
+    seconds: computeMedianAndRange(runs.map(({ seconds }) => seconds)),
+    processor: computeMedianAndRange(runs.map(({ processor }) => processor)).median,
+    serverProcessor: computeMedianAndRange(runs.map(({ serverProcessor }) => serverProcessor)).median,
+    memory: computeMedianAndRange(runs.flatMap(({ memory }) => memory ?? [])).max,
   };
 }
 
 /** @param {ReturnType<typeof rowOf>} row */
-function cellsOf({ operation, server, bytes, ours, nats, ratio }) {
+function formatCells({ operation, server, bytes, ours, nats, ratio }) {
   return [
     operation,
     server,
-    ...[ours, nats].flatMap(({ seconds: { median, min, max } }) => [fixed(median), pair(min, '–', max)]),
-    fixed(ratio),
-    fixed(bytes / 1e6 / ours.seconds.median, 0),
-    fixed(ours.memory / 1e6, 0),
-    ...[ours, nats].map(({ processor, serverProcessor }) => pair(processor, '+', serverProcessor)),
+    ...[ours, nats].flatMap(({ seconds: { median, min, max } }) => [
+      formatNumber(median),
+      formatNumberPair(min, '–', max),
+    ]),
+    formatNumber(ratio),
+    formatNumber(bytes / 1e6 / ours.seconds.median, 0),
+    formatNumber(ours.memory / 1e6, 0),
+    ...[ours, nats].map(({ processor, serverProcessor }) => formatNumberPair(processor, '+', serverProcessor)),
   ];
 }
 
@@ -97,22 +102,26 @@ function cellsOf({ operation, server, bytes, ours, nats, ratio }) {
  * @param {string} separator
  * @param {number} other
  */
-function pair(one, separator, other) {
-  return Number.isFinite(one) ? `${fixed(one)}${separator}${fixed(other)}` : '–';
+function formatNumberPair(one, separator, other) {
+  return Number.isFinite(one) ? `${formatNumber(one)}${separator}${formatNumber(other)}` : '–';
 }
 
 /** @param {readonly number[]} values */
-function spreadOf(values) {
+function computeMedianAndRange(values) {
   const sorted = values.toSorted((a, b) => a - b);
-  const at = (/** @type {number} */ index) => sorted[index] ?? NaN;
+  const valueAt = (/** @type {number} */ index) => sorted[index] ?? NaN;
   const middle = sorted.length / 2;
-  return { median: (at(Math.ceil(middle) - 1) + at(Math.floor(middle))) / 2, min: at(0), max: at(sorted.length - 1) };
+  return {
+    median: (valueAt(Math.ceil(middle) - 1) + valueAt(Math.floor(middle))) / 2,
+    min: valueAt(0),
+    max: valueAt(sorted.length - 1),
+  };
 }
 
 /**
  * Formats a number, or returns a dash if it was not measured.
  * @param {number} value
  */
-function fixed(value, digits = 2) {
+function formatNumber(value, digits = 2) {
   return Number.isFinite(value) ? value.toFixed(digits) : '–';
 }

@@ -5,8 +5,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'nats';
 import { startNatsServer } from '../demo/natsServer.mjs';
 
-const members = 3;
-const electionMs = 60_000;
+const clusterSize = 3;
+const electionTimeoutMs = 60_000;
 
 /**
  * Starts a standalone server or a three-server cluster.
@@ -16,24 +16,24 @@ const electionMs = 60_000;
  * @returns {Promise<{ url: string, pids: (number | undefined)[], stop: () => Promise<void> }>} `url` is the address of
  * the first server.
  */
-export async function startTarget(program, folder, cluster) {
+export async function startBenchServers(program, folder, cluster) {
   if (!cluster)
     return await startNatsServer(program, folder).then(({ pid, ...server }) => ({ ...server, pids: [pid] }));
-  const ports = await Promise.all(Array.from({ length: members }, freePort));
+  const ports = await Promise.all(Array.from({ length: clusterSize }, findFreePort));
   const routes = ports.map((port) => `nats-route://127.0.0.1:${port}`).join(', ');
   const servers = await Promise.all(
     ports.map((port, index) => {
-      const own = join(folder, `n${index + 1}`);
-      mkdirSync(own);
+      const serverFolder = join(folder, `n${index + 1}`);
+      mkdirSync(serverFolder);
       const config = `server_name: n${index + 1}\ncluster { name: bench, listen: "127.0.0.1:${port}", routes: [${routes}] }\n`;
-      return startNatsServer(program, own, config);
+      return startNatsServer(program, serverFolder, config);
     }),
   );
   const stop = async () => void (await Promise.all(servers.map((server) => server.stop())));
   const url = servers[0]?.url ?? '';
-  if (await hasElected(url)) return { url, pids: servers.map(({ pid }) => pid), stop };
+  if (await waitForMetaLeader(url)) return { url, pids: servers.map(({ pid }) => pid), stop };
   await stop();
-  throw new Error(`the cluster did not elect a leader within ${electionMs / 1000} s`);
+  throw new Error(`the cluster did not elect a leader within ${electionTimeoutMs / 1000} s`);
 }
 
 /**
@@ -41,12 +41,12 @@ export async function startTarget(program, folder, cluster) {
  * the election never gets a reply.
  * @param {string} url
  */
-async function hasElected(url) {
+async function waitForMetaLeader(url) {
   const nc = await connect({ servers: url });
   try {
-    for (const end = Date.now() + electionMs; Date.now() < end; await delay(100)) {
-      const [asked] = await Promise.allSettled([nc.jetstreamManager({ timeout: 1000 })]);
-      if (asked.status === 'fulfilled') return true;
+    for (const deadline = Date.now() + electionTimeoutMs; Date.now() < deadline; await delay(100)) {
+      const [attempt] = await Promise.allSettled([nc.jetstreamManager({ timeout: 1000 })]);
+      if (attempt.status === 'fulfilled') return true;
     }
     return false;
   } finally {
@@ -55,7 +55,7 @@ async function hasElected(url) {
 }
 
 /** @returns {Promise<number>} */
-function freePort() {
+function findFreePort() {
   return new Promise((resolve) => {
     const server = createServer().listen(0, '127.0.0.1', () => {
       const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());

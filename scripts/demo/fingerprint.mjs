@@ -17,7 +17,7 @@ import { createHash } from 'node:crypto';
  * @param {string} stream
  * @returns {Promise<Fingerprint>}
  */
-export async function fingerprintOf(nc, stream) {
+export async function readStreamFingerprint(nc, stream) {
   const manager = await nc.jetstreamManager();
   const { state } = await manager.streams.info(stream, { deleted_details: true });
   const deleted = new Set(state.deleted ?? []);
@@ -25,8 +25,11 @@ export async function fingerprintOf(nc, stream) {
   for (let seq = state.first_seq; seq <= state.last_seq; seq++) {
     if (deleted.has(seq)) continue;
     const message = await manager.streams.getMessage(stream, { seq });
-    const head = message.header === undefined ? '' : [...message.header].map(([name, all]) => `${name}=${all.join()}`);
-    hash.update(JSON.stringify([seq, message.timestamp, message.subject, head])).update(message.data);
+    const headerLines =
+      message.header === undefined
+        ? ''
+        : [...message.header].map(([name, headerValues]) => `${name}=${headerValues.join()}`);
+    hash.update(JSON.stringify([seq, message.timestamp, message.subject, headerLines])).update(message.data);
   }
   const consumers = [];
   for await (const info of manager.consumers.list(stream)) {

@@ -1,7 +1,7 @@
 // The demo scenario, run by the extension in VS Code: back up the account, verify, delete ORDERS, restore it and
 // compare.
-import { archiveLine, backupLine, fingerprintLine, restoreLine } from './figures.mjs';
-import { fingerprintOf } from './fingerprint.mjs';
+import { formatArchiveLine, formatBackupLine, formatFingerprintLine, formatRestoreLine } from './figures.mjs';
+import { readStreamFingerprint } from './fingerprint.mjs';
 
 /**
  * @typedef {import('../../src/engine/results/runResults.js').BackupResult} BackupResult
@@ -16,59 +16,59 @@ import { fingerprintOf } from './fingerprint.mjs';
  * @returns {Promise<boolean>} Whether the restored stream is identical to the original.
  */
 export async function runDemoScenario(vscode, nc, context) {
-  const before = await fingerprintOf(nc, 'ORDERS');
+  const before = await readStreamFingerprint(nc, 'ORDERS');
 
-  step(1, `Back up the account of the context "${context}" with its data (jetstream.backupAccount)`);
+  printStepHeading(1, `Back up the account of the context "${context}" with its data (jetstream.backupAccount)`);
   const backup = /** @type {BackupResult} */ (await vscode.run('jetstream.backupAccount', { context, data: true }));
-  backup.streams.forEach((stream) => print(backupLine(stream)));
+  backup.streams.forEach((stream) => print(formatBackupLine(stream)));
   print(`backed up ${backup.streams.length} streams in ${backup.seconds.toFixed(2)} s to ${backup.directory}`);
   const source = backup.directory;
   if (source === undefined || !backup.streams.every(({ outcome }) => outcome === 'backedUp')) return false;
 
-  step(2, 'Verify the backup without the server (jetstream.verifyBackup)');
+  printStepHeading(2, 'Verify the backup without the server (jetstream.verifyBackup)');
   const verified = /** @type {VerifyResult} */ (await vscode.run('jetstream.verifyBackup', { source }));
-  verified.archives.forEach((archive) => print(archiveLine(archive)));
+  verified.archives.forEach((archive) => print(formatArchiveLine(archive)));
   print(verified.whole ? 'the backup is intact' : 'the backup is DAMAGED');
   if (!verified.whole) return false;
 
-  step(3, 'Delete the stream ORDERS');
+  printStepHeading(3, 'Delete the stream ORDERS');
   const manager = await nc.jetstreamManager();
   await manager.streams.delete('ORDERS');
   print(`the server now has ${(await manager.streams.list().next()).map(({ config }) => config.name).join(', ')}`);
 
-  step(4, 'Restore ORDERS from the backup (jetstream.restoreStream)');
+  printStepHeading(4, 'Restore ORDERS from the backup (jetstream.restoreStream)');
   const options = { context, source, streams: ['ORDERS'] };
   const restore = /** @type {RestoreResult} */ (await vscode.run('jetstream.restoreStream', options));
-  restore.streams.forEach((stream) => print(restoreLine(stream)));
+  restore.streams.forEach((stream) => print(formatRestoreLine(stream)));
   print(`finished in ${restore.seconds.toFixed(2)} s`);
   if (!restore.streams.every(({ outcome }) => outcome === 'restored')) return false;
 
-  step(5, 'Read every message of ORDERS and compare it with the original');
-  return compare(before, await fingerprintOf(nc, 'ORDERS'));
+  printStepHeading(5, 'Read every message of ORDERS and compare it with the original');
+  return compareFingerprints(before, await readStreamFingerprint(nc, 'ORDERS'));
 }
 
 /**
  * @param {import('./fingerprint.mjs').Fingerprint} before
  * @param {import('./fingerprint.mjs').Fingerprint} after
  */
-function compare(before, after) {
+function compareFingerprints(before, after) {
   for (const [when, stream] of /** @type {const} */ ([
     ['before', before],
     ['after', after],
   ])) {
-    print(`${when}: ${fingerprintLine(stream)}`);
+    print(`${when}: ${formatFingerprintLine(stream)}`);
     stream.consumers.forEach((consumer) => print(`        ${consumer}`));
   }
-  const same = JSON.stringify(before) === JSON.stringify(after);
-  print(same ? 'identical: messages, headers, sequences, times, consumers and their positions' : 'DIFFERENT');
-  return same;
+  const isIdentical = JSON.stringify(before) === JSON.stringify(after);
+  print(isIdentical ? 'identical: messages, headers, sequences, times, consumers and their positions' : 'DIFFERENT');
+  return isIdentical;
 }
 
 /**
  * @param {number} number
  * @param {string} text
  */
-function step(number, text) {
+function printStepHeading(number, text) {
   console.log(`\n${number}. ${text}`);
 }
 

@@ -16,7 +16,7 @@ import { createInterface } from 'node:readline';
  * Listens for the driver extension in the demo's VS Code. The first window that connects executes the commands.
  * @returns {Promise<Link>}
  */
-export async function openLink() {
+export async function listenForDemoDriver() {
   const token = randomBytes(16).toString('hex');
   const server = createServer();
   /** @type {Promise<Vscode>} */
@@ -43,24 +43,24 @@ export async function openLink() {
  */
 function createRpcClient(socket, lines) {
   /** @type {Map<number, { resolve: (result: unknown) => void, reject: (error: Error) => void }>} */
-  const waiting = new Map();
-  let next = 0;
+  const pendingCalls = new Map();
+  let nextId = 0;
   socket.unref();
   lines.on('line', (line) => {
     const { id, result, error } = JSON.parse(line);
-    const caller = waiting.get(id);
-    waiting.delete(id);
+    const caller = pendingCalls.get(id);
+    pendingCalls.delete(id);
     if (error === undefined) caller?.resolve(result);
     else caller?.reject(new Error(error.code ? `${error.message} (${error.code})` : error.message));
   });
   socket.on('close', () => {
-    for (const caller of waiting.values()) caller.reject(new Error('VS Code exited in the middle of a command'));
+    for (const caller of pendingCalls.values()) caller.reject(new Error('VS Code exited in the middle of a command'));
   });
   return {
     run(command, options) {
-      const id = next++;
+      const id = nextId++;
       socket.write(`${JSON.stringify({ id, command, options })}\n`);
-      return new Promise((resolve, reject) => waiting.set(id, { resolve, reject }));
+      return new Promise((resolve, reject) => pendingCalls.set(id, { resolve, reject }));
     },
   };
 }

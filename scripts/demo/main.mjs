@@ -5,10 +5,10 @@ import { connect } from 'nats';
 import versions from '../versions.json' with { type: 'json' };
 import { root } from '../launch.mjs';
 import { getNatsServer } from '../tools/nats.mjs';
-import { runProgramOk } from '../tools/runProgram.mjs';
-import { messageOf, timed } from '../tools/say.mjs';
+import { runProgramOrThrow } from '../tools/runProgram.mjs';
+import { messageOf, runTimed } from '../tools/say.mjs';
 import { runDemoScenario } from './job.mjs';
-import { openLink } from './link.mjs';
+import { listenForDemoDriver } from './link.mjs';
 import { startNatsServer } from './natsServer.mjs';
 import { makeSampleData } from './sampleData.mjs';
 import { openVscode } from './vscode.mjs';
@@ -23,7 +23,7 @@ const jobTimeoutMs = 180_000;
 
 const shouldStayOpen = !process.argv.includes('--once') && process.stdin.isTTY && process.stdout.isTTY;
 /** @type {(() => Promise<unknown> | unknown)[]} */
-const ends = [];
+const cleanups = [];
 const interrupted = new Promise((resolve) => {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => resolve(signal));
 });
@@ -35,52 +35,52 @@ try {
 } catch (error) {
   console.error(`\nThe demo failed: ${messageOf(error)}`);
 }
-for (const end of ends.reverse()) await end();
+for (const cleanup of cleanups.reverse()) await cleanup();
 process.exit(isComplete ? 0 : 1);
 
 async function runDemo() {
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-demo-'));
-  ends.push(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
-  await timed('extension', 'bundling', () =>
-    runProgramOk(process.execPath, ['esbuild.mjs', '--production'], { cwd: root }),
+  cleanups.push(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
+  await runTimed('extension', 'bundling', () =>
+    runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: root }),
   );
   const { nc, url } = await startServer(folder);
-  const link = await openLink();
-  ends.push(link.close);
-  const opened = await openVscode({
+  const link = await listenForDemoDriver();
+  cleanups.push(link.close);
+  const openedVscode = await openVscode({
     folder,
     workspace: createWorkspace(folder),
     env: { XDG_CONFIG_HOME: createContext(folder, url), JETSTREAM_DEMO_LINK: link.address },
   });
-  ends.push(opened.close);
-  const canWait = opened.address !== undefined && shouldStayOpen;
-  const vscode = await within(canWait ? undefined : connectTimeoutMs, link.connected, 'VS Code did not start');
+  cleanups.push(openedVscode.close);
+  const canWait = openedVscode.address !== undefined && shouldStayOpen;
+  const vscode = await withTimeout(canWait ? undefined : connectTimeoutMs, link.connected, 'VS Code did not start');
   /** @type {Promise<never>} */
-  const closed = opened.ended.then(() => {
+  const closed = openedVscode.ended.then(() => {
     throw new Error('VS Code was closed');
   });
   closed.catch(() => {});
-  const job = within(jobTimeoutMs, runDemoScenario(vscode, nc, context), 'the demo did not finish');
+  const job = withTimeout(jobTimeoutMs, runDemoScenario(vscode, nc, context), 'the demo did not finish');
   isComplete = await Promise.race([job, closed]);
   console.log(isComplete ? '\nAll data was restored.' : '\nNot all data was restored. See the output above.');
   if (!shouldStayOpen) return;
-  await opened.jobDone();
+  await openedVscode.jobDone();
   console.log(
-    opened.address === undefined
+    openedVscode.address === undefined
       ? 'VS Code stays open until you close it or press Ctrl-C here.'
-      : `VS Code is running at ${opened.address}\nPress Ctrl-C here to stop it.`,
+      : `VS Code is running at ${openedVscode.address}\nPress Ctrl-C here to stop it.`,
   );
-  await opened.ended;
+  await openedVscode.ended;
 }
 
 /** @param {string} folder */
 async function startServer(folder) {
   const { version, path } = await getAnyNatsServer();
   const server = await startNatsServer(path, folder);
-  ends.push(server.stop);
+  cleanups.push(server.stop);
   const nc = await connect({ servers: server.url });
-  ends.push(() => nc.close());
-  await timed(`nats-server ${version}`, `listening at ${server.url}, creating sample streams`, () =>
+  cleanups.push(() => nc.close());
+  await runTimed(`nats-server ${version}`, `listening at ${server.url}, creating sample streams`, () =>
     makeSampleData(nc),
   );
   return { nc, url: server.url };
@@ -91,10 +91,10 @@ async function startServer(folder) {
  * preferred version.
  */
 async function getAnyNatsServer() {
-  const others = versions.natsServer.toReversed().filter((version) => version !== versions.demoServer);
+  const otherVersions = versions.natsServer.toReversed().filter((version) => version !== versions.demoServer);
   /** @type {unknown} */
   let problem;
-  for (const version of [versions.demoServer, ...others]) {
+  for (const version of [versions.demoServer, ...otherVersions]) {
     try {
       return { version, path: await getNatsServer(version) };
     } catch (error) {
@@ -142,7 +142,7 @@ function createWorkspace(folder) {
  * @param {string} problem
  * @returns {Promise<T>}
  */
-async function within(milliseconds, work, problem) {
+async function withTimeout(milliseconds, work, problem) {
   if (milliseconds === undefined) return await work;
   /** @type {NodeJS.Timeout | undefined} */
   let timer;

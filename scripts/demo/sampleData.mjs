@@ -1,7 +1,7 @@
 import { AckPolicy, headers, RetentionPolicy, StorageType } from 'nats';
 
-const orders = 1_200;
-const audits = 300;
+const orderCount = 1_200;
+const auditMessageCount = 300;
 
 /**
  * Fills an empty server with sample data: ORDERS, partly consumed by the durable consumers NEW and DISPATCH; AUDIT,
@@ -36,15 +36,15 @@ async function createOrdersStream(nc) {
     await manager.consumers.add('ORDERS', { durable_name, filter_subject, ack_policy: AckPolicy.Explicit });
   }
   const js = nc.jetstream();
-  await inBatches(orders, (number) => {
+  await createInBatches(orderCount, (number) => {
     const subject = `orders.${number % 3 === 0 ? 'dispatch' : 'new'}.${number % 2 === 0 ? 'eu' : 'us'}`;
     return js.publish(
       subject,
       JSON.stringify({ order: number, total: number * 1.25, items: 'tea '.repeat(number % 40) }),
     );
   });
-  await work(js, 'NEW', 300, 25);
-  await work(js, 'DISPATCH', 120, 10);
+  await consumeOrders(js, 'NEW', 300, 25);
+  await consumeOrders(js, 'DISPATCH', 120, 10);
 }
 
 /**
@@ -54,11 +54,11 @@ async function createOrdersStream(nc) {
  * @param {number} done
  * @param {number} open
  */
-async function work(js, name, done, open) {
+async function consumeOrders(js, name, done, open) {
   const consumer = await js.consumers.get('ORDERS', name);
-  let taken = 0;
+  let receivedCount = 0;
   for await (const message of await consumer.fetch({ max_messages: done + open, expires: 5_000 })) {
-    if (++taken <= done) await message.ackAck();
+    if (++receivedCount <= done) await message.ackAck();
   }
 }
 
@@ -67,21 +67,22 @@ async function createAuditStream(nc) {
   const manager = await nc.jetstreamManager();
   await manager.streams.add({ name: 'AUDIT', subjects: ['audit.*'], storage: StorageType.File });
   const js = nc.jetstream();
-  await inBatches(audits, (number) => {
-    const head = headers();
-    head.set('Nats-Msg-Id', `audit-${number}`);
-    head.append('Trace', `a${number}`);
-    head.append('Trace', `b${number}`);
-    return js.publish('audit.login', `user ${number} logged in`, { headers: head });
+  await createInBatches(auditMessageCount, (number) => {
+    const messageHeaders = headers();
+    messageHeaders.set('Nats-Msg-Id', `audit-${number}`);
+    messageHeaders.append('Trace', `a${number}`);
+    messageHeaders.append('Trace', `b${number}`);
+    return js.publish('audit.login', `user ${number} logged in`, { headers: messageHeaders });
   });
-  for (let sequence = 10; sequence <= audits; sequence += 10) await manager.streams.deleteMessage('AUDIT', sequence);
+  for (let sequence = 10; sequence <= auditMessageCount; sequence += 10)
+    await manager.streams.deleteMessage('AUDIT', sequence);
 }
 
 /**
  * @param {number} count
  * @param {(number: number) => Promise<unknown>} createItem
  */
-async function inBatches(count, createItem) {
+async function createInBatches(count, createItem) {
   for (let first = 1; first <= count; first += 100) {
     const numbers = Array.from({ length: Math.min(100, count - first + 1) }, (_, index) => first + index);
     await Promise.all(numbers.map(createItem));

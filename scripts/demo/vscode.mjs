@@ -33,9 +33,9 @@ export async function openVscode(opening) {
   linkExtension(extensionsDir);
   linkExtension(extensionsDir, join(import.meta.dirname, 'driver'), 'jetstream-backup.demo-driver-0.0.0');
   const desktop = await getDesktopVscode();
-  if (desktop.path !== undefined) return openWindow(desktop.path, { ...opening, userDataDir, extensionsDir });
+  if (desktop.path !== undefined) return openDesktopWindow(desktop.path, { ...opening, userDataDir, extensionsDir });
   logStatus('VS Code', `using VS Code Server, because ${desktop.why}`);
-  return await openServed({ ...opening, userDataDir, extensionsDir });
+  return await openVscodeServer({ ...opening, userDataDir, extensionsDir });
 }
 
 /** @typedef {Opening & { userDataDir: string, extensionsDir: string }} Prepared */
@@ -45,7 +45,7 @@ export async function openVscode(opening) {
  * @param {Prepared} opening
  * @returns {OpenedVscode}
  */
-function openWindow(program, { workspace, env, userDataDir, extensionsDir }) {
+function openDesktopWindow(program, { workspace, env, userDataDir, extensionsDir }) {
   const args = [
     ...[workspace, `--user-data-dir=${userDataDir}`, `--extensions-dir=${extensionsDir}`, '--new-window'],
     ...['--disable-workspace-trust', '--disable-updates', '--skip-welcome', '--skip-release-notes'],
@@ -53,7 +53,7 @@ function openWindow(program, { workspace, env, userDataDir, extensionsDir }) {
     ...(process.platform === 'linux' ? ['--no-sandbox'] : []),
   ];
   const child = spawn(program, args, {
-    env: { ...withoutVscode(process.env), ...env },
+    env: { ...withoutVscodeVariables(process.env), ...env },
     stdio: 'ignore',
     detached: process.platform !== 'win32',
   });
@@ -72,7 +72,7 @@ function openWindow(program, { workspace, env, userDataDir, extensionsDir }) {
  * one, or run as plain Node.
  * @param {NodeJS.ProcessEnv} env
  */
-function withoutVscode(env) {
+function withoutVscodeVariables(env) {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !/^(VSCODE_|ELECTRON_RUN_AS_NODE$)/.test(name)));
 }
 
@@ -80,7 +80,7 @@ function withoutVscode(env) {
  * @param {Prepared} opening
  * @returns {Promise<OpenedVscode>}
  */
-async function openServed({ workspace, env, userDataDir, extensionsDir }) {
+async function openVscodeServer({ workspace, env, userDataDir, extensionsDir }) {
   const server = await startVscodeServer({ server: await getVscodeServer(), userDataDir, extensionsDir, env });
   const address = server.pageOf(workspace);
   try {

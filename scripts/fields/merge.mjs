@@ -7,15 +7,15 @@ import { isDeepStrictEqual } from 'node:util';
  * @param {Map<string, import('./reflect.mjs').ReflectedStruct[]>} versions oldest first
  */
 export function mergeVersions(versions) {
-  const byMinor = [...versions].map(([version, structs]) => ({ minor: Number(version.split('.')[1]), structs }));
-  const structs = inOrder(byMinor.map((each) => each.structs));
+  const structsByMinor = [...versions].map(([version, structs]) => ({ minor: Number(version.split('.')[1]), structs }));
+  const structs = mergeNameOrder(structsByMinor.map((each) => each.structs));
   return Object.fromEntries(
     structs.map((struct) => {
-      const declared = byMinor.map(({ minor, structs }) => ({
+      const declared = structsByMinor.map(({ minor, structs }) => ({
         minor,
         fields: structs.find(({ name }) => name === struct)?.fields ?? [],
       }));
-      const names = inOrder(declared.map(({ fields }) => fields));
+      const names = mergeNameOrder(declared.map(({ fields }) => fields));
       return [struct, Object.fromEntries(names.map((name) => [name, mergeField(name, declared)]))];
     }),
   );
@@ -25,7 +25,7 @@ export function mergeVersions(versions) {
  * Returns the union of the names in all lists.
  * @param {{ name: string }[][]} lists Oldest first. The order of the newest list takes precedence.
  */
-function inOrder(lists) {
+function mergeNameOrder(lists) {
   /** @type {string[]} */
   const order = [];
   for (const list of lists.toReversed()) {
@@ -41,22 +41,22 @@ function inOrder(lists) {
  * @param {{ minor: number, fields: import('./reflect.mjs').ReflectedField[] }[]} declared
  */
 function mergeField(name, declared) {
-  const known = declared.flatMap(({ minor, fields }) => {
+  const occurrences = declared.flatMap(({ minor, fields }) => {
     const field = fields.find((each) => each.name === name);
     return field === undefined ? [] : [{ minor, field }];
   });
-  const [oldest, newest] = [known[0], known.at(-1)];
+  const [oldest, newest] = [occurrences[0], occurrences.at(-1)];
   if (oldest === undefined || newest === undefined) throw new Error(`no version has ${name}`);
-  for (const { minor, field } of known) {
+  for (const { minor, field } of occurrences) {
     if (isDeepStrictEqual(withoutEnumValues(field), withoutEnumValues(newest.field))) continue;
-    const [then, now] = [field, newest.field].map((each) => JSON.stringify(each));
+    const [olderJson, newestJson] = [field, newest.field].map((each) => JSON.stringify(each));
     throw new Error(
-      `a field must have the same type in all versions, but 2.${minor} has ${then} and 2.${newest.minor} has ${now}`,
+      `a field must have the same type in all versions, but 2.${minor} has ${olderJson} and 2.${newest.minor} has ${newestJson}`,
     );
   }
   /** @param {string} word */
-  const sinceOf = (word) => {
-    const first = known.find(({ field }) => typeof field.type === 'object' && field.type.words.includes(word));
+  const findFirstMinorWithValue = (word) => {
+    const first = occurrences.find(({ field }) => typeof field.type === 'object' && field.type.words.includes(word));
     return first === oldest ? 0 : first?.minor;
   };
   const { type } = newest.field;
@@ -66,7 +66,10 @@ function mergeField(name, declared) {
     type:
       typeof type === 'string'
         ? type
-        : { choice: Object.fromEntries(type.words.map((word) => [word, sinceOf(word)])), alias: type.alias },
+        : {
+            choice: Object.fromEntries(type.words.map((word) => [word, findFirstMinorWithValue(word)])),
+            alias: type.alias,
+          },
     since: oldest.minor === declared[0]?.minor ? undefined : oldest.minor,
     until: declared.find(({ minor }) => minor > newest.minor)?.minor,
   };

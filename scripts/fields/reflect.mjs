@@ -2,8 +2,8 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { alone } from '../tools/alone.mjs';
-import { runProgramOk } from '../tools/runProgram.mjs';
-import { timed } from '../tools/say.mjs';
+import { runProgramOrThrow } from '../tools/runProgram.mjs';
+import { runTimed } from '../tools/say.mjs';
 
 /**
  * A configuration field, as main.go prints it.
@@ -23,25 +23,26 @@ import { timed } from '../tools/say.mjs';
  */
 export async function reflectServers(versions) {
   const folder = mkdtempSync(join(tmpdir(), 'fields-'));
-  const go = (/** @type {string[]} */ ...args) => runProgramOk('go', args, { cwd: folder, env: { GOFLAGS: '' } });
+  const runGo = (/** @type {string[]} */ ...args) =>
+    runProgramOrThrow('go', args, { cwd: folder, env: { GOFLAGS: '' } });
   /** @type {Map<string, ReflectedStruct[]>} */
-  const found = new Map();
+  const structsByVersion = new Map();
   try {
     copyFileSync(new URL('main.go', import.meta.url), join(folder, 'main.go'));
     for (const version of versions) {
-      await timed(`nats-server ${version}`, 'reading its fields', () =>
+      await runTimed(`nats-server ${version}`, 'reading its fields', () =>
         alone('go-install', async () => {
           // Start with a new module, so that each version builds with its own dependency versions.
           for (const name of ['go.mod', 'go.sum']) rmSync(join(folder, name), { force: true });
-          await go('mod', 'init', 'fields');
-          await go('get', `github.com/nats-io/nats-server/v2@v${version}`);
-          await go('build', '-o', 'fields.exe');
-          found.set(version, JSON.parse(await runProgramOk(join(folder, 'fields.exe'), [])));
+          await runGo('mod', 'init', 'fields');
+          await runGo('get', `github.com/nats-io/nats-server/v2@v${version}`);
+          await runGo('build', '-o', 'fields.exe');
+          structsByVersion.set(version, JSON.parse(await runProgramOrThrow(join(folder, 'fields.exe'), [])));
         }),
       );
     }
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
-  return found;
+  return structsByVersion;
 }

@@ -7,7 +7,7 @@ import ts from 'typescript';
  */
 
 /** The only file that may build a message dynamically, from the engine's formatted count. */
-const counting = 'src/extension/ui/format.ts';
+const countFormatterPath = 'src/extension/ui/format.ts';
 
 /**
  * Extracts the translatable strings from a source file of the extension.
@@ -30,7 +30,7 @@ export function readTexts(path, source) {
     if (ts.isStringLiteralLike(message)) {
       texts.messages.push(message.text);
       if (!hasPlaceholdersFor(message.text, values)) report(message, 'placeholders and values differ');
-    } else if (path !== counting) {
+    } else if (path !== countFormatterPath) {
       report(message, 'the message passed to t is not a string literal');
     }
   };
@@ -52,7 +52,7 @@ export function readTexts(path, source) {
     } else if (calleeName === 'countOf' && first !== undefined) {
       visit(first);
       others.forEach(readNoun);
-    } else if (isEnglishHelper(node) && path !== counting) {
+    } else if (isUntranslatedHelperImport(node) && path !== countFormatterPath) {
       report(node, `import ${node.getText()} from ui/format`);
     } else {
       if (isProse(node) && !ts.findAncestor(node, isExemptFromTranslation))
@@ -77,7 +77,7 @@ function pluralOf(noun) {
 }
 
 /** @param {ts.Node} node */
-function isEnglishHelper(node) {
+function isUntranslatedHelperImport(node) {
   if (!ts.isImportSpecifier(node) || !['countOf', 'joinNames'].includes((node.propertyName ?? node.name).text))
     return false;
   return node.parent.parent.parent.moduleSpecifier.getText().includes('/engine');

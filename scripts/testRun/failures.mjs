@@ -8,8 +8,8 @@
 
 /** Maximum number of failures to report in full. A single bug can fail many tests. */
 const maxDetailedFailures = 12;
-const errorLines = 25;
-const evidenceLines = 80;
+const maxErrorLines = 25;
+const maxEvidenceLines = 80;
 
 /**
  * Formats each failure with the details needed to diagnose it, truncated to limit the output size.
@@ -19,8 +19,10 @@ const evidenceLines = 80;
 export function describeFailures(failures) {
   return failures.map(({ file, title, error, evidence }, index) => {
     const name = `${title} (${file})`;
-    if (index >= maxDetailedFailures) return `${name}: ${first(error, 1)}`;
-    return [name, first(error, errorLines), first(evidence, evidenceLines)].filter(Boolean).join('\n');
+    if (index >= maxDetailedFailures) return `${name}: ${takeFirstLines(error, 1)}`;
+    return [name, takeFirstLines(error, maxErrorLines), takeFirstLines(evidence, maxEvidenceLines)]
+      .filter(Boolean)
+      .join('\n');
   });
 }
 
@@ -28,7 +30,7 @@ export function describeFailures(failures) {
  * @param {string} text
  * @param {number} count Maximum number of lines.
  */
-function first(text, count) {
+function takeFirstLines(text, count) {
   const lines = text.trimEnd().split('\n');
   return lines
     .slice(0, count)

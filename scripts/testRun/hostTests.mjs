@@ -2,10 +2,10 @@
 // tree. The result comes from the files that the tests write (see testProcess.mjs).
 import { join } from 'node:path';
 import { messageOf } from '../tools/say.mjs';
-import { runInside } from '../vscode/inside.mjs';
+import { runInExtensionHost } from '../vscode/inside.mjs';
 
 try {
-  await runInside(join('test', 'host', 'index.js'), { vsix: process.argv[2] });
+  await runInExtensionHost(join('test', 'host', 'index.js'), { vsix: process.argv[2] });
 } catch (error) {
   console.error(messageOf(error));
   process.exitCode = 1;

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
-import { runProgramOk } from '../tools/runProgram.mjs';
+import { runProgramOrThrow } from '../tools/runProgram.mjs';
 
 /**
  * Lists the full titles of the tests in a folder under out/test. Titles are generated at runtime, so one process loads
@@ -14,12 +14,12 @@ import { runProgramOk } from '../tools/runProgram.mjs';
 export async function listTests(name, env = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'titles-'));
   try {
-    const list = join(folder, 'tests.json');
+    const listFile = join(folder, 'tests.json');
     const mocha = [join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'), '--no-config', '--dry-run'];
-    const reporter = ['--reporter', 'json', '--reporter-option', `output=${list}`];
+    const reporter = ['--reporter', 'json', '--reporter-option', `output=${listFile}`];
     const files = join('out', 'test', name, '**', '*.test.js');
-    await runProgramOk(process.execPath, [...mocha, ...reporter, files], { cwd: root, env });
-    return JSON.parse(readFileSync(list, 'utf8')).tests;
+    await runProgramOrThrow(process.execPath, [...mocha, ...reporter, files], { cwd: root, env });
+    return JSON.parse(readFileSync(listFile, 'utf8')).tests;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

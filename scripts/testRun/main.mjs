@@ -2,60 +2,62 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
 import { getChromium } from '../tools/chromium.mjs';
-import { runProgramOk } from '../tools/runProgram.mjs';
-import { messageOf, timed } from '../tools/say.mjs';
+import { runProgramOrThrow } from '../tools/runProgram.mjs';
+import { messageOf, runTimed } from '../tools/say.mjs';
 import { getDesktopVscode } from '../tools/vscodeDesktop.mjs';
 import { getVscodeServer } from '../tools/vscodeServer.mjs';
 import { Lanes } from './lanes.mjs';
 import { runMocha } from './mochaRun.mjs';
-import { testOptions } from './options.mjs';
-import { getPrograms } from './programs.mjs';
+import { parseTestOptions } from './options.mjs';
+import { getNatsBinaries } from './programs.mjs';
 import { useScratchFolder } from './scratchFolder.mjs';
 import { Tally } from './tally.mjs';
 import { runTestProcess } from './testProcess.mjs';
 
 /** Estimated duration of the extension host tests while sharing two cores with other tests, as in `seconds.json`. */
-const hostSeconds = 500;
+const estimatedHostTestSeconds = 500;
 
 useScratchFolder();
 const tally = new Tally();
 const scheduler = new Lanes();
 try {
-  await runTests(testOptions(process.argv.slice(2)));
+  await runTests(parseTestOptions(process.argv.slice(2)));
 } catch (error) {
   tally.fail('npm test', messageOf(error));
 }
-const code = tally.close();
+const code = tally.printSummary();
 // Exit explicitly, so that downloads still in progress after a failure print nothing after the summary line.
 process.stdout.write('', () => process.exit(code));
 
 /** @param {import('./options.mjs').TestOptions} options */
 async function runTests(options) {
   // Download the binaries while TypeScript compiles. The unit tests need none of them.
-  const programs = options.server || options.host ? getPrograms(tally) : Promise.resolve({});
-  const vscode = options.host ? getServedVscode() : Promise.resolve(false);
+  const programs = options.server || options.host ? getNatsBinaries(tally) : Promise.resolve({});
+  const vscode = options.host ? ensureServedVscode() : Promise.resolve(false);
   programs.catch(() => {});
-  await timed('build', 'tsc -b and the bundle', build);
+  await runTimed('build', 'tsc -b and the bundle', build);
   const { grep } = options;
-  const plain = (/** @type {string} */ name, env = {}) =>
+  const runNodeSuite = (/** @type {string} */ name, env = {}) =>
     tally.add(`${name.replace(/s$/, '')} tests`, (tallyEnv) =>
       runMocha(name, { lanes: scheduler, grep, env: { ...env, ...tallyEnv } }),
     );
-  const unit = options.unit ? plain('unit') : undefined;
-  const [found, served] = await Promise.all([programs, vscode]);
+  const unit = options.unit ? runNodeSuite('unit') : undefined;
+  const [programEnv, served] = await Promise.all([programs, vscode]);
   const clickEnv = { JETSTREAM_TEST_VSIX: options.vsix, JETSTREAM_TEST_SCREENSHOTS: String(options.screenshots) };
   await Promise.all([
     unit,
-    options.server ? plain('server', found) : undefined,
-    options.host ? runInVscode(options, found, served) : undefined,
-    options.host && served ? plain('clicks', { ...found, ...clickEnv }) : undefined,
+    options.server ? runNodeSuite('server', programEnv) : undefined,
+    options.host ? runInVscode(options, programEnv, served) : undefined,
+    options.host && served ? runNodeSuite('clicks', { ...programEnv, ...clickEnv }) : undefined,
   ]);
 }
 
 async function build() {
   removeStaleTests();
-  await runProgramOk(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], { cwd: root });
-  await runProgramOk(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
+  await runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], {
+    cwd: root,
+  });
+  await runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
 }
 
 /**
@@ -78,23 +80,25 @@ function removeStaleTests() {
  */
 async function runInVscode({ vsix, grep }, programs, served) {
   if (!served && (await getDesktopVscode()).path === undefined) {
-    tally.leaveOut('tests in VS Code', 'neither desktop VS Code nor VS Code Server is available, see above');
+    tally.recordNotRun('tests in VS Code', 'neither desktop VS Code nor VS Code Server is available, see above');
     return;
   }
   const args = [join(root, 'scripts', 'testRun', 'hostTests.mjs'), ...(vsix === undefined ? [] : [vsix])];
-  const only = grep === undefined ? {} : { JETSTREAM_TEST_GREP: grep };
+  const grepEnv = grep === undefined ? {} : { JETSTREAM_TEST_GREP: grep };
   await tally.add('host tests', (env) =>
-    scheduler.run(hostSeconds, () => runTestProcess({ title: 'host', args, env: { ...programs, ...only, ...env } })),
+    scheduler.run(estimatedHostTestSeconds, () =>
+      runTestProcess({ title: 'host', args, env: { ...programs, ...grepEnv, ...env } }),
+    ),
   );
 }
 
 /** @returns {Promise<boolean>} Whether both VS Code Server and the browser are available. */
-async function getServedVscode() {
+async function ensureServedVscode() {
   try {
     await Promise.all([getVscodeServer(), getChromium()]);
     return true;
   } catch (error) {
-    tally.leaveOut('click tests', messageOf(error));
+    tally.recordNotRun('click tests', messageOf(error));
     return false;
   }
 }

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
 import { getNatsServer, natsServerVariable } from '../tools/nats.mjs';
-import { runProgram, runProgramOk } from '../tools/runProgram.mjs';
-import { messageOf, timed } from '../tools/say.mjs';
+import { runProgram, runProgramOrThrow } from '../tools/runProgram.mjs';
+import { messageOf, runTimed } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
 
 /**
@@ -16,8 +16,10 @@ export async function runOnManyServers(program) {
       await getNatsServer(version),
     ]);
     const env = Object.fromEntries(await Promise.all(servers));
-    await timed('build', 'tsc -b', () =>
-      runProgramOk(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], { cwd: root }),
+    await runTimed('build', 'tsc -b', () =>
+      runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], {
+        cwd: root,
+      }),
     );
     const { code } = await runProgram(process.execPath, program, { cwd: root, env, show: true });
     process.exitCode = code;

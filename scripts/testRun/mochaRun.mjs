@@ -24,11 +24,13 @@ export async function runMocha(name, { lanes, grep, env }) {
   const folder = join('out', 'test', name);
   const { jobs, timeout } = JSON.parse(readFileSync(join(root, 'test', name, '.mocharc.json'), 'utf8'));
   const run = (/** @type {string} */ title, /** @type {string} */ files) =>
-    lanes.run(secondsOf(title), () => runTestProcess({ title, args: mochaArguments({ files, timeout, grep }), env }));
+    lanes.run(estimatedSecondsOf(title), () =>
+      runTestProcess({ title, args: buildMochaArguments({ files, timeout, grep }), env }),
+    );
   if (jobs === undefined) return await run(name, join(folder, '**', '*.test.js'));
-  const files = (await testFiles(name, grep, env))
+  const files = (await listTestFiles(name, grep, env))
     .map((file) => ({ file, title: `${name}/${file.slice(0, -'.test.js'.length).replaceAll(sep, '/')}` }))
-    .sort((a, b) => secondsOf(b.title) - secondsOf(a.title));
+    .sort((a, b) => estimatedSecondsOf(b.title) - estimatedSecondsOf(a.title));
   /** @type {string[]} */
   const problems = [];
   const worker = async () => {
@@ -47,7 +49,7 @@ export async function runMocha(name, { lanes, grep, env }) {
  * @param {string | undefined} grep
  * @param {NodeJS.ProcessEnv} env
  */
-async function testFiles(name, grep, env) {
+async function listTestFiles(name, grep, env) {
   const folder = join(root, 'out', 'test', name);
   if (grep === undefined) {
     const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) =>
@@ -61,7 +63,7 @@ async function testFiles(name, grep, env) {
 }
 
 /** @param {string} title */
-function secondsOf(title) {
+function estimatedSecondsOf(title) {
   return /** @type {Record<string, number>} */ (seconds)[title] ?? 0;
 }
 
@@ -69,7 +71,7 @@ function secondsOf(title) {
  * @param {{ files: string, timeout: number, grep: string | undefined }} options `files` is a path or a glob. `timeout`
  * is the per-test timeout in milliseconds.
  */
-function mochaArguments({ files, timeout, grep }) {
+function buildMochaArguments({ files, timeout, grep }) {
   return [
     ...['--enable-source-maps', join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'), '--no-config'],
     ...['--timeout', String(timeout), '--reporter', 'out/test/support/tallyReporter.js', '--forbid-only'],

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { root } from '../launch.mjs';
 import { getNatsServer, natsServerVariable } from '../tools/nats.mjs';
-import { runProgramOk } from '../tools/runProgram.mjs';
-import { messageOf, timed } from '../tools/say.mjs';
+import { runProgramOrThrow } from '../tools/runProgram.mjs';
+import { messageOf, runTimed } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
 
 /**
@@ -23,8 +23,8 @@ const { values } = parseArgs({
 
 try {
   for (const version of values.server) process.env[natsServerVariable(version)] = await getNatsServer(version);
-  await timed('build', 'tsc -b', () =>
-    runProgramOk(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], { cwd: root }),
+  await runTimed('build', 'tsc -b', () =>
+    runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], { cwd: root }),
   );
   const campaign = join(root, 'out', 'test', 'support', 'mutation', 'campaign.js');
   const { runCampaign } = /** @type {Campaign} */ (createRequire(import.meta.url)(campaign));

@@ -13,14 +13,14 @@ import { parseArgs } from 'node:util';
  */
 
 /** Matches the titles of the quick tier: those without the tag `@full`. */
-const quickTier = '^(?!.*@full)';
+const quickTierPattern = '^(?!.*@full)';
 
 /**
  * Without --unit, --server and --host, all three levels run. --grep searches both tiers. Throws for invalid arguments.
  * @param {string[]} args
  * @returns {TestOptions}
  */
-export function testOptions(args) {
+export function parseTestOptions(args) {
   const { values } = parseArgs({
     args,
     options: {
@@ -33,15 +33,15 @@ export function testOptions(args) {
       grep: { type: 'string' },
     },
   });
-  const all = !values.unit && !values.server && !values.host;
+  const shouldRunAllLevels = !values.unit && !values.server && !values.host;
   const vsix = values.vsix === undefined ? undefined : resolve(values.vsix);
   if (vsix !== undefined && !existsSync(vsix)) throw new Error(`--vsix: ${vsix} does not exist`);
   return {
-    unit: values.unit || all,
-    server: values.server || all,
-    host: values.host || all,
+    unit: values.unit || shouldRunAllLevels,
+    server: values.server || shouldRunAllLevels,
+    host: values.host || shouldRunAllLevels,
     vsix,
-    grep: values.grep ?? (values.full ? undefined : quickTier),
+    grep: values.grep ?? (values.full ? undefined : quickTierPattern),
     screenshots: values.screenshots,
   };
 }

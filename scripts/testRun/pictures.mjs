@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { root } from '../launch.mjs';
 import { getNatsServer, natsServerVariable } from '../tools/nats.mjs';
-import { runProgramOk } from '../tools/runProgram.mjs';
-import { messageOf, timed } from '../tools/say.mjs';
+import { runProgramOrThrow } from '../tools/runProgram.mjs';
+import { messageOf, runTimed } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
 import { startBrowser } from '../vscode/browser.mjs';
 
@@ -11,13 +11,15 @@ const folder = join(root, 'docs', 'pictures');
 
 try {
   process.env[natsServerVariable(versions.demoServer)] = await getNatsServer(versions.demoServer);
-  await timed('build', 'tsc -b and the bundle', async () => {
-    await runProgramOk(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], { cwd: root });
-    await runProgramOk(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
+  await runTimed('build', 'tsc -b and the bundle', async () => {
+    await runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], {
+      cwd: root,
+    });
+    await runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
   });
-  await timed('icon', 'media/icon.png', drawIcon);
+  await runTimed('icon', 'media/icon.png', drawIcon);
   const { takePictures } = await import(pathToFileURL(join(root, 'out', 'test', 'pictures', 'takePictures.js')).href);
-  await timed('pictures', folder, () => takePictures(versions.demoServer, folder));
+  await runTimed('pictures', folder, () => takePictures(versions.demoServer, folder));
 } catch (error) {
   console.error(messageOf(error));
   process.exitCode = 1;

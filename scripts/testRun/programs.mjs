@@ -7,27 +7,27 @@ import { messageOf } from '../tools/say.mjs';
  * @param {import('./tally.mjs').Tally} tally Records the binaries that are unavailable.
  * @returns {Promise<NodeJS.ProcessEnv>} Environment variables with the paths. See test/support/servers/tools.ts.
  */
-export async function getPrograms(tally) {
+export async function getNatsBinaries(tally) {
   /** @type {NodeJS.ProcessEnv} */
   const env = {};
   /** @type {string[]} */
-  const missing = [];
+  const missingVersions = [];
   const servers = versions.natsServer.map(async (version) => {
     try {
       env[natsServerVariable(version)] = await getNatsServer(version);
     } catch (error) {
-      missing.push(version);
-      tally.leaveOut(`tests on nats-server ${version}`, messageOf(error));
+      missingVersions.push(version);
+      tally.recordNotRun(`tests on nats-server ${version}`, messageOf(error));
     }
   });
   const cli = getNatsCli().then(
     (path) => (env['NATS_CLI'] = path),
-    (error) => tally.leaveOut(`tests that use nats ${versions.natsCli}, which will fail`, messageOf(error)),
+    (error) => tally.recordNotRun(`tests that use nats ${versions.natsCli}, which will fail`, messageOf(error)),
   );
   const oldCli = getOldNatsCli().then(
     (path) => (env['NATS_CLI_OLD'] = path),
-    (error) => tally.leaveOut(`tests that use nats ${versions.natsCliOld}, which will fail`, messageOf(error)),
+    (error) => tally.recordNotRun(`tests that use nats ${versions.natsCliOld}, which will fail`, messageOf(error)),
   );
   await Promise.all([...servers, cli, oldCli]);
-  return { ...env, JETSTREAM_TEST_MISSING_SERVERS: missing.join(',') };
+  return { ...env, JETSTREAM_TEST_MISSING_SERVERS: missingVersions.join(',') };
 }

@@ -2,15 +2,15 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { root } from '../launch.mjs';
 import { getNatsCli, getNatsServer, natsServerVariable } from '../tools/nats.mjs';
-import { runProgramOk } from '../tools/runProgram.mjs';
-import { messageOf, timed } from '../tools/say.mjs';
+import { runProgramOrThrow } from '../tools/runProgram.mjs';
+import { messageOf, runTimed } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
 
 try {
   for (const version of versions.natsServer) process.env[natsServerVariable(version)] = await getNatsServer(version);
   process.env['NATS_CLI'] = await getNatsCli();
-  await timed('build', 'tsc -b', () =>
-    runProgramOk(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], { cwd: root }),
+  await runTimed('build', 'tsc -b', () =>
+    runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], { cwd: root }),
   );
   const { soak } = await import(pathToFileURL(join(root, 'out', 'test', 'soak', 'soak.js')).href);
   process.exitCode = (await soak(process.argv.slice(2))) ? 0 : 1;

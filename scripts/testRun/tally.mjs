@@ -47,7 +47,7 @@ export class Tally {
         this.notRun.push(...skipped.map((title) => `${topic}: ${title}`));
         this.failures.push(...failures);
       }
-      this.failures.push(...readPartial(folder));
+      this.failures.push(...readPartialFailures(folder));
       for (const problem of problems) this.fail(topic, problem);
       const count = tallies.reduce((sum, { passed, failed }) => sum + passed + failed, 0);
       logStatus(topic, `${count} tests in ${((performance.now() - start) / 1000).toFixed(1)} s`);
@@ -70,7 +70,7 @@ export class Tally {
    * @param {string} description
    * @param {string} reason
    */
-  leaveOut(description, reason) {
+  recordNotRun(description, reason) {
     this.notRun.push(`${description} (${reason})`);
     if (process.env['CI'] === 'true') this.fail(description, 'all tests must run in CI');
   }
@@ -79,7 +79,7 @@ export class Tally {
    * Prints the summary, with the details of each failure. The last line is `N passed, N failed, N skipped`.
    * @returns {number} The exit code.
    */
-  close() {
+  printSummary() {
     for (const each of this.notRun) logStatus('not run', each);
     for (const each of describeFailures(this.failures)) logStatus('FAILED', each);
     for (const each of this.problems) logStatus('FAILED', each);
@@ -93,11 +93,13 @@ export class Tally {
  * @param {string} folder
  * @returns {import('./failures.mjs').Failure[]}
  */
-function readPartial(folder) {
+function readPartialFailures(folder) {
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file));
-  const ended = new Set(files.filter((file) => file.endsWith('.json')));
-  const partial = files.filter((file) => file.endsWith('.partial') && !ended.has(file.replace(/partial$/, 'json')));
-  return partial.flatMap((file) => JSON.parse(readFileSync(file, 'utf8')));
+  const finishedFiles = new Set(files.filter((file) => file.endsWith('.json')));
+  const partialFiles = files.filter(
+    (file) => file.endsWith('.partial') && !finishedFiles.has(file.replace(/partial$/, 'json')),
+  );
+  return partialFiles.flatMap((file) => JSON.parse(readFileSync(file, 'utf8')));
 }
 
 /**

@@ -25,17 +25,17 @@ const hangTimeoutMs = 30 * 60_000;
  * @returns {Promise<string[]>} Problems other than failed tests.
  */
 export async function runTestProcess({ title, args, env }) {
-  const tally = join(env['JETSTREAM_TEST_TALLY'] ?? '', title.replaceAll('/', '-'));
-  mkdirSync(tally);
+  const tallyFolder = join(env['JETSTREAM_TEST_TALLY'] ?? '', title.replaceAll('/', '-'));
+  mkdirSync(tallyFolder);
   const start = performance.now();
-  const options = { cwd: root, env: { ...env, JETSTREAM_TEST_TALLY: tally }, timeout: hangTimeoutMs };
+  const options = { cwd: root, env: { ...env, JETSTREAM_TEST_TALLY: tallyFolder }, timeout: hangTimeoutMs };
   const { code, output } = await runProgram(process.execPath, args, options);
   const elapsedMs = performance.now() - start;
   if (/\b[1-9]\d* (passing|failing)/.test(output)) {
     console.log(output.trimEnd());
     logStatus(title, `${(elapsedMs / 1000).toFixed(1)} s`);
   }
-  if (readdirSync(tally).some((file) => file.endsWith('.json'))) return [];
+  if (readdirSync(tallyFolder).some((file) => file.endsWith('.json'))) return [];
   const failureReason =
     elapsedMs >= hangTimeoutMs
       ? `hung and was killed after ${hangTimeoutMs / 60_000} min`

@@ -31,7 +31,7 @@ function tryAcquireLock(lock) {
     linkSync(ownLockPath, lock);
     return true;
   } catch {
-    if (!isHeld(lock)) rmSync(lock, { force: true });
+    if (!isLockHeld(lock)) rmSync(lock, { force: true });
     return false;
   } finally {
     rmSync(ownLockPath, { force: true });
@@ -42,7 +42,7 @@ function tryAcquireLock(lock) {
  * Returns whether the process that holds the lock is still running.
  * @param {string} lock
  */
-function isHeld(lock) {
+function isLockHeld(lock) {
   try {
     return process.kill(Number(readFileSync(lock, 'utf8')), 0);
   } catch (error) {

@@ -17,9 +17,9 @@ import { join, resolve } from 'node:path';
 import { alone } from './alone.mjs';
 import { cacheFolder, fillCacheFolder } from './cache.mjs';
 import { downloadProgram } from './download.mjs';
-import { onPath } from './onPath.mjs';
-import { runProgram, runProgramOk } from './runProgram.mjs';
-import { messageOf, logStatus, timed } from './say.mjs';
+import { findOnPath } from './onPath.mjs';
+import { runProgram, runProgramOrThrow } from './runProgram.mjs';
+import { messageOf, logStatus, runTimed } from './say.mjs';
 
 /**
  * @typedef {object} Binary
@@ -40,14 +40,19 @@ export class UnavailableError extends Error {}
  * @returns {Promise<string>}
  */
 export async function getBinary(binary) {
-  const given = process.env[binary.variable];
-  if (given) return await checked(binary, onPath(given)[0] ?? resolve(given), `from ${binary.variable}`);
-  for (const path of onPath(binary.name)) {
-    if (isBinary(path) && (await versionOf(path)) === binary.version) return path;
+  const overridePath = process.env[binary.variable];
+  if (overridePath)
+    return await verifyBinaryVersion(
+      binary,
+      findOnPath(overridePath)[0] ?? resolve(overridePath),
+      `from ${binary.variable}`,
+    );
+  for (const path of findOnPath(binary.name)) {
+    if (isBinary(path) && (await readProgramVersion(path)) === binary.version) return path;
   }
   const folder = join(cacheFolder(), binary.name, binary.version);
   const cached = join(folder, fileName(binary));
-  if (existsSync(cached)) return await checked(binary, cached, 'in the cache');
+  if (existsSync(cached)) return await verifyBinaryVersion(binary, cached, 'in the cache');
   await alone(`${binary.name}-${binary.version}`, async () => {
     // Another clone may have installed it while this process waited for the lock.
     if (!existsSync(cached)) await install(binary, folder);
@@ -65,22 +70,23 @@ export async function getBinary(binary) {
  * @param {string} folder
  */
 async function install(binary, folder) {
-  for (const [way, get] of /** @type {const} */ ([
-    [`the release ${binary.release.url}`, fromRelease],
-    [`go install ${binary.goPackage}@v${binary.version}`, fromGo],
-    [`the Debian package ${binary.debianPackage}`, fromDebian],
+  for (const [sourceLabel, installFromSource] of /** @type {const} */ ([
+    [`the release ${binary.release.url}`, installFromRelease],
+    [`go install ${binary.goPackage}@v${binary.version}`, installFromGo],
+    [`the Debian package ${binary.debianPackage}`, installFromDebian],
   ])) {
-    if (get === fromDebian && (binary.debianPackage === undefined || process.platform !== 'linux')) continue;
+    if (installFromSource === installFromDebian && (binary.debianPackage === undefined || process.platform !== 'linux'))
+      continue;
     try {
-      await timed(topic(binary), `trying ${way}`, () =>
+      await runTimed(logTopicOf(binary), `trying ${sourceLabel}`, () =>
         fillCacheFolder(folder, async (temporary) => {
-          await get(binary, temporary);
-          await checked(binary, join(temporary, fileName(binary)), `from ${way}`);
+          await installFromSource(binary, temporary);
+          await verifyBinaryVersion(binary, join(temporary, fileName(binary)), `from ${sourceLabel}`);
         }),
       );
       return;
     } catch (error) {
-      logStatus(topic(binary), `failed: ${messageOf(error)}`);
+      logStatus(logTopicOf(binary), `failed: ${messageOf(error)}`);
     }
   }
 }
@@ -89,21 +95,21 @@ async function install(binary, folder) {
  * @param {Binary} binary
  * @param {string} folder
  */
-async function fromRelease(binary, folder) {
+async function installFromRelease(binary, folder) {
   const content = await downloadProgram(binary.release, fileName(binary));
   writeFileSync(join(folder, fileName(binary)), content, { mode: 0o755 });
 }
 
 /** Environment that clears the developer's own Go settings, such as a cross-compilation target. */
-const plainGo = { GOFLAGS: '', GOOS: '', GOARCH: '', GOEXPERIMENT: '', GO111MODULE: '', HOME: homedir() };
+const cleanGoEnv = { GOFLAGS: '', GOOS: '', GOARCH: '', GOEXPERIMENT: '', GO111MODULE: '', HOME: homedir() };
 
 /**
  * @param {Binary} binary
  * @param {string} folder
  */
-async function fromGo(binary, folder) {
-  const options = { env: { GOBIN: folder, ...plainGo } };
-  const build = () => runProgramOk('go', ['install', `${binary.goPackage}@v${binary.version}`], options);
+async function installFromGo(binary, folder) {
+  const options = { env: { GOBIN: folder, ...cleanGoEnv } };
+  const build = () => runProgramOrThrow('go', ['install', `${binary.goPackage}@v${binary.version}`], options);
   // Build one at a time. Each build uses every core, and the next one reuses shared dependencies from Go's cache.
   await alone('go-install', build);
 }
@@ -113,19 +119,19 @@ async function fromGo(binary, folder) {
  * @param {Binary} binary
  * @param {string} folder
  */
-async function fromDebian(binary, folder) {
+async function installFromDebian(binary, folder) {
   const name = binary.debianPackage ?? binary.name;
-  if (!(await debianVersion(name)) && process.getuid?.() === 0) await runProgram('apt-get', ['update']);
-  const version = await debianVersion(name);
+  if (!(await readDebianCandidateVersion(name)) && process.getuid?.() === 0) await runProgram('apt-get', ['update']);
+  const version = await readDebianCandidateVersion(name);
   if (version === undefined) throw new Error('the package is not available');
   if (!version.startsWith(`${binary.version}-`)) throw new Error(`the package has version ${version}`);
   const temporary = mkdtempSync(join(tmpdir(), 'debian-'));
   try {
     // apt downloads as an unprivileged user, who needs write access here.
     chmodSync(temporary, 0o777);
-    await runProgramOk('apt-get', ['download', name], { cwd: temporary });
+    await runProgramOrThrow('apt-get', ['download', name], { cwd: temporary });
     const file = readdirSync(temporary).find((each) => each.endsWith('.deb')) ?? '';
-    await runProgramOk('dpkg', ['-x', join(temporary, file), join(temporary, 'files')]);
+    await runProgramOrThrow('dpkg', ['-x', join(temporary, file), join(temporary, 'files')]);
     const candidatePaths = ['usr/bin', 'usr/sbin'].map((each) => join(temporary, 'files', each, binary.name));
     const program = candidatePaths.find((each) => existsSync(each));
     if (program === undefined) throw new Error(`${file} does not contain ${binary.name}`);
@@ -136,7 +142,7 @@ async function fromDebian(binary, folder) {
 }
 
 /** @param {string} name */
-async function debianVersion(name) {
+async function readDebianCandidateVersion(name) {
   const { output } = await runProgram('apt-cache', ['policy', name], { env: { LC_ALL: 'C' } });
   const version = /Candidate: (?:\d+:)?(\S+)/.exec(output)?.[1];
   return version === '(none)' ? undefined : version;
@@ -147,8 +153,8 @@ async function debianVersion(name) {
  * @param {string} path
  * @param {string} where
  */
-async function checked(binary, path, where) {
-  const version = await versionOf(path);
+async function verifyBinaryVersion(binary, path, where) {
+  const version = await readProgramVersion(path);
   if (version === binary.version) return path;
   const statusText = version === undefined ? 'does not run' : `is version ${version}`;
   throw new UnavailableError(`${path} (${where}) ${statusText}; ${binary.name} ${binary.version} is needed`);
@@ -158,7 +164,7 @@ async function checked(binary, path, where) {
  * @param {string} program
  * @returns {Promise<string | undefined>}
  */
-async function versionOf(program) {
+async function readProgramVersion(program) {
   const { code, output } = await runProgram(program, ['--version']);
   return code === 0 ? /\bv?(\d+\.\d+\.\d+)/.exec(output)?.[1] : undefined;
 }
@@ -186,6 +192,6 @@ function fileName(binary) {
 }
 
 /** @param {Binary} binary */
-function topic(binary) {
+function logTopicOf(binary) {
   return `${binary.name} ${binary.version}`;
 }

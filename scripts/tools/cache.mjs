@@ -4,8 +4,10 @@ import { basename, dirname, join, resolve } from 'node:path';
 
 /** Returns the tool cache that all clones on this machine share. Its layout is `<cache>/<name>/<version>/`. */
 export function cacheFolder() {
-  const own = process.env['JETSTREAM_BACKUP_CACHE'];
-  return resolve(own || join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup-dev'));
+  const overrideFolder = process.env['JETSTREAM_BACKUP_CACHE'];
+  return resolve(
+    overrideFolder || join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup-dev'),
+  );
 }
 
 /**
@@ -16,7 +18,7 @@ export function cacheFolder() {
  */
 export async function fillCacheFolder(folder, fill) {
   mkdirSync(dirname(folder), { recursive: true });
-  removeLeftOver(dirname(folder));
+  removeStaleTemporaryFolders(dirname(folder));
   const temporary = mkdtempSync(join(dirname(folder), `.${basename(folder)}${ownerMark}${process.pid}-`));
   try {
     await fill(temporary);
@@ -40,15 +42,16 @@ const ownerMark = `-${hostname()}-`;
  * Removes the temporary folders that killed processes on this machine left behind.
  * @param {string} folder
  */
-function removeLeftOver(folder) {
+function removeStaleTemporaryFolders(folder) {
   for (const name of readdirSync(folder)) {
     const pid = name.startsWith('.') ? name.split(ownerMark)[1]?.split('-')[0] : undefined;
-    if (pid !== undefined && !isRunning(Number(pid))) rmSync(join(folder, name), { recursive: true, force: true });
+    if (pid !== undefined && !isProcessRunning(Number(pid)))
+      rmSync(join(folder, name), { recursive: true, force: true });
   }
 }
 
 /** @param {number} pid */
-function isRunning(pid) {
+function isProcessRunning(pid) {
   try {
     return process.kill(pid, 0);
   } catch (error) {

@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { alone } from './alone.mjs';
-import { answers } from './download.mjs';
-import { onPath } from './onPath.mjs';
+import { isHostReachable } from './download.mjs';
+import { findOnPath } from './onPath.mjs';
 import { runProgram } from './runProgram.mjs';
-import { logStatus, timed } from './say.mjs';
+import { logStatus, runTimed } from './say.mjs';
 
-const names = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable', 'microsoft-edge'];
+const browserNames = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable', 'microsoft-edge'];
 const candidatePaths = {
   darwin: [
     '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome',
@@ -24,18 +24,18 @@ const candidatePaths = {
  * @returns {Promise<string>}
  */
 export function getChromium() {
-  chosen ??= chooseChromium();
-  return chosen;
+  chromiumPathPromise ??= findOrInstallChromium();
+  return chromiumPathPromise;
 }
 
 /** @type {Promise<string> | undefined} */
-let chosen;
+let chromiumPathPromise;
 
-async function chooseChromium() {
+async function findOrInstallChromium() {
   const found = await findChromium();
   if (found !== undefined) return found;
-  await fromPlaywright();
-  await fromDebian();
+  await installFromPlaywright();
+  await installFromDebian();
   const installed = await findChromium();
   if (installed !== undefined) return installed;
   throw new Error(
@@ -46,10 +46,11 @@ async function chooseChromium() {
 
 /** Finds a browser that runs. An interrupted installation can leave the executable without its libraries. */
 async function findChromium() {
-  const given = process.env['CHROMIUM'];
-  if (given) return given;
-  const known = process.platform === 'darwin' || process.platform === 'win32' ? candidatePaths[process.platform] : [];
-  for (const path of [...names.flatMap(onPath), ...known, chromium.executablePath()]) {
+  const overridePath = process.env['CHROMIUM'];
+  if (overridePath) return overridePath;
+  const platformPaths =
+    process.platform === 'darwin' || process.platform === 'win32' ? candidatePaths[process.platform] : [];
+  for (const path of [...browserNames.flatMap(findOnPath), ...platformPaths, chromium.executablePath()]) {
     // On Windows, --version opens a window instead of printing the version.
     if (!existsSync(path)) continue;
     if (process.platform === 'win32' || (await runProgram(path, ['--version'])).code === 0) return path;
@@ -58,14 +59,14 @@ async function findChromium() {
 }
 
 /** Downloads Playwright's Chromium build if its CDN is reachable. */
-async function fromPlaywright() {
-  if (!(await answers('https://cdn.playwright.dev'))) return;
-  await timed('Chromium', 'downloading from cdn.playwright.dev', () =>
+async function installFromPlaywright() {
+  if (!(await isHostReachable('https://cdn.playwright.dev'))) return;
+  await runTimed('Chromium', 'downloading from cdn.playwright.dev', () =>
     runProgram('npx', ['playwright-core', 'install', '--no-shell', 'chromium'], { show: true }),
   );
 }
 
-async function fromDebian() {
+async function installFromDebian() {
   if ((await findChromium()) !== undefined || process.getuid?.() !== 0) return;
   if ((await runProgram('apt-get', ['--version'])).code !== 0) return;
   const install = async () => {
@@ -79,5 +80,5 @@ async function fromDebian() {
     const { code, output } = await runProgram('apt-get', chromium, { env });
     if (code !== 0) logStatus('Chromium', output.trim().split('\n').slice(-5).join('\n'));
   };
-  await timed('Chromium', 'apt-get install chromium', () => alone('apt-get', install));
+  await runTimed('Chromium', 'apt-get install chromium', () => alone('apt-get', install));
 }

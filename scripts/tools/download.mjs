@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
-import { fileInTar } from './untar.mjs';
+import { readFileFromTar } from './untar.mjs';
 import { fileInZip } from './unzip.mjs';
 
 /**
@@ -43,8 +43,8 @@ export async function download(url) {
  * @returns {Promise<Buffer>}
  */
 export async function downloadProgram({ url, sums }, fileName) {
-  const archive = await downloadChecked(url, sums);
-  const readFile = url.endsWith('.zip') ? fileInZip : fileInTar;
+  const archive = await downloadAndVerify(url, sums);
+  const readFile = url.endsWith('.zip') ? fileInZip : readFileFromTar;
   return await readFile(archive, (name) => posix.basename(name) === fileName);
 }
 
@@ -53,16 +53,16 @@ export async function downloadProgram({ url, sums }, fileName) {
  * @param {string} url
  * @param {string} sumsUrl
  */
-async function downloadChecked(url, sumsUrl) {
+async function downloadAndVerify(url, sumsUrl) {
   const name = url.slice(url.lastIndexOf('/') + 1);
   const sums = (await download(sumsUrl)).toString();
   const line = sums.split('\n').find((each) => each.trim().endsWith(name));
   const expectedChecksum = line?.trim().split(/\s+/)[0]?.toLowerCase();
   if (expectedChecksum === undefined) throw new Error(`${sumsUrl} does not list ${name}`);
   const bytes = await download(url);
-  const found = createHash('sha256').update(bytes).digest('hex');
-  if (found !== expectedChecksum)
-    throw new Error(`the SHA-256 of ${url} is ${found}, but ${sumsUrl} lists ${expectedChecksum}`);
+  const actualChecksum = createHash('sha256').update(bytes).digest('hex');
+  if (actualChecksum !== expectedChecksum)
+    throw new Error(`the SHA-256 of ${url} is ${actualChecksum}, but ${sumsUrl} lists ${expectedChecksum}`);
   return bytes;
 }
 
@@ -70,7 +70,7 @@ async function downloadChecked(url, sumsUrl) {
  * Returns whether a host responds promptly and without a server error.
  * @param {string} url
  */
-export async function answers(url) {
+export async function isHostReachable(url) {
   try {
     const response = await fetch(url, { method: 'HEAD', signal: AbortSignal.timeout(responseTimeoutMs) });
     await response.body?.cancel();

@@ -28,7 +28,7 @@ export function getNatsServer(version) {
 
 /** Returns the path of the NATS CLI. Throws `UnavailableError`. */
 export function getNatsCli() {
-  return natsCli(versions.natsCli, 'NATS_CLI');
+  return getNatsCliBinary(versions.natsCli, 'NATS_CLI');
 }
 
 /**
@@ -36,14 +36,14 @@ export function getNatsCli() {
  * `UnavailableError`.
  */
 export function getOldNatsCli() {
-  return natsCli(versions.natsCliOld, 'NATS_CLI_OLD');
+  return getNatsCliBinary(versions.natsCliOld, 'NATS_CLI_OLD');
 }
 
 /**
  * @param {string} version
  * @param {string} variable
  */
-function natsCli(version, variable) {
+function getNatsCliBinary(version, variable) {
   return getBinary({
     name: 'nats',
     version,

@@ -7,7 +7,7 @@ import { delimiter, isAbsolute, join } from 'node:path';
  * @param {string} name Program name without `.exe`.
  * @returns {string[]}
  */
-export function onPath(name) {
+export function findOnPath(name) {
   const file = process.platform === 'win32' ? `${name}.exe` : name;
   const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => isAbsolute(folder));
   return folders.map((folder) => join(folder, file)).filter((path) => existsSync(path) && statSync(path).isFile());

@@ -39,8 +39,8 @@ export function runProgram(program, args, options = {}) {
     const chunks = [];
     child.stdout?.on('data', (chunk) => chunks.push(chunk));
     child.stderr?.on('data', (chunk) => chunks.push(chunk));
-    const end = () => killTree(child.pid);
-    const timer = setTimeout(end, options.timeout ?? hangTimeoutMs);
+    const killChild = () => killTree(child.pid);
+    const timer = setTimeout(killChild, options.timeout ?? hangTimeoutMs);
     const cancelKillOnExit = killOnExit(child.pid);
     const finish = (/** @type {number} */ code, /** @type {string} */ note) => {
       clearTimeout(timer);
@@ -60,7 +60,7 @@ export function runProgram(program, args, options = {}) {
  * @param {string[]} args
  * @param {RunOptions} [options]
  */
-export async function runProgramOk(program, args, options = {}) {
+export async function runProgramOrThrow(program, args, options = {}) {
   const result = await runProgram(program, args, options);
   if (result.code === 0) return result.output;
   if (result.code === 127) throw new Error(`${program} is not installed`);
@@ -71,7 +71,7 @@ export async function runProgramOk(program, args, options = {}) {
 }
 
 /** @type {Set<number>} */
-const started = new Set();
+const startedPids = new Set();
 
 /**
  * Kills a detached process and its descendants when this process exits or is interrupted. A detached process does not
@@ -87,12 +87,12 @@ export function killOnExit(pid) {
       if (process.listenerCount(signal) === 0) process.on(signal, () => process.exit(130));
     }
   }
-  started.add(pid);
-  return () => started.delete(pid);
+  startedPids.add(pid);
+  return () => startedPids.delete(pid);
 }
 
 /** Kills every process that was passed to {@link killOnExit} and is still running, with its descendants. */
 export function killStartedPrograms() {
-  for (const pid of started) killTree(pid);
-  started.clear();
+  for (const pid of startedPids) killTree(pid);
+  startedPids.clear();
 }

@@ -23,7 +23,7 @@ export function messageOf(error) {
  * @param {() => Promise<T>} work
  * @returns {Promise<T>}
  */
-export async function timed(topic, text, work) {
+export async function runTimed(topic, text, work) {
   logStatus(topic, text);
   const start = performance.now();
   const result = await work();

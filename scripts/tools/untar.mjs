@@ -6,7 +6,7 @@ import { list } from 'tar';
  * @param {(name: string) => boolean} matches
  * @returns {Promise<Buffer>}
  */
-export function fileInTar(archive, matches) {
+export function readFileFromTar(archive, matches) {
   return new Promise((resolve, reject) => {
     const parser = list({
       strict: true,

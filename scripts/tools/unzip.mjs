@@ -8,7 +8,7 @@ import { crc32, inflateRawSync } from 'node:zlib';
  * @returns {Buffer}
  */
 export function fileInZip(zip, matchesName) {
-  for (const { name, at } of entriesOf(zip)) if (matchesName(name)) return contentAt(zip, at, name);
+  for (const { name, at } of readZipEntries(zip)) if (matchesName(name)) return readEntryContent(zip, at, name);
   throw new Error('the file is not in the zip archive');
 }
 
@@ -18,18 +18,18 @@ export function fileInZip(zip, matchesName) {
  * @returns {string[]}
  */
 export function namesInZip(zip) {
-  return [...entriesOf(zip)].map((entry) => entry.name).filter((name) => !name.endsWith('/'));
+  return [...readZipEntries(zip)].map((entry) => entry.name).filter((name) => !name.endsWith('/'));
 }
 
 /**
  * Yields the name and offset of each central directory entry.
  * @param {Buffer} zip
  */
-function* entriesOf(zip) {
+function* readZipEntries(zip) {
   const end = zip.lastIndexOf(Buffer.from('PK\x05\x06', 'latin1'));
   if (end < 0) throw new Error('not a zip archive');
   let at = zip.readUInt32LE(end + 16);
-  for (let left = zip.readUInt16LE(end + 10); left > 0; left--) {
+  for (let remainingEntries = zip.readUInt16LE(end + 10); remainingEntries > 0; remainingEntries--) {
     const nameLength = zip.readUInt16LE(at + 28);
     yield { name: zip.toString('utf8', at + 46, at + 46 + nameLength), at };
     at += 46 + nameLength + zip.readUInt16LE(at + 30) + zip.readUInt16LE(at + 32);
@@ -41,7 +41,7 @@ function* entriesOf(zip) {
  * @param {number} entry Offset of the file's central directory entry.
  * @param {string} name
  */
-function contentAt(zip, entry, name) {
+function readEntryContent(zip, entry, name) {
   const method = zip.readUInt16LE(entry + 10);
   const checksum = zip.readUInt32LE(entry + 16);
   const packedSize = zip.readUInt32LE(entry + 20);

@@ -4,10 +4,10 @@ import { downloadAndUnzipVSCode } from '@vscode/test-electron';
 import versions from '../versions.json' with { type: 'json' };
 import { root } from '../launch.mjs';
 import { cacheFolder } from './cache.mjs';
-import { answers } from './download.mjs';
-import { messageOf, logStatus, timed } from './say.mjs';
+import { isHostReachable } from './download.mjs';
+import { messageOf, logStatus, runTimed } from './say.mjs';
 
-const topic = `VS Code ${versions.vscode}`;
+const logTopic = `VS Code ${versions.vscode}`;
 const cachePath = join(cacheFolder(), 'vscode');
 
 /**
@@ -18,30 +18,30 @@ const cachePath = join(cacheFolder(), 'vscode');
  * @returns {Promise<{ path: string } | { path?: never, why: string }>}
  */
 export async function getDesktopVscode() {
-  const given = process.env['JETSTREAM_VSCODE'];
-  if (given === 'served') return { why: 'JETSTREAM_VSCODE is set to "served"' };
-  if (given === 'oldest') return { path: await download(oldestVersion()) };
+  const override = process.env['JETSTREAM_VSCODE'];
+  if (override === 'served') return { why: 'JETSTREAM_VSCODE is set to "served"' };
+  if (override === 'oldest') return { path: await download(readOldestSupportedVersion()) };
   if (!hasDisplay()) return { why: 'there is no display (on headless Linux, run: xvfb-run npm test)' };
-  if (given) return { path: given };
-  if (!isDownloaded() && !(await answers('https://update.code.visualstudio.com/api/releases/stable'))) {
+  if (override) return { path: override };
+  if (!isDownloaded() && !(await isHostReachable('https://update.code.visualstudio.com/api/releases/stable'))) {
     return { why: 'update.code.visualstudio.com is unreachable' };
   }
   try {
     return { path: await download(versions.vscode) };
   } catch (error) {
-    logStatus(topic, messageOf(error));
+    logStatus(logTopic, messageOf(error));
     return { why: `the download failed: ${messageOf(error)}` };
   }
 }
 
 /** @param {string} version */
 function download(version) {
-  const get = () => downloadAndUnzipVSCode({ version, cachePath, extensionDevelopmentPath: root });
-  return timed(`VS Code ${version}`, 'downloading desktop VS Code', get);
+  const downloadVscode = () => downloadAndUnzipVSCode({ version, cachePath, extensionDevelopmentPath: root });
+  return runTimed(`VS Code ${version}`, 'downloading desktop VS Code', downloadVscode);
 }
 
 /** @returns {string} */
-function oldestVersion() {
+function readOldestSupportedVersion() {
   return JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines.vscode.replace('^', '');
 }
 

@@ -7,10 +7,10 @@ import { extract } from 'tar';
 import versions from '../versions.json' with { type: 'json' };
 import { alone } from './alone.mjs';
 import { cacheFolder, fillCacheFolder } from './cache.mjs';
-import { runProgram, runProgramOk } from './runProgram.mjs';
-import { logStatus, timed } from './say.mjs';
+import { runProgram, runProgramOrThrow } from './runProgram.mjs';
+import { logStatus, runTimed } from './say.mjs';
 
-const topic = `VS Code server (code-server ${versions.codeServer})`;
+const logTopic = `VS Code server (code-server ${versions.codeServer})`;
 
 /**
  * Returns the folder of VS Code Server, and installs it into the cache if necessary.
@@ -20,11 +20,12 @@ export async function getVscodeServer() {
   const folder = join(cacheFolder(), 'code-server', versions.codeServer);
   const server = join(folder, 'lib', 'vscode');
   const serverExists = () => existsSync(join(server, 'out', 'server-main.js'));
-  const get = async () => {
+  const installIfMissing = async () => {
     // Another clone may have installed it while this process waited for the lock.
     if (!serverExists()) await fillCacheFolder(folder, install);
   };
-  if (!serverExists()) await timed(topic, 'downloading from the npm registry', () => alone('code-server', get));
+  if (!serverExists())
+    await runTimed(logTopic, 'downloading from the npm registry', () => alone('code-server', installIfMissing));
   return server;
 }
 
@@ -32,9 +33,9 @@ export async function getVscodeServer() {
 async function install(folder) {
   const unpacked = join(folder, 'lib', 'vscode');
   await mkdir(unpacked, { recursive: true });
-  const pack = ['pack', `code-server@${versions.codeServer}`, '--json', '--pack-destination', folder];
+  const packArgs = ['pack', `code-server@${versions.codeServer}`, '--json', '--pack-destination', folder];
   const [packed] = /** @type {{ filename: string, integrity: string }[]} */ (
-    jsonIn(await runProgramOk('npm', pack, { cwd: folder }))
+    parseJsonArray(await runProgramOrThrow('npm', packArgs, { cwd: folder }))
   );
   if (packed?.integrity !== versions.codeServerIntegrity) {
     throw new Error(
@@ -42,16 +43,16 @@ async function install(folder) {
     );
   }
   const archive = join(folder, packed.filename);
-  await extract({ file: archive, cwd: dirname(dirname(unpacked)), strip: 1, filter: isVscode });
+  await extract({ file: archive, cwd: dirname(dirname(unpacked)), strip: 1, filter: isVscodeEntry });
   rmSync(archive);
   // The package's shrinkwrap file pins these dependencies. Nothing is compiled in this step.
-  const modules = ['install', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
-  await runProgramOk('npm', modules, { cwd: unpacked });
+  const installArgs = ['install', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
+  await runProgramOrThrow('npm', installArgs, { cwd: unpacked });
   await compileLogger(unpacked);
 }
 
 /** @param {string} path Path inside the package. */
-function isVscode(path) {
+function isVscodeEntry(path) {
   return path.startsWith('package/lib/vscode/');
 }
 
@@ -73,7 +74,7 @@ async function compileLogger(server) {
   const native = join(server, 'node_modules', '@vscode', 'spdlog', 'build', 'Release', 'spdlog.node');
   if (code === 0 && existsSync(native)) return;
   const requirementsHint = 'this requires a C++ compiler, make, Python and the Node.js headers';
-  logStatus(topic, `could not compile its file logger (${requirementsHint}), so output channels will be blank`);
+  logStatus(logTopic, `could not compile its file logger (${requirementsHint}), so output channels will be blank`);
 }
 
 /**
@@ -81,6 +82,6 @@ async function compileLogger(server) {
  * @param {string} output
  * @returns {unknown}
  */
-function jsonIn(output) {
+function parseJsonArray(output) {
   return JSON.parse(output.slice(output.indexOf('['), output.lastIndexOf(']') + 1));
 }

@@ -1,7 +1,7 @@
 import { chromium } from 'playwright-core';
 import { getChromium } from '../tools/chromium.mjs';
 
-const flags = [
+const chromiumFlags = [
   '--no-sandbox',
   '--disable-gpu',
   '--disable-quic',
@@ -17,7 +17,7 @@ const flags = [
  */
 export async function startBrowser() {
   const executablePath = await getChromium();
-  return await chromium.launch({ executablePath, args: flags });
+  return await chromium.launch({ executablePath, args: chromiumFlags });
 }
 
 /**

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { resolveCliArgsFromVSCodeExecutablePath, runTests } from '@vscode/test-electron';
 import { root } from '../launch.mjs';
-import { runProgramOk } from '../tools/runProgram.mjs';
+import { runProgramOrThrow } from '../tools/runProgram.mjs';
 import { messageOf, logStatus } from '../tools/say.mjs';
 import { getDesktopVscode } from '../tools/vscodeDesktop.mjs';
 import { getVscodeServer } from '../tools/vscodeServer.mjs';
@@ -20,7 +20,7 @@ const logFile = join(root, 'test-results', 'served-vscode.log');
  * @param {{ vsix?: string | undefined, env?: NodeJS.ProcessEnv, inactive?: boolean }} [options] `vsix` is installed and
  * used instead of the working tree. With `inactive`, the module must activate the extension itself.
  */
-export async function runInside(entry, { vsix, env = {}, inactive = false } = {}) {
+export async function runInExtensionHost(entry, { vsix, env = {}, inactive = false } = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'vsc'));
   try {
     const [userDataDir, extensionsDir] = [join(folder, 'user-data'), join(folder, 'extensions')];
@@ -33,10 +33,10 @@ export async function runInside(entry, { vsix, env = {}, inactive = false } = {}
     else logStatus('VS Code', desktop.path);
     if (vsix !== undefined) await install(vsix, desktop.path, { userDataDir, extensionsDir });
     rmSync(logFile, { force: true });
-    const unpacked = inactive ? inactiveCopy(folder) : root;
+    const unpacked = inactive ? createInactiveCopy(folder) : root;
     await runTests({
       vscodeExecutablePath: desktop.path ?? join(root, 'scripts', 'servedVscode.mjs'),
-      extensionDevelopmentPath: vsix === undefined ? unpacked : emptyExtension(folder),
+      extensionDevelopmentPath: vsix === undefined ? unpacked : createEmptyExtension(folder),
       extensionTestsPath: join(root, 'out', entry),
       launchArgs: [workspace, `--user-data-dir=${userDataDir}`, `--extensions-dir=${extensionsDir}`],
       // Isolate the run from the developer's own contexts.
@@ -59,15 +59,15 @@ async function install(vsix, desktop, folders) {
   logStatus('VS Code', `installing ${vsix}`);
   if (desktop === undefined) return await installVsix({ server: await getVscodeServer(), ...folders }, vsix);
   const [program = '', ...args] = resolveCliArgsFromVSCodeExecutablePath(desktop, { reuseMachineInstall: true });
-  const where = [`--user-data-dir=${folders.userDataDir}`, `--extensions-dir=${folders.extensionsDir}`];
-  await runProgramOk(program, [...args, ...where, '--install-extension', vsix]);
+  const folderArgs = [`--user-data-dir=${folders.userDataDir}`, `--extensions-dir=${folders.extensionsDir}`];
+  await runProgramOrThrow(program, [...args, ...folderArgs, '--install-extension', vsix]);
 }
 
 /**
  * Creates a copy of the extension without activation events, so that it does not activate at startup.
  * @param {string} folder
  */
-function inactiveCopy(folder) {
+function createInactiveCopy(folder) {
   const copy = join(folder, 'inactive');
   for (const name of ['dist', 'media', 'package.nls.json']) {
     cpSync(join(root, name), join(copy, name), { recursive: true });
@@ -82,7 +82,7 @@ function inactiveCopy(folder) {
  * not shadow the installed VSIX.
  * @param {string} folder
  */
-function emptyExtension(folder) {
+function createEmptyExtension(folder) {
   const extension = join(folder, 'tests');
   mkdirSync(extension);
   const manifest = { name: 'tests', publisher: 'jetstream-backup', version: '0.0.0', engines: { vscode: '*' } };

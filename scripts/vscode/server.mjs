@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { node24 } from '../launch.mjs';
+import { node24Path } from '../launch.mjs';
 import { killGroup } from '../tools/processTree.mjs';
-import { killOnExit, runProgramOk } from '../tools/runProgram.mjs';
+import { killOnExit, runProgramOrThrow } from '../tools/runProgram.mjs';
 
 /**
  * @typedef {object} VscodeServerOptions
@@ -38,7 +38,7 @@ export async function startVscodeServer(options) {
   const args = [...commonArguments(options), '--host', '127.0.0.1', '--port', '0', '--connection-token', token];
   if (options.trust !== false) args.push('--disable-workspace-trust');
   if (options.testDriver) args.push('--enable-smoke-test-driver');
-  const child = spawn(node24, args, {
+  const child = spawn(node24Path, args, {
     env: { ...process.env, EXTENSIONS_GALLERY: '{"serviceUrl":""}', ...options.env },
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: process.platform !== 'win32',
@@ -57,7 +57,7 @@ export async function startVscodeServer(options) {
     cancelKillOnExit();
   };
   try {
-    const port = await listeningPort(child, (text) => (log += text));
+    const port = await waitForListeningPort(child, (text) => (log += text));
     const authority = `127.0.0.1:${port}`;
     return { authority, pageOf: pageOf(authority, token), log: () => log, stop };
   } catch (error) {
@@ -74,7 +74,7 @@ export async function startVscodeServer(options) {
 export async function installVsix(options, vsix) {
   const args = [...commonArguments(options), '--install-extension', vsix];
   const env = { EXTENSIONS_GALLERY: '{"serviceUrl":""}' };
-  await runProgramOk(node24, args, { env });
+  await runProgramOrThrow(node24Path, args, { env });
 }
 
 /** @param {VscodeServerOptions} options */
@@ -108,21 +108,21 @@ function pageOf(authority, token) {
  * @param {(text: string) => string} addToLog
  * @returns {Promise<string>}
  */
-function listeningPort(child, addToLog) {
+function waitForListeningPort(child, addToLog) {
   return new Promise((resolve, reject) => {
     const fail = (/** @type {string} */ reason) => {
       clearTimeout(timer);
       reject(new Error(reason));
     };
     const timer = setTimeout(() => fail(`not ready after ${startTimeoutMs / 1000} s`), startTimeoutMs);
-    const read = (/** @type {Buffer} */ chunk) => {
+    const onOutput = (/** @type {Buffer} */ chunk) => {
       const port = /agent listening on (\d+)/.exec(addToLog(chunk.toString()))?.[1];
       if (port === undefined) return;
       clearTimeout(timer);
       resolve(port);
     };
-    child.stdout?.on('data', read);
-    child.stderr?.on('data', read);
+    child.stdout?.on('data', onOutput);
+    child.stderr?.on('data', onOutput);
     child.once('error', (error) => fail(error.message));
     child.once('exit', (code) => fail(`exit code ${code}`));
   });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { root } from '../launch.mjs';
 
 /** Settings that suppress unrelated prompts and UI in a new VS Code profile. */
-const quiet = {
+const quietSettings = {
   'chat.disableAIFeatures': true,
   'extensions.autoCheckUpdates': false,
   'extensions.autoUpdate': false,
@@ -32,7 +32,7 @@ const quiet = {
  */
 export function writeUserSettings(userDataDir, settings = {}) {
   mkdirSync(join(userDataDir, 'User'), { recursive: true });
-  writeFileSync(join(userDataDir, 'User', 'settings.json'), JSON.stringify({ ...quiet, ...settings }, null, 2));
+  writeFileSync(join(userDataDir, 'User', 'settings.json'), JSON.stringify({ ...quietSettings, ...settings }, null, 2));
 }
 
 /**

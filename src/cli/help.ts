@@ -1,5 +1,5 @@
 /** Text that `--help` prints. */
-export const help = `Backs up NATS JetStream, verifies backups and detects drift. Never modifies a server.
+export const helpText = `Backs up NATS JetStream, verifies backups and detects drift. Never modifies a server.
 
 Usage: node cli.js <command> [options]
 

@@ -1,17 +1,17 @@
 /** Runs the command line and returns its status. This is the entry point of `dist/cli.js`. */
 import { exitCodes, reportError, toPlainError, type RunStatus } from '../engine';
-import { help } from './help';
+import { helpText } from './help';
 import { readVersion } from './installation';
-import { printOutcome, type Outcome } from './output';
+import { printOutcome, type CommandOutcome } from './output';
 import { readArguments } from './readArguments';
 import { runCommand } from './runCommand';
 
 async function main(args: string[]): Promise<RunStatus> {
-  let outcome: Outcome;
+  let outcome: CommandOutcome;
   try {
     const invocation = readArguments(args);
     if (typeof invocation === 'string') {
-      process.stdout.write(invocation === 'help' ? help : `${readVersion()}\n`);
+      process.stdout.write(invocation === 'help' ? helpText : `${readVersion()}\n`);
       return 'ok';
     }
     outcome = await runCommand(invocation, createTerminationSignal());

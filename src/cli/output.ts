@@ -1,16 +1,16 @@
 import { exitCodes, type PlainError, type RunEvent, type RunProgress, type RunReport } from '../engine';
-import { countOf, formatBytes, redact, redactedJson, escapeInvisible } from '../engine/helpers';
+import { countOf, formatBytes, redact, stringifyRedacted, escapeInvisible } from '../engine/helpers';
 
 /** A report together with the result or error that it describes. */
-export type Outcome = RunReport & ({ result: object } | { error: PlainError });
+export type CommandOutcome = RunReport & ({ result: object } | { error: PlainError });
 
 /** Minimum interval between progress lines. It is long because a CI log keeps every line. */
 const progressIntervalMs = 5000;
 
 /** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */
-export function printOutcome(outcome: Outcome, asJson: boolean): void {
+export function printOutcome(outcome: CommandOutcome, asJson: boolean): void {
   if (asJson) {
-    process.stdout.write(`${redactedJson({ exitCode: exitCodes[outcome.status], ...outcome })}\n`);
+    process.stdout.write(`${stringifyRedacted({ exitCode: exitCodes[outcome.status], ...outcome })}\n`);
     return;
   }
   const output = 'error' in outcome ? process.stderr : process.stdout;
@@ -18,13 +18,13 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
 }
 
 /** Creates a listener that prints the messages and progress of a run to standard error. */
-export function createLog(quiet: boolean): (event: RunEvent<never>) => void {
-  let lastProgress = performance.now();
+export function createEventLogger(quiet: boolean): (event: RunEvent<never>) => void {
+  let lastProgressAt = performance.now();
   return (event) => {
     if (quiet) return;
     if (event.kind === 'message') printLine(process.stderr, `${event.level}: ${event.text}`);
-    if (event.kind === 'progress' && performance.now() - lastProgress >= progressIntervalMs) {
-      lastProgress = performance.now();
+    if (event.kind === 'progress' && performance.now() - lastProgressAt >= progressIntervalMs) {
+      lastProgressAt = performance.now();
       printLine(process.stderr, `progress: ${describeProgress(event.progress)}`);
     }
   };

@@ -45,17 +45,17 @@ export interface Invocation {
  * @throws BackupError `invalidOption`
  */
 export function readArguments(args: string[]): Invocation | 'help' | 'version' {
-  const { values, positionals, tokens } = parse(args);
+  const { values, positionals, tokens } = parseCommandLine(args);
   if (values.help) return 'help';
   if (values.version) return 'version';
   const [command = '', ...sources] = positionals;
   if (!isCommand(command)) throw usageError('The command must be backup, verify or drift.');
-  const seen = new Set<string>();
+  const seenOptions = new Set<string>();
   for (const { name, value } of tokens.filter((token) => token.kind === 'option')) {
     if (!optionsByCommand[command].includes(name)) throw usageError(`The ${command} command has no option --${name}.`);
     if (value === '') throw usageError(`--${name} must not be empty.`);
-    if (seen.has(name) && name !== 'stream') throw usageError(`--${name} was specified more than once.`);
-    seen.add(name);
+    if (seenOptions.has(name) && name !== 'stream') throw usageError(`--${name} was specified more than once.`);
+    seenOptions.add(name);
   }
   const [source] = sources;
   if (command === 'backup' && source !== undefined)
@@ -79,7 +79,7 @@ export function readArguments(args: string[]): Invocation | 'help' | 'version' {
   };
 }
 
-function parse(args: string[]) {
+function parseCommandLine(args: string[]) {
   try {
     return parseArgs({ args, options, allowPositionals: true, tokens: true });
   } catch (error) {

@@ -7,7 +7,7 @@ import type { Invocation } from './readArguments';
  * @throws BackupError `invalidOption`, `fileAccess`
  */
 export async function resolveContextName({ context }: Invocation): Promise<string> {
-  const name = context ?? (process.env['NATS_CONTEXT'] || (await new ContextStore().selected()));
+  const name = context ?? (process.env['NATS_CONTEXT'] || (await new ContextStore().readSelectedName()));
   if (name !== undefined) return name;
   throw new BackupError('invalidOption', 'No context is selected. Specify one with --context or NATS_CONTEXT.');
 }

@@ -3,7 +3,7 @@ import {
   compareConfiguration,
   configurationFolderOf,
   forwardRunEvents,
-  newestSetOf,
+  findNewestSet,
   reportBackup,
   reportDrift,
   reportVerification,
@@ -11,7 +11,7 @@ import {
 } from '../engine';
 import { resolveContextName, resolveReadOnlySettings } from './resolveContextName';
 import { readVersion, workerFile } from './installation';
-import { createLog, type Outcome } from './output';
+import { createEventLogger, type CommandOutcome } from './output';
 import type { Invocation } from './readArguments';
 
 /**
@@ -19,11 +19,14 @@ import type { Invocation } from './readArguments';
  *
  * @throws BackupError if the command cannot start.
  */
-export function runCommand(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
-  return { backup: backUp, verify, drift: checkDrift }[invocation.command](invocation, signal);
+export function runCommand(invocation: Invocation, signal: AbortSignal): Promise<CommandOutcome> {
+  return { backup: runBackupCommand, verify: runVerifyCommand, drift: runDriftCommand }[invocation.command](
+    invocation,
+    signal,
+  );
 }
 
-async function backUp(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+async function runBackupCommand(invocation: Invocation, signal: AbortSignal): Promise<CommandOutcome> {
   const { directory, streams, data, consumers, parallel, quiet } = invocation;
   const request = {
     settings: await resolveReadOnlySettings(invocation, signal),
@@ -37,23 +40,26 @@ async function backUp(invocation: Invocation, signal: AbortSignal): Promise<Outc
     workerFile,
     toolVersion: readVersion(),
   };
-  const result = await forwardRunEvents(backup(request, signal), createLog(quiet));
+  const result = await forwardRunEvents(backup(request, signal), createEventLogger(quiet));
   return { ...reportBackup(result), result };
 }
 
-async function verify(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+async function runVerifyCommand(invocation: Invocation, signal: AbortSignal): Promise<CommandOutcome> {
   const { directory, parallel, quiet } = invocation;
-  const source = invocation.source ?? (await newestSetOf(directory, await resolveContextName(invocation)));
-  const result = await forwardRunEvents(verifyBackup({ source, parallel, workerFile }, signal), createLog(quiet));
+  const source = invocation.source ?? (await findNewestSet(directory, await resolveContextName(invocation)));
+  const result = await forwardRunEvents(
+    verifyBackup({ source, parallel, workerFile }, signal),
+    createEventLogger(quiet),
+  );
   return { ...reportVerification(result), result };
 }
 
-async function checkDrift(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+async function runDriftCommand(invocation: Invocation, signal: AbortSignal): Promise<CommandOutcome> {
   const { directory, streams, quiet } = invocation;
   const settings = await resolveReadOnlySettings(invocation, signal);
   const source = invocation.source ?? configurationFolderOf(directory, settings.context);
   const request = { settings, source, ...(streams && { streams }), workerFile };
-  const { pairs, problems } = await forwardRunEvents(compareConfiguration(request, signal), createLog(quiet));
+  const { pairs, problems } = await forwardRunEvents(compareConfiguration(request, signal), createEventLogger(quiet));
   const result = { compared: pairs.map(({ compared }) => compared), problems };
   return { ...reportDrift(result, streams), result };
 }

@@ -1,5 +1,5 @@
 /** General-purpose helpers that the front ends share with the engine. None of them is an operation. */
-export { fileStamp } from './disk/fileStamp';
+export { readFileFingerprint } from './disk/readFileFingerprint';
 export { createPrivateFolder } from './disk/privateFile';
 export { replaceFile } from './disk/replaceFile';
 export { redact, redactName, rememberSecrets } from './redact';
@@ -14,12 +14,12 @@ export { formatDuration } from './util/formatDuration';
 export { groupBy } from './util/groupBy';
 export { groupDigits } from './util/groupDigits';
 export { inParallel } from './util/inParallel';
-export { isInside } from './util/isInside';
+export { isInsideFolder } from './util/isInsideFolder';
 export { isObject } from './util/isObject';
 export { joinNames } from './util/joinNames';
 export { JsoncSyntaxError, parseJsonc } from './util/json/jsonc';
 export { parseJson, stringifyJson } from './util/json/losslessJson';
-export { redactedJson } from './util/json/redactedJson';
+export { stringifyRedacted } from './util/json/stringifyRedacted';
 export { RepeatedNameError } from './util/json/repeatedName';
 export { isServerTime } from './util/serverTime';
 export { isSubjectFilter } from './util/subjectFilter';

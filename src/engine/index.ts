@@ -16,45 +16,50 @@ export { findUndoFolder } from './backupSet/configuration/findUndoFolder';
 export { undoFolderOf } from './backupSet/configuration/saveConfigurations';
 export { isSetFolderName } from './backupSet/layout/layout';
 export { configurationFileName, contextFolderName } from './backupSet/layout/names';
-export { changesOfSet, type ChangedFile, type SetChanges } from './backupSet/manifest/changesOfSet';
+export { detectSetChanges, type ChangedFile, type SetChanges } from './backupSet/manifest/detectSetChanges';
 export { isPartial } from './backupSet/manifest/isPartial';
-export { knownSource, type KnownSource } from './backupSet/manifest/knownSource';
+export { identifySource, type IdentifiedSource } from './backupSet/manifest/identifySource';
 export type { ManifestStream } from './backupSet/manifest/manifest';
-export type { SetSummary } from './backupSet/manifest/summarize';
-export { removeAbandoned } from './backupSet/read/abandonedSets';
-export { configurationFilesIn } from './backupSet/read/configurationFiles';
-export { filesOfStream, type StreamFile } from './backupSet/read/filesOfStream';
+export type { SetSummary } from './backupSet/manifest/summarizeManifest';
+export { removeAbandonedSet } from './backupSet/read/abandonedSets';
+export { listConfigurationFiles } from './backupSet/read/configurationFiles';
+export { listStreamFiles, type StreamFile } from './backupSet/read/listStreamFiles';
 export { findBackups, type FoundBackup } from './backupSet/read/findBackups';
 export { inspectSource } from './backupSet/read/inspectSource';
 export { outlineSet } from './backupSet/read/outlineSet';
 export { readListedStreams } from './backupSet/read/readSet';
 export { SetSummaryCache } from './backupSet/read/setSummaryCache';
-export { newestSetOf } from './backupSet/read/setsOfContext';
+export { findNewestSet } from './backupSet/read/listContextSets';
 export { setFolderOf, type BackupSource, type SourceStream } from './backupSet/read/source';
-export { ConfigurationReader, type FolderContent } from './backupSet/sources/configurationReader';
+export { ConfigurationReader, type FolderConfigurations } from './backupSet/sources/configurationReader';
 export { readConfigurations } from './backupSet/sources/readConfigurations';
 export { removeSet } from './backupSet/write/removeSet';
 export { acceptResets } from './catalog/acceptResets';
 export type { Catalog } from './catalog/catalog';
 export { CatalogReader } from './catalog/catalogReader';
-export { applyLiveState, findOpenResets, latestOf } from './catalog/liveState';
+export { applyLiveState, findOpenResets, latestBackupOf } from './catalog/liveState';
 export type { RetentionRule } from './catalog/retentionSlots';
 export { assessSet, type SetHealth } from './catalog/setHealth';
 export { describeChange } from './config/fields/describeField';
-export { differencesOf } from './config/fields/differences';
-export { entityNameProblem } from './config/names/entityName';
+export { diffConfigurations } from './config/fields/differences';
+export { findEntityNameProblem } from './config/names/entityName';
 export { relatedStreamName } from './config/names/feeds';
 export { canonicalConsumerConfig, canonicalStreamConfig } from './config/text/canonicalJson';
-export { kindOfText } from './config/text/kindOfText';
-export { quantityAt } from './config/text/quantityAt';
-export { changesBetween, formatToMatch, newestServer, type ServerDefaults } from './config/verdict/formatToMatch';
+export { detectConfigurationKind } from './config/text/detectConfigurationKind';
+export { findQuantityAt } from './config/text/findQuantityAt';
+export {
+  findEffectiveChanges,
+  formatToMatch,
+  newestServerDefaults,
+  type ServerDefaults,
+} from './config/verdict/formatToMatch';
 export { checkContextFile } from './contexts/checkContextFile';
 export { emptyContextFile, type ContextFile } from './contexts/contextFile';
-export { contextNameProblem } from './contexts/contextName';
-export { contextPrograms } from './contexts/contextPrograms';
+export { findContextNameProblem } from './contexts/contextName';
+export { listCredentialCommands } from './contexts/listCredentialCommands';
 export { ContextStore, type ContextEntry } from './contexts/contextStore';
 export { resolveContext } from './contexts/resolveContext';
-export { publicUrl } from './contexts/serverAddresses';
+export { formatUrlForDisplay } from './contexts/serverAddresses';
 export { backup } from './jobs/backup/backup';
 export { backupAccounts } from './jobs/backup/backupAccounts';
 export type { BackupRequest } from './jobs/backup/backupRequest';
@@ -76,7 +81,7 @@ export type { NamedConfiguration } from './jobs/configuration/compare/comparison
 export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
 export type { RestoreOverrides } from './jobs/configuration/plan/overrides';
 export {
-  withUpdates,
+  withUpdateStreams,
   type ConfigurationPlan,
   type ApplyRequest,
   type ConfigurationRequest,
@@ -91,7 +96,7 @@ export { exportTgz } from './jobs/extract/exportTgz';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
 export { extractToStore } from './jobs/extract/extractToStore';
 export { v2NotExtractableReason } from './jobs/extract/storedForm';
-export { BackupMessages, type BackedUpStream } from './jobs/messages/backupMessages';
+export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
 export { readLiveMessages } from './jobs/messages/liveMessages';
 export { dismissOperation } from './jobs/operations/dismissOperation';
 export { planResolution, resolutionsOf, type Resolution, type ResolutionPlan } from './jobs/operations/planResolution';
@@ -108,22 +113,22 @@ export { stepDown, type StepDownRequest } from './jobs/peers/stepDown';
 export { inspectMirror, type MirrorOnServer } from './jobs/promote/inspectMirror';
 export { promoteInPlace } from './jobs/promote/promoteInPlace';
 export {
-  assertStillLost,
+  assertOriginStillLost,
   decidePromotion,
-  promotedNameChoices,
+  listPromotedNameChoices,
   type MirrorPromotionOptions,
 } from './jobs/promote/promotion';
 export { assessRecovery } from './jobs/recovery/assessRecovery';
 export { cleanUpRestore } from './jobs/recovery/cleanUpRestore';
-export { describeLeftByRestore } from './jobs/recovery/leftByRestores';
-export { failBackSteps, promotionSteps } from './jobs/recovery/promotionSteps';
+export { describeRestoreLeftover } from './jobs/recovery/restoreLeftovers';
+export { buildFailbackSteps, buildPromotionSteps } from './jobs/recovery/promotionSteps';
 export type { RecoveryRequest } from './jobs/recovery/recoveryRequest';
-export { offlineSteps } from './jobs/recovery/runbook/offlineSteps';
-export { runbookOf, type Runbook } from './jobs/recovery/runbook/runbook';
-export { namelessServers } from './jobs/recovery/runbook/serverSteps';
+export { buildOfflineSteps } from './jobs/recovery/runbook/offlineSteps';
+export { buildRunbook, type Runbook } from './jobs/recovery/runbook/runbook';
+export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
 export type { RunbookCommand, RunbookPhase, RunbookStep, RunbookTarget } from './jobs/recovery/runbook/step';
-export { extentOf } from './jobs/recovery/seenStreams';
-export { withoutServers } from './jobs/recovery/withoutServers';
+export { streamExtentOf } from './jobs/recovery/buildObservedStreams';
+export { simulateServerLoss } from './jobs/recovery/simulateServerLoss';
 export { exitCodes, reportError, type RunReport, type RunStatus } from './jobs/report/report';
 export { reportBackup } from './jobs/report/reportBackup';
 export { reportDrift } from './jobs/report/reportDrift';
@@ -133,20 +138,20 @@ export type { PlannedStream, RestorePlan, RestoreRequest } from './jobs/restore/
 export { restore } from './jobs/restore/restore';
 export { describeLeftBehind } from './jobs/restore/upload/cleanUpFailedRestore';
 export { forwardRunEvents } from './jobs/run/forwardRunEvents';
-export { assertSameAsPlanned, describeKnownServer } from './jobs/run/knownServer';
+export { assertSameServerIdentity, describeKnownServer } from './jobs/run/knownServer';
 export { minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduledBackup';
 export { canHaveTimeOfDay, isTimeOfDay } from './jobs/schedule/timeOfDay';
 export { assertSetNotInUse, assessSetDeletion, type SetDeletionImpact } from './jobs/sets/assessSetDeletion';
 export { copySet } from './jobs/sets/copySet';
 export { deleteSet } from './jobs/sets/deleteSet';
-export { renamedSet, setNameProblem } from './jobs/sets/nameOfSet';
+export { resolveRenameTarget, findSetNameProblem } from './jobs/sets/nameOfSet';
 export { planPruning, type PruneRequest } from './jobs/sets/planPruning';
 export { pruneSets } from './jobs/sets/pruneSets';
 export { verifyBackup } from './jobs/verify/verify';
 export { compareNames, JetStreamApi, type FirstStreamPage } from './nats/api/jetstreamApi';
 export {
-  mayBeLeftByRestore,
+  mayBeRestoreLeftover,
   findGroupReplicaProblem,
   findStreamReplicaProblem,
   unavailableStreamProblem,
@@ -155,9 +160,9 @@ export {
 } from './nats/api/replicaProblem';
 export { subscribeToStreamAdvisories } from './nats/api/streamAdvisories';
 export { connectServer } from './nats/connection/connect';
-export { readOnlyContext } from './nats/connection/readOnly';
+export { readOnlyContextError } from './nats/connection/readOnly';
 export type { ConnectionStatus, ServerConnection } from './nats/connection/serverConnection';
 export { type MessagePage, type MessageQuery, type StoredMessage } from './results/messageResults';
-export { stoppedWord, findFolderUsers } from './serverStore/assertStopped';
+export { stoppedConfirmationText, findFolderUsers } from './serverStore/assertServerStopped';
 export { findStore, type ServerStore } from './serverStore/findStore';
 export { prepareThread } from './transfer/threads/spareThread';

@@ -79,7 +79,7 @@ export interface ConsumerSnapshot {
 export type ArchiveFormat = 'v1' | 'v2';
 
 /** Location of a file in a V1 archive. */
-export interface FilePlace {
+export interface ArchiveFileLocation {
   /** Byte range of the compressed chunks that contain the file. `end` is exclusive. */
   begin: number;
   end: number;
@@ -91,7 +91,7 @@ export interface FilePlace {
 }
 
 /** Location of `msgs/index.db` in a V1 archive. */
-export interface IndexPlace extends FilePlace {
+export interface ArchiveIndexLocation extends ArchiveFileLocation {
   /** Index format version, starting at 1. */
   version: number;
   /** Number of messages that limits removed but that remain in the blocks. Only the index records their removal. */
@@ -99,7 +99,7 @@ export interface IndexPlace extends FilePlace {
 }
 
 /** A file in a V1 archive that a restore replaces with `bytes`, padded with zeros to the original size. */
-export interface ReplacedFile extends FilePlace {
+export interface ReplacedFile extends ArchiveFileLocation {
   bytes: Uint8Array;
 }
 
@@ -113,7 +113,7 @@ export interface MessagePart {
 }
 
 /** Distribution of an archive's messages, used to compute an upper bound on how many a stream's limits would remove. */
-export interface MessageSpread {
+export interface MessageDistribution {
   /** Up to 1,024 parts, in archive order. Each part is a single message if the archive has few enough. */
   parts: MessagePart[];
   /** Number of messages that exceed the `max_msgs_per_subject` to be sent. An upper bound unless `exact` is true. */
@@ -181,11 +181,11 @@ export interface ArchiveSummary {
    */
   hasGaps?: true;
   /** Distribution of the messages. Present only if requested. */
-  spread?: MessageSpread;
+  spread?: MessageDistribution;
   /** Positions in the sources from which the stream still holds a message. Collected for a restore. */
   sources?: SourcePosition[];
   /** Index of a V1 archive from server 2.10 or later. An older server accepts the index only in its own format. */
-  index?: IndexPlace;
+  index?: ArchiveIndexLocation;
   /**
    * Consumer state files in a V1 archive that were ahead of the saved messages. A restore moves each consumer to the
    * end of the stream, which is the position reported in {@link consumers}. Absent if there are none.

@@ -44,8 +44,8 @@ export interface TransferProgress {
  * immediately.
  */
 export class RateLimiter<T> {
-  private last = -Infinity;
-  private held: { value: T } | undefined;
+  private lastEmitTime = -Infinity;
+  private pending: { value: T } | undefined;
   private timer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -55,20 +55,20 @@ export class RateLimiter<T> {
   ) {}
 
   push(value: T): void {
-    this.held = { value };
+    this.pending = { value };
     // Timers do not fire on a thread that is never idle, so each new value also checks the clock.
-    const wait = this.last + this.intervalMs - this.now();
-    if (wait <= 0) this.flush();
-    else this.timer ??= setTimeout(() => this.flush(), wait);
+    const delayMs = this.lastEmitTime + this.intervalMs - this.now();
+    if (delayMs <= 0) this.flush();
+    else this.timer ??= setTimeout(() => this.flush(), delayMs);
   }
 
   flush(): void {
     clearTimeout(this.timer);
     this.timer = undefined;
-    if (this.held === undefined) return;
-    const { value } = this.held;
-    this.held = undefined;
-    this.last = this.now();
+    if (this.pending === undefined) return;
+    const { value } = this.pending;
+    this.pending = undefined;
+    this.lastEmitTime = this.now();
     this.emit(value);
   }
 }

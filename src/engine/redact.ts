@@ -7,12 +7,12 @@
  */
 export function redact(text: string): string {
   let clean = text;
-  for (const { value, pattern } of knownSecrets()) {
+  for (const { value, pattern } of getKnownSecrets()) {
     if (clean.includes(value)) clean = clean.replace(pattern, '…');
   }
   clean = redactName(clean);
   if (clean.includes('@')) clean = clean.replace(/\S+/g, redactAddresses);
-  return /[:=]/.test(clean) ? clean.replace(namedValue, '$1…') : clean;
+  return /[:=]/.test(clean) ? clean.replace(secretAssignmentPattern, '$1…') : clean;
 }
 
 /**
@@ -20,7 +20,7 @@ export function redact(text: string): string {
  * still be recognizable.
  */
 export function redactName(name: string): string {
-  return keyShapes.reduce(
+  return keyPatterns.reduce(
     (clean, { hint, shape, replacement }) => (clean.includes(hint) ? clean.replace(shape, replacement) : clean),
     name,
   );
@@ -33,7 +33,7 @@ export function isSecretFieldName(name: string): boolean {
 
 /** Returns whether the text contains an NKEY seed, a JWT, a PEM block or a credentials file at any position. */
 export function containsKey(text: string): boolean {
-  return keyShapes.some(({ shape }) => text.search(shape) >= 0);
+  return keyPatterns.some(({ shape }) => text.search(shape) >= 0);
 }
 
 /**
@@ -45,21 +45,24 @@ export function containsKey(text: string): boolean {
  * - A plain word of 4 or more letters, or a number of 6 or more digits: matched only as a whole word.
  * - Shorter values, words common in NATS and in our messages, and names that are displayed anyway: never matched.
  *
- * @param shown Names of contexts, users and hosts that appear in the interface and in prompts. They are never redacted
+ * @param displayedNames Names of contexts, users and hosts that appear in the interface and in prompts. They are never redacted
  * afterward, even if one of them is also a password.
  */
-export function rememberSecrets(values: readonly (string | undefined)[], shown: readonly (string | undefined)[] = []) {
+export function rememberSecrets(
+  values: readonly (string | undefined)[],
+  displayedNames: readonly (string | undefined)[] = [],
+) {
   // Exempt only plain words, because a token may have been pasted into the user field.
-  for (const name of shown) if (name !== undefined && isPlain(name)) names.add(name.toLowerCase());
+  for (const name of displayedNames) if (name !== undefined && isPlainWord(name)) exemptNames.add(name.toLowerCase());
   for (const value of values) {
     if (value === undefined) continue;
     // Also register each line of a multiline key.
     for (const text of [value.trim(), ...value.split(/\s*\n\s*/).filter(isLineOfKey)]) {
-      const pattern = secrets.has(text) ? undefined : patternOf(text);
+      const pattern = secrets.has(text) ? undefined : selectPatternFactory(text);
       if (pattern !== undefined) secrets.set(text, pattern);
     }
   }
-  ordered = undefined;
+  sortedSecretsCache = undefined;
 }
 
 interface KnownSecret {
@@ -68,16 +71,16 @@ interface KnownSecret {
 }
 
 const secrets = new Map<string, (form: string) => RegExp>();
-const names = new Set<string>();
-let ordered: readonly KnownSecret[] | undefined;
+const exemptNames = new Set<string>();
+let sortedSecretsCache: readonly KnownSecret[] | undefined;
 
 /** Returns every encoding of every registered secret, longest first because one may contain another. */
-function knownSecrets(): readonly KnownSecret[] {
-  ordered ??= [...secrets]
-    .filter(([value]) => !names.has(value.toLowerCase()))
+function getKnownSecrets(): readonly KnownSecret[] {
+  sortedSecretsCache ??= [...secrets]
+    .filter(([value]) => !exemptNames.has(value.toLowerCase()))
     .flatMap(([value, patternFor]) => encodingsOf(value).map((form) => ({ value: form, pattern: patternFor(form) })))
     .sort((a, b) => b.value.length - a.value.length);
-  return ordered;
+  return sortedSecretsCache;
 }
 
 function encodingsOf(value: string): string[] {
@@ -91,20 +94,20 @@ function encodingsOf(value: string): string[] {
  * Returns a factory for the pattern that matches a value, or undefined if redacting the value would do more harm than
  * good.
  */
-function patternOf(value: string): ((form: string) => RegExp) | undefined {
-  const anywhere = (form: string) => new RegExp(escapeRegExp(form), 'g');
+function selectPatternFactory(value: string): ((form: string) => RegExp) | undefined {
+  const anywherePattern = (form: string) => new RegExp(escapeRegExp(form), 'g');
   const wholeWordPattern = (form: string) =>
     new RegExp(`(?<![\\p{L}\\p{N}])${escapeRegExp(form)}(?![\\p{L}\\p{N}])`, 'gu');
-  if (isPlain(value)) {
+  if (isPlainWord(value)) {
     const minLength = /^\d/.test(value) ? 6 : 4;
     return value.length < minLength || commonWords.has(value.toLowerCase()) ? undefined : wholeWordPattern;
   }
   if (value.length < 3) return undefined;
-  return value.length < 6 ? wholeWordPattern : anywhere;
+  return value.length < 6 ? wholeWordPattern : anywherePattern;
 }
 
 /** Returns whether the value consists of only letters or only digits, like ordinary words and numbers. */
-function isPlain(value: string): boolean {
+function isPlainWord(value: string): boolean {
   return /^(?:\p{L}+|\d+)$/u.test(value);
 }
 
@@ -128,7 +131,7 @@ const commonWords = new Set(
 );
 
 /** Patterns that match any key. Text without the hint is skipped for speed, because thousands of rows are redacted. */
-const keyShapes: readonly { hint: string; shape: RegExp; replacement: string }[] = [
+const keyPatterns: readonly { hint: string; shape: RegExp; replacement: string }[] = [
   // PEM blocks and the blocks of a credentials file, even if truncated. Certificates are public and are not matched.
   {
     hint: 'BEGIN',
@@ -144,14 +147,14 @@ const keyShapes: readonly { hint: string; shape: RegExp; replacement: string }[]
 ];
 
 /** Matches one or more comma-separated URLs, up to whitespace or the end of a JSON string. */
-const addresses = /\b((?!https?:|file:)[a-z][a-z0-9+.-]*:\/\/)((?:(?!"(?:[,}\]\s]|$))\S)+)/gi;
+const urlPattern = /\b((?!https?:|file:)[a-z][a-z0-9+.-]*:\/\/)((?:(?!"(?:[,}\]\s]|$))\S)+)/gi;
 
 /** Matches `user:password@` without a scheme, or the user information of an HTTP(S) URL. */
-const bareAddress =
+const bareUserInfoPattern =
   /(?<![\w/%.\u2026-])(?!mailto:)[\w.%+~-]+:(?!\/\/|\\)[^\s"]*@(?=[\w[])|(?<=\bhttps?:\/\/)[^\s/]+@/gi;
 
 /** Matches a secret that is assigned to a named field, such as `"password": "x"` or `token=x`. */
-const namedValue =
+const secretAssignmentPattern =
   /((?:password|passwd|token|user_seed|user_jwt|secret)["']?\s*[:=]\s*)("(?:[^"\\]|\\.)*"|'[^']*'|[^\s,;}]+)/gi;
 
 /** Maximum length of a word that is searched for addresses. The search can take quadratic time. */
@@ -161,8 +164,8 @@ function redactAddresses(word: string): string {
   const last = word.lastIndexOf('@');
   if (last < 0) return word;
   if (word.length > maxSearchedLength) return `…${word.slice(last)}`;
-  const clean = word.replace(addresses, (_, scheme: string, rest: string) => scheme + redactUserInfo(rest));
-  return clean.replace(bareAddress, '…@');
+  const clean = word.replace(urlPattern, (_, scheme: string, rest: string) => scheme + redactUserInfo(rest));
+  return clean.replace(bareUserInfoPattern, '…@');
 }
 
 /**

@@ -7,7 +7,7 @@ import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import type { ThreadRole } from './transfer/threads/startThread';
 
 /** Loaders for the thread roles. Each imports only its own code, which saves about 30 ms and 5 MB per thread. */
-const roles: Record<ThreadRole, () => Promise<(port: MessagePort, workerFile: string) => void>> = {
+const roleLoaders: Record<ThreadRole, () => Promise<(port: MessagePort, workerFile: string) => void>> = {
   transfer: async () => (await import('./transfer/serveTransfers.js')).serveTransfers,
   spool: async () => (await import('./transfer/backup/spoolArchive.js')).serveSpool,
   flush: async () => (await import('./transfer/backup/flushThread.js')).serveFlushes,
@@ -17,4 +17,4 @@ const roles: Record<ThreadRole, () => Promise<(port: MessagePort, workerFile: st
 const port = parentPort;
 if (port === null) throw new Error('worker.js must run as a worker thread of the extension');
 
-void roles[workerData as ThreadRole]().then((serve) => serve(port, __filename));
+void roleLoaders[workerData as ThreadRole]().then((serve) => serve(port, __filename));

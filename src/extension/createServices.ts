@@ -97,14 +97,14 @@ export function createServices(context: ExtensionContext): Services {
 
   const recoveries = new Recoveries(settingsOf, backupSets, settings, failedRestores);
   const runbooks = new Runbooks(recoveries, requests);
-  const recoveryLive = new LiveUpdates(contexts, connections, settings, log);
-  const followedRecovery = new FollowedRecovery(recoveries, contexts, recoveryLive);
+  const recoveryLiveUpdates = new LiveUpdates(contexts, connections, settings, log);
+  const followedRecovery = new FollowedRecovery(recoveries, contexts, recoveryLiveUpdates);
   const restoreCleanUps = new RestoreCleanUps(runner, requests, settingsOf, failedRestores, settings);
   const peers = new Peers(runner, requests, settingsOf, recoveries, settings);
   const extractions = new Extractions(settings, runner, workerFile);
   const setKeeper = new SetKeeper(backupSets, runner, workerFile);
 
-  const pages = new ResultPages((name, stream) => access.readRestored(name, stream));
+  const pages = new ResultPages((name, stream) => access.readRestoredStream(name, stream));
   const messageReading = new MessageReading(access, runner, workerFile);
   const messages = new MessagePages((of, query, token) => messageReading.read(of, query, token));
   const plans = new PlanPages();
@@ -133,7 +133,7 @@ export function createServices(context: ExtensionContext): Services {
   const schedules = new Schedules({ contexts, transfers, runner, workerFile, notifier, log }, requests, scheduleFolder);
 
   context.subscriptions.push(liveDocuments, log, requests, runner, contexts, connections, pages, plans, drafts, live);
-  context.subscriptions.push(followedRecovery, recoveryLive, messages, messageReading, schedules, operations);
+  context.subscriptions.push(followedRecovery, recoveryLiveUpdates, messages, messageReading, schedules, operations);
   context.subscriptions.push(recoveries, runbooks, guard, fileContexts, drift, lastBackups, openedFolders, backupSets);
   return {
     ...{

@@ -1,9 +1,9 @@
 import { setTimeout as othersTurn } from 'node:timers/promises';
 import type { ExtensionContext } from 'vscode';
 import type { JetStreamBackupApi } from './api';
-import type { Wired } from './wire';
+import type { RunningExtension } from './wire';
 
-let wired: Wired | undefined;
+let runningExtension: RunningExtension | undefined;
 
 /**
  * Loads the engine, loads the rest of the extension, and wires the services. Each step takes about a third of the
@@ -14,11 +14,11 @@ export async function activate(context: ExtensionContext): Promise<JetStreamBack
   await othersTurn();
   const { wire } = await import('./wire.js');
   await othersTurn();
-  wired = wire(context);
-  return wired.api;
+  runningExtension = wire(context);
+  return runningExtension.api;
 }
 
 /** Shuts the extension down. VS Code waits up to 5 s for this when a window closes or reloads. */
 export async function deactivate(): Promise<void> {
-  await wired?.end();
+  await runningExtension?.shutDown();
 }

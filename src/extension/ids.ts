@@ -66,9 +66,9 @@ export type BackupRowCommandName =
  * delete data that the caller names, and `local` does not use the server. Commands that write are blocked for read-only
  * contexts and require the name of a protected context as confirmation.
  */
-export type Effect = 'reads' | 'writes' | 'destroys' | 'local';
+export type CommandEffect = 'reads' | 'writes' | 'destroys' | 'local';
 
-export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | OperationCommandName, Effect>> = {
+export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | OperationCommandName, CommandEffect>> = {
   acceptReset: 'reads',
   addContext: 'local',
   allowProgram: 'reads',

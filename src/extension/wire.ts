@@ -21,20 +21,24 @@ import { createRecoveryView } from './views/recovery/recoveryView';
 import { createContextsView } from './views/contexts/contextsView';
 
 /** The running extension. */
-export interface Wired {
+export interface RunningExtension {
   api: JetStreamBackupApi;
   /** Cancels all running operations and saves the drafts. */
-  end: () => Promise<unknown>;
+  shutDown: () => Promise<unknown>;
 }
 
 /** Creates and registers all services, commands and views, and adds them to the extension context's subscriptions. */
-export function wire(context: ExtensionContext): Wired {
+export function wire(context: ExtensionContext): RunningExtension {
   const services = createServices(context);
   const { table, rows } = createCommands(services);
-  const verbs = createApi(table, services.log);
+  const api = createApi(table, services.log);
   const operations = new OperationPrompts(services);
   context.subscriptions.push(
-    registerCommands(table, { ...rows, resolveOperation: (selection) => operations.choose(selection) }, services),
+    registerCommands(
+      table,
+      { ...rows, resolveOperation: (selection) => operations.chooseAndResolve(selection) },
+      services,
+    ),
     operations.announce(),
 
     createContextsView(services.contexts, services, services.requests),
@@ -50,8 +54,11 @@ export function wire(context: ExtensionContext): Wired {
     registerResultPages(services.pages),
     registerMessagePages(services.messages),
     registerRunbookPages(services.runbooks),
-    registerTools(verbs, services),
-    registerTasks(verbs, services),
+    registerTools(api, services),
+    registerTasks(api, services),
   );
-  return { api: verbs, end: () => Promise.all([services.runner.cancelAllAndWait(), services.drafts.kept()]) };
+  return {
+    api,
+    shutDown: () => Promise.all([services.runner.cancelAllAndWait(), services.drafts.waitUntilPersisted()]),
+  };
 }

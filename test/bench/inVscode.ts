@@ -10,11 +10,11 @@ import { Disposables } from '../../src/extension/services/disposables';
 import { createRowView } from '../../src/extension/views/rowTree';
 import { eventually } from '../support/eventually';
 import { deleteStream } from '../support/streams/sampleStreams';
-import { backupsTree } from '../support/vscode/backupsTree';
+import { createTestBackupsTree } from '../support/vscode/backupsTree';
 import { createContextsTree } from '../support/vscode/contextsTree';
 import { writeContext } from '../support/vscode/hostContext';
-import { printMarked } from '../support/vscode/printMarked';
-import { Steps, waitUntilIdle } from './steps';
+import { printTestOutput } from '../support/vscode/printTestOutput';
+import { MeasurementRecorder, waitUntilIdle } from './measurementRecorder';
 
 const setsInFolder = 1000;
 
@@ -29,9 +29,9 @@ export async function run(): Promise<void> {
     JETSTREAM_BENCH_OTHER: other = '',
     JETSTREAM_BENCH_RESULT: file = '',
   } = process.env;
-  const steps = new Steps(file);
+  const steps = new MeasurementRecorder(file);
   const folder = mkdtempSync(join(tmpdir(), 'bench-'));
-  const owned = new Disposables();
+  const disposables = new Disposables();
   try {
     writeContext('bench', { url });
     writeContext('other', { url: other });
@@ -43,20 +43,20 @@ export async function run(): Promise<void> {
     await steps.measure('activation', () => extension.activate());
     await measureBigStream(steps, other, join(folder, 'big'));
     await measureManySets(steps, folder);
-    const drift = await measureAccountListing(steps, owned);
+    const drift = await measureAccountListing(steps, disposables);
     await measureAccountCopy(steps, drift, join(folder, 'account'));
     await measureLargeSet(steps, join(folder, 'account'));
-    await measurePlainRows(steps, owned);
+    await measureBaselineTree(steps, disposables);
   } catch (error) {
-    printMarked(error);
+    printTestOutput(error);
     throw error;
   } finally {
-    owned.dispose();
+    disposables.dispose();
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-async function measureBigStream(steps: Steps, url: string, directory: string): Promise<void> {
+async function measureBigStream(steps: MeasurementRecorder, url: string, directory: string): Promise<void> {
   const { directory: source, streams } = await steps.measure('big stream: backup', () => backUp('other', directory));
   const verify = () => commands.executeCommand<VerifyResult>('jetstream.verifyBackup', { source });
   assert.ok((await steps.measure('big stream: verify', verify)).whole);
@@ -66,30 +66,30 @@ async function measureBigStream(steps: Steps, url: string, directory: string): P
   await deleteStream(url, name);
 }
 
-async function measureManySets(steps: Steps, folder: string): Promise<void> {
+async function measureManySets(steps: MeasurementRecorder, folder: string): Promise<void> {
   const options = { context: 'bench', streams: ['STREAM_0'], directory: join(folder, 'one') };
   const { directory: set = '' } = await commands.executeCommand<BackupResult>('jetstream.backupStream', options);
-  const many = join(folder, 'many');
+  const manySetsFolder = join(folder, 'many');
   for (let id = 0; id < setsInFolder; id += 1) {
-    cpSync(set, join(many, 'bench', `set-${id}`), { recursive: true, preserveTimestamps: true });
+    cpSync(set, join(manySetsFolder, 'bench', `set-${id}`), { recursive: true, preserveTimestamps: true });
   }
-  const owned = new Disposables();
-  const { sets, tree } = await backupsTree(owned, many);
+  const disposables = new Disposables();
+  const { sets, tree } = await createTestBackupsTree(disposables, manySetsFolder);
   await steps.measure(`folder of ${setsInFolder} backups`, async () => {
-    const rows = await tree.getChildren((await tree.getChildren()).find((row) => row.path === many));
+    const rows = await tree.getChildren((await tree.getChildren()).find((row) => row.path === manySetsFolder));
     assert.equal((await Promise.all(rows.map((row) => tree.getTreeItem(row)))).length, setsInFolder);
   });
-  assert.ok((await sets.list(many)).every(({ condition }) => condition.state !== 'damaged'));
-  owned.dispose();
+  assert.ok((await sets.list(manySetsFolder)).every(({ condition }) => condition.state !== 'damaged'));
+  disposables.dispose();
 }
 
 /**
  * Measures opening and refreshing a large backup set. Every change on disk refreshes the view, including all expanded
  * rows.
  */
-async function measureLargeSet(steps: Steps, folder: string): Promise<void> {
-  const owned = new Disposables();
-  const { sets, tree } = await backupsTree(owned, folder);
+async function measureLargeSet(steps: MeasurementRecorder, folder: string): Promise<void> {
+  const disposables = new Disposables();
+  const { sets, tree } = await createTestBackupsTree(disposables, folder);
   const [set] = await tree.getChildren((await tree.getChildren()).find((row) => row.path === folder));
   assert.ok(set);
   await waitUntilIdle();
@@ -98,16 +98,16 @@ async function measureLargeSet(steps: Steps, folder: string): Promise<void> {
     sets.refresh();
     return tree.reload();
   });
-  owned.dispose();
+  disposables.dispose();
 }
 
 /**
  * Measures listing the account in a real tree view, which stays open. The benchmark needs its own rows to detect when
  * VS Code has received them.
  */
-async function measureAccountListing(steps: Steps, owned: Disposables): Promise<Drift> {
-  const { tree, drift } = createContextsTree(owned);
-  const view = owned.add(createRowView(viewIds.contexts, tree));
+async function measureAccountListing(steps: MeasurementRecorder, disposables: Disposables): Promise<Drift> {
+  const { tree, drift } = createContextsTree(disposables);
+  const view = disposables.add(createRowView(viewIds.contexts, tree));
   const context = (await tree.getChildren()).find((row) => row.context === 'bench');
   assert.ok(context);
   // Preload the client library. Test code loads it as many files, whereas the bundle has only one.
@@ -115,7 +115,7 @@ async function measureAccountListing(steps: Steps, owned: Disposables): Promise<
   await view.reveal(context);
   await waitUntilIdle();
   await steps.measure('account: first rows', () => view.reveal(context, { expand: true }));
-  context.forget();
+  context.clearChildren();
   await steps.measure('account: all rows, again', async () => {
     tree.redraw(context);
     await view.reveal((await tree.getChildren(context)).at(-1) ?? context);
@@ -123,23 +123,23 @@ async function measureAccountListing(steps: Steps, owned: Disposables): Promise<
   return drift;
 }
 
-async function measureAccountCopy(steps: Steps, drift: Drift, directory: string): Promise<void> {
+async function measureAccountCopy(steps: MeasurementRecorder, drift: Drift, directory: string): Promise<void> {
   const { directory: source = '' } = await steps.measure('account: backup', () => backUp('bench', directory));
   const compare = () => commands.executeCommand('jetstream.compareWithLive', { context: 'bench', source });
   await steps.measure('account: comparison', compare);
   const files = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups', 'bench', 'config');
-  drift.show(false);
+  drift.setVisible(false);
   cpSync(join(source, 'config'), files, { recursive: true });
   await waitUntilIdle();
   await steps.measure('account: drift', () => {
-    drift.show(true);
+    drift.setVisible(true);
     return eventually(() => assert.ok(drift.reportOf('bench')));
   });
   await steps.measure('account: restore', () => restore(source));
 }
 
 /** Measures VS Code's own overhead for a tree with many rows. */
-async function measurePlainRows(steps: Steps, owned: Disposables): Promise<void> {
+async function measureBaselineTree(steps: MeasurementRecorder, disposables: Disposables): Promise<void> {
   const names = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}`);
   const treeDataProvider = {
     getChildren: () => names,
@@ -147,7 +147,7 @@ async function measurePlainRows(steps: Steps, owned: Disposables): Promise<void>
     getParent: () => undefined,
   };
   await steps.measure('10000 bare labels', () =>
-    owned.add(window.createTreeView(viewIds.recovery, { treeDataProvider })).reveal('STREAM_0'),
+    disposables.add(window.createTreeView(viewIds.recovery, { treeDataProvider })).reveal('STREAM_0'),
   );
 }
 

@@ -37,22 +37,22 @@ describe('backup and restore in the workbench', () => {
     await vscode.runCommand('JetStream: Back Up Account…');
     await vscode.pickQuickPick('local');
     await vscode.pickQuickPick('Configuration and data');
-    await vscode.notification(/Backed up and verified 3 streams/);
+    await vscode.waitForNotification(/Backed up and verified 3 streams/);
     await vscode.screenshotInBothThemes('backup-done');
 
     await deleteStream(url, 'ORDERS');
     await beginRestore('ORDERS');
     await vscode.quickPickRow('other').waitFor();
     // The Back button keeps the selection of the previous step.
-    await vscode.clickInTitle('Back');
+    await vscode.clickQuickInputButton('Back');
     await vscode.quickPickRow('ORDERS').waitFor();
     await vscode.quickInput.getByText('1 Selected').waitFor();
     await vscode.pickMany([]);
     await vscode.pickQuickPick('local');
-    await vscode.dialog(/Restore ORDERS into local\?/);
+    await vscode.waitForDialog(/Restore ORDERS into local\?/);
     await vscode.screenshot('restore-plan');
     await vscode.answerDialog('Restore');
-    await vscode.notification(/The restored state was read back and matches the backup/);
+    await vscode.waitForNotification(/The restored state was read back and matches the backup/);
     await eventually(async () => assert.match(await vscode.editorText(), /Information for Stream ORDERS/));
     // Taking the focus would close an open palette and capture keys that are meant for a terminal.
     assert.equal(await vscode.page.locator('.monaco-editor.focused').count(), 0, 'the result editor took the focus');
@@ -63,12 +63,12 @@ describe('backup and restore in the workbench', () => {
     await beginRestore('EVENTS');
     await vscode.pickQuickPick('local');
     await vscode.pickQuickPick('Replace it…');
-    await vscode.dialog(/including 1 message that is newer than the backup/);
+    await vscode.waitForDialog(/including 1 message that is newer than the backup/);
     await vscode.screenshot('replace-plan');
     await vscode.answerDialog('Delete and Replace');
-    await vscode.inputPrompt(/EVENTS will be deleted and replaced\. Type its name to confirm/);
+    await vscode.waitForInputPrompt(/EVENTS will be deleted and replaced\. Type its name to confirm/);
     await vscode.typeInput('EVENTS');
-    await vscode.notification(/The original stream EVENTS was backed up to jetstream-backups\//);
+    await vscode.waitForNotification(/The original stream EVENTS was backed up to jetstream-backups\//);
     await vscode.screenshot('replace-done');
     assert.deepEqual(await readStream(url, 'EVENTS'), events);
   });
@@ -96,9 +96,9 @@ describe('backup and restore in the workbench', () => {
     await statusBarItem('BIG').waitFor();
     await vscode.screenshot('backup-running-status-bar');
     await statusBarItem('OTHER').click();
-    await vscode.notification(/Nothing was saved\. OTHER was canceled/);
+    await vscode.waitForNotification(/Nothing was saved\. OTHER was canceled/);
     await statusBarItem('BIG').click();
-    await vscode.notification(/Nothing was saved\. BIG was canceled/);
+    await vscode.waitForNotification(/Nothing was saved\. BIG was canceled/);
     assert.deepEqual(readdirSync(backupFolder), ['local']);
 
     await beginBackup('BIG');
@@ -111,11 +111,11 @@ describe('backup and restore in the workbench', () => {
     await eventually(() => assert.deepEqual(readdirSync(backupFolder), ['local']));
 
     await beginBackup('BIG');
-    const progress = await vscode.notification(/MiB of/);
+    const progress = await vscode.waitForNotification(/MiB of/);
     await vscode.screenshot('backup-running');
     await progress.hover();
     await progress.getByRole('button', { name: 'Cancel' }).click();
-    await vscode.notification(/Nothing was saved\. BIG was canceled/);
+    await vscode.waitForNotification(/Nothing was saved\. BIG was canceled/);
     await vscode.screenshot('backup-canceled');
     assert.deepEqual(readdirSync(backupFolder), ['local']);
   });

@@ -11,13 +11,13 @@ import {
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
-import { natsCliOk, oldNatsBackup } from '../support/servers/natsCli';
+import { runNatsCliOrThrow, backUpWithOldNatsCli } from '../support/servers/natsCli';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
-import { newSet } from '../unit/backupSet/sampleSet';
+import { startSampleSet } from '../unit/backupSet/sampleSet';
 
 const dataMenu = ['Verify Backup…', 'Restore Streams…', 'Export as .tgz…', 'Extract to Server Data Directory…'];
 const configurationMenu = ['Compare with Server', 'Restore Configuration…', 'Compare Backup Configurations…'];
@@ -58,12 +58,12 @@ describe('the Backups view in the workbench @full', () => {
   it('offers the actions that apply to each kind of backup, in the view and in the Explorer', async () => {
     const url = await startSampleServer();
     const set = await createBackup(url, 'local', backups());
-    await oldNatsBackup(url, backups('old'));
-    const writing = await newSet(backups(), ['A']);
+    await backUpWithOldNatsCli(url, backups('old'));
+    const writing = await startSampleSet(backups(), ['A']);
     const account = temp('elsewhere', 'account');
-    await natsCliOk(['--server', url, 'account', 'backup', account, '--force']);
+    await runNatsCliOrThrow(['--server', url, 'account', 'backup', account, '--force']);
     const vscode = await openBackupsView();
-    const menuOf = (row: RegExp) => vscode.menuEntries('Backups', row);
+    const menuOf = (row: RegExp) => vscode.readMenuEntries('Backups', row);
     const [setRow, oldRow, accountRow] = [/^local.* · 3 streams/, /^old.* · data/, /^account.* · 3 streams/];
 
     assert.deepEqual(await menuOf(setRow), [...backupMenu, ...fileMenu, ...setMenu]);
@@ -90,18 +90,18 @@ describe('the Backups view in the workbench @full', () => {
     await vscode.collapseTreeRow('Backups', setRow);
 
     // The title button ignores the focused row. Its dialog starts in the workspace, not in the backup of the open file.
-    await vscode.titleButton('Backups', 'Open Backup Folder…');
+    await vscode.clickTitleButton('Backups', 'Open Backup Folder…');
     const folderInput = vscode.page.locator('input.input[placeholder="Folder path"]');
     await eventually(async () => assert.equal(await folderInput.inputValue(), `${temp('workspace')}/`));
     await vscode.chooseFolder(account);
     assert.deepEqual(await menuOf(accountRow), [...backupMenu, 'Copy Path', 'Close Backup Folder']);
-    await vscode.contextMenu('Backups', accountRow, 'Copy Path');
-    await eventually(async () => assert.equal(await vscode.clipboard(), account));
-    await vscode.rowButton('Backups', accountRow, 'Close Backup Folder');
+    await vscode.runContextMenuEntry('Backups', accountRow, 'Copy Path');
+    await eventually(async () => assert.equal(await vscode.readClipboard(), account));
+    await vscode.clickRowButton('Backups', accountRow, 'Close Backup Folder');
     await vscode.waitForTreeRowRemoval('Backups', accountRow);
     assert.ok(existsSync(account));
 
-    await vscode.contextMenu('Backups', setRow, 'Reveal in Explorer View');
+    await vscode.runContextMenuEntry('Backups', setRow, 'Reveal in Explorer View');
     const explorerRow = (name: string) =>
       vscode.page.locator('.explorer-folders-view .monaco-list-row').filter({ hasText: name });
     const revealed = explorerRow(basename(set));
@@ -138,19 +138,19 @@ describe('the Backups view in the workbench @full', () => {
       .waitFor();
     await vscode.screenshotInBothThemes('backups-damaged');
 
-    await vscode.rowButton('Backups', /^localabandoned, can be removed$/, 'Remove Abandoned Backup…');
-    await vscode.dialog('Remove this abandoned backup?');
+    await vscode.clickRowButton('Backups', /^localabandoned, can be removed$/, 'Remove Abandoned Backup…');
+    await vscode.waitForDialog('Remove this abandoned backup?');
     await vscode.answerDialog('Remove');
     await vscode.waitForTreeRowRemoval('Backups', /abandoned/);
     assert.ok(!existsSync(abandoned));
 
     await (await vscode.treeRow('Backups', damagedRow)).click();
     await vscode.page.keyboard.press('Delete');
-    await vscode.dialog(/Delete the backup of local taken at 2026-01/);
+    await vscode.waitForDialog(/Delete the backup of local taken at 2026-01/);
     await vscode.screenshot('backups-delete');
     await vscode.answerDialog('Delete');
     // VS Code on a server has no trash.
-    await vscode.inputPrompt(/so the deletion cannot be undone\. Type delete to confirm/);
+    await vscode.waitForInputPrompt(/so the deletion cannot be undone\. Type delete to confirm/);
     await vscode.typeInput('delete');
     await vscode.waitForTreeRowRemoval('Backups', damagedRow);
     assert.ok(!existsSync(damaged));
@@ -158,7 +158,7 @@ describe('the Backups view in the workbench @full', () => {
 
     await (await vscode.treeRow('Backups', keptRow)).click();
     await vscode.page.keyboard.press('F2');
-    await vscode.inputPrompt(/Enter a new name/);
+    await vscode.waitForInputPrompt(/Enter a new name/);
     await vscode.typeInput('before-migration');
     await vscode.treeRow('Backups', /^before-migration.* · 2 of 3 streams/);
   });
@@ -171,10 +171,12 @@ describe('the Backups view in the workbench @full', () => {
     await vscode.openWithoutFolder();
     await vscode.openContainer('JetStream');
 
-    await vscode.contextMenu('Contexts', /^local/, 'Back Up Account…');
+    await vscode.runContextMenuEntry('Contexts', /^local/, 'Back Up Account…');
     await vscode.pickQuickPick('Configuration and data');
     await vscode.chooseFolder(chosen);
-    await vscode.notification(new RegExp(`Backed up and verified 3 streams.* Written to ${join(chosen, 'local')}/`));
+    await vscode.waitForNotification(
+      new RegExp(`Backed up and verified 3 streams.* Written to ${join(chosen, 'local')}/`),
+    );
     const setRow = /^local.* · 3 streams/;
     await vscode.treeRow('Backups', setRow);
     await vscode.clickNotification(/Backed up and verified 3 streams/, 'Open Folder');

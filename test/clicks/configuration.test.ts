@@ -30,7 +30,7 @@ describe('a draft of a stream change @full', () => {
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^local/);
     await vscode.selectTreeRows('Contexts', [/^EVENTS/, /^ORDERS/]);
-    await vscode.contextMenu('Contexts', /^ORDERS/, 'Edit Stream Configuration…');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Edit Stream Configuration…');
     await planLens.waitFor();
     await vscode.screenshotInBothThemes('change-streams');
 
@@ -82,7 +82,7 @@ describe('a draft of a stream change @full', () => {
     // `chooseFolder` needs a subfolder to detect that the dialog has listed the folder.
     mkdirSync(folder('chosen', 'other'), { recursive: true });
     await vscode.chooseFolder(folder('chosen'));
-    await vscode.notification(/Configuration of local: 2 updated/);
+    await vscode.waitForNotification(/Configuration of local: 2 updated/);
     const [saved = ''] = readdirSync(folder('chosen', 'local', 'undo')).filter((name) => !name.startsWith('.'));
     assert.ok(existsSync(folder('chosen', 'local', 'undo', saved, 'stream_ORDERS.json')));
   });

@@ -49,56 +49,56 @@ describe('Contexts view in the workbench', () => {
     await vscode.treeRow('Contexts', /^wrong-usernot connected/);
     await vscode.screenshotInBothThemes('contexts-errors');
     await expectRejections(1);
-    await vscode.rowButton('Contexts', 'Not authorized', 'Retry');
+    await vscode.clickRowButton('Contexts', 'Not authorized', 'Retry');
     await expectRejections(2);
     // The title button refreshes all contexts, regardless of the focused row.
     await (await vscode.treeRow('Contexts', /^damaged/)).click();
-    await vscode.titleButton('Contexts', 'Refresh');
+    await vscode.clickTitleButton('Contexts', 'Refresh');
     await expectRejections(3);
-    await vscode.contextMenu('Contexts', /^wrong-user/, 'Test Connection');
+    await vscode.runContextMenuEntry('Contexts', /^wrong-user/, 'Test Connection');
     await vscode.clickNotification(/the server rejected the user name or password/, 'Edit Context');
-    await vscode.inputPrompt(/Server URLs/);
+    await vscode.waitForInputPrompt(/Server URLs/);
     await vscode.page.keyboard.press('Escape');
 
     await vscode.runCommand('JetStream: Add Context…');
     await vscode.typeInput('shop');
-    await vscode.inputPrompt(/^Context "shop" already exists\.$/);
+    await vscode.waitForInputPrompt(/^Context "shop" already exists\.$/);
     await vscode.typeInput('a/b');
-    await vscode.inputPrompt(/^The name contains a slash/);
+    await vscode.waitForInputPrompt(/^The name contains a slash/);
     await vscode.typeInput('clicked');
-    await vscode.inputPrompt(/Server URLs/);
+    await vscode.waitForInputPrompt(/Server URLs/);
     await vscode.typeInput('http://x');
-    await vscode.inputPrompt(/has a scheme other than nats/);
+    await vscode.waitForInputPrompt(/has a scheme other than nats/);
     await vscode.screenshot('contexts-add-url');
     await vscode.typeInput(server.url);
     await vscode.quickPickRow('Credentials file').waitFor();
     await vscode.pickQuickPick('Credentials file');
-    await vscode.inputPrompt(/^Credentials file \("creds"\)/);
+    await vscode.waitForInputPrompt(/^Credentials file \("creds"\)/);
     await vscode.quickInput.locator('input.input').fill('/typed/so/far');
-    await vscode.clickInTitle('Choose a file');
+    await vscode.clickQuickInputButton('Choose a file');
     await vscode.quickPickRow('..').waitFor();
     await vscode.page.keyboard.press('Escape');
     // The file dialog replaces the form. Closing the dialog must restore the form with its input.
-    await vscode.inputPrompt(/^"creds" in context "clicked" cannot be used/);
+    await vscode.waitForInputPrompt(/^"creds" in context "clicked" cannot be used/);
     assert.equal(await vscode.quickInput.locator('input.input').inputValue(), '/typed/so/far');
     await vscode.screenshotInBothThemes('contexts-add-file');
-    await vscode.clickInTitle('Back');
+    await vscode.clickQuickInputButton('Back');
     await vscode.pickQuickPick('User and password');
-    await vscode.inputPrompt(/^User/);
+    await vscode.waitForInputPrompt(/^User/);
     await vscode.typeInput('shop');
-    await vscode.inputPrompt(/^Password/);
+    await vscode.waitForInputPrompt(/^Password/);
     await vscode.typeInput('shop');
     await vscode.quickPickRow('In the context file').waitFor();
     await vscode.pickQuickPick('In the context file');
     await vscode.quickPickRow('TLS handshake first').waitFor();
-    await vscode.clickInTitle('Test Connection');
-    await vscode.notification(/Context "clicked" works with these settings: nats-server/);
+    await vscode.clickQuickInputButton('Test Connection');
+    await vscode.waitForNotification(/Context "clicked" works with these settings: nats-server/);
     await vscode.screenshotInBothThemes('contexts-add-test');
     await vscode.pickMany(['Description']);
-    await vscode.inputPrompt(/^Description/);
+    await vscode.waitForInputPrompt(/^Description/);
     await vscode.typeInput('By hand');
     await vscode.clickNotification('Context "clicked" was saved.', 'Test Connection');
-    await vscode.notification(/Context "clicked" works: nats-server/);
+    await vscode.waitForNotification(/Context "clicked" works: nats-server/);
 
     const entries = [
       'Back Up Account…',
@@ -114,28 +114,28 @@ describe('Contexts view in the workbench', () => {
       'Remove Context…',
       'Refresh',
     ];
-    assert.deepEqual(await vscode.menuEntries('Contexts', /^clicked/), entries);
+    assert.deepEqual(await vscode.readMenuEntries('Contexts', /^clicked/), entries);
     const damagedEntries = entries.slice(7).filter((entry) => entry !== 'Test Connection');
-    assert.deepEqual(await vscode.menuEntries('Contexts', /^damaged/), damagedEntries);
+    assert.deepEqual(await vscode.readMenuEntries('Contexts', /^damaged/), damagedEntries);
 
-    await vscode.contextMenu('Contexts', /^clicked/, 'Select Context');
+    await vscode.runContextMenuEntry('Contexts', /^clicked/, 'Select Context');
     await vscode.treeRow('Contexts', /^clickedselected/);
     assert.equal(readFileSync(temp('config', 'nats', 'context.txt'), 'utf8'), 'clicked');
 
-    await vscode.contextMenu('Contexts', /^clicked/, 'Edit Context…');
-    await vscode.inputPrompt(/Server URLs/);
+    await vscode.runContextMenuEntry('Contexts', /^clicked/, 'Edit Context…');
+    await vscode.waitForInputPrompt(/Server URLs/);
     await vscode.typeInput(other.url);
     await vscode.pickQuickPick('None');
     await vscode.quickPickRow('Description').waitFor();
     await vscode.page.keyboard.press('Enter');
-    await vscode.inputPrompt(/^Description/);
+    await vscode.waitForInputPrompt(/^Description/);
     await vscode.page.keyboard.press('Enter');
     await vscode.treeRow('Contexts', `clickedselected · ${other.url}`);
     const edited = JSON.parse(readFileSync(temp('config', 'nats', 'context', 'clicked.json'), 'utf8')) as object;
     assert.deepEqual({ ...edited, user: '', password: '', url: other.url, description: 'By hand' }, edited);
 
-    await vscode.contextMenu('Contexts', /^clicked/, 'Remove Context…');
-    await vscode.dialog('Remove context "clicked"?');
+    await vscode.runContextMenuEntry('Contexts', /^clicked/, 'Remove Context…');
+    await vscode.waitForDialog('Remove context "clicked"?');
     await vscode.screenshot('contexts-remove');
     await vscode.answerDialog('Remove');
     await vscode.waitForTreeRowRemoval('Contexts', /^clicked/);
@@ -155,12 +155,12 @@ describe('Contexts view in the workbench', () => {
       [/^DISPATCH/, 'Show Details', 'Information for Consumer DISPATCH of ORDERS'],
       [/^ORDERS1/, 'Show Configuration', 'stream_ORDERS.json'],
     ] as const) {
-      await vscode.contextMenu('Contexts', row, entry);
+      await vscode.runContextMenuEntry('Contexts', row, entry);
       await vscode.page.getByRole('tab', { name: new RegExp(`^${title}`), selected: true }).waitFor();
       await vscode.screenshotInBothThemes(`live-${title.toLowerCase().replaceAll(/[^a-z]+/g, '-')}`);
     }
 
-    await vscode.contextMenu('Contexts', /^ORDERS1/, 'Show Messages');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS1/, 'Show Messages');
     await expectInEditor(/^Messages of Stream ORDERS in shop\s+1200 /);
     await vscode.screenshotInBothThemes('messages');
     await lens('Older').click();
@@ -178,7 +178,7 @@ describe('Contexts view in the workbench', () => {
     await expectInEditor(/Subject filter: orders\.none\s+No messages found/);
     await vscode.runCommand('View: Close All Editors');
 
-    await vscode.contextMenu('Contexts', /^ORDERS1/, 'Show Messages');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS1/, 'Show Messages');
     // The code lenses shift the lines when they appear.
     await lens('Subject: All').waitFor();
     await vscode.page.locator('.editor-instance .view-line').filter({ hasText: /^1199/ }).click();
@@ -187,40 +187,42 @@ describe('Contexts view in the workbench', () => {
     await vscode.screenshot('delete-message-choice');
     await vscode.pickQuickPick('1199');
     await vscode.pickQuickPick('Back up first, then delete');
-    await vscode.inputPrompt(/This deletes message 1199 from ORDERS in shop\./);
+    await vscode.waitForInputPrompt(/This deletes message 1199 from ORDERS in shop\./);
     await vscode.typeInput('ORDERS');
-    await vscode.notification(/Deleted message 1199 from ORDERS\./);
+    await vscode.waitForNotification(/Deleted message 1199 from ORDERS\./);
     await expectInEditor(/^(?![^]*\b1199 )[^]*1198 /);
     await vscode.runCommand('JetStream: Show Messages');
     await vscode.pickQuickPick('In a backup');
     await vscode.pickNewestBackup();
     await expectInEditor(/ORDERS in the backup [^]*1199 /);
     await eventually(async () => {
-      const offered = (await vscode.commandsMatching('JetStream: Delete')).join();
+      const offered = (await vscode.findMatchingCommands('JetStream: Delete')).join();
       assert.match(offered, /Delete Stream/);
       assert.doesNotMatch(offered, /Delete Message/);
     });
 
-    await vscode.contextMenu('Contexts', /^DISPATCH/, 'Delete Consumer…');
+    await vscode.runContextMenuEntry('Contexts', /^DISPATCH/, 'Delete Consumer…');
     await vscode.pickQuickPick('Delete without a backup');
-    await vscode.inputPrompt(/This deletes consumer DISPATCH of ORDERS in shop\./);
+    await vscode.waitForInputPrompt(/This deletes consumer DISPATCH of ORDERS in shop\./);
     await vscode.screenshot('delete-consumer-question');
     await vscode.typeInput('DISPATCH');
     await vscode.waitForTreeRowRemoval('Contexts', /^DISPATCH/);
 
-    await vscode.contextMenu('Contexts', /^ORDERS1/, 'Purge Stream…');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS1/, 'Purge Stream…');
     await vscode.pickQuickPick('Back up first, then delete');
-    await vscode.inputPrompt(/This deletes all messages from ORDERS in shop\. Type ORDERS to confirm/);
+    await vscode.waitForInputPrompt(/This deletes all messages from ORDERS in shop\. Type ORDERS to confirm/);
     await vscode.screenshot('delete-messages-question');
     await vscode.typeInput('ORDERS');
-    await vscode.notification(/Deleted 1,199 messages from ORDERS\. The original data was backed up to /);
+    await vscode.waitForNotification(/Deleted 1,199 messages from ORDERS\. The original data was backed up to /);
     await vscode.screenshotInBothThemes('delete-messages');
     await vscode.treeRow('Contexts', /^ORDERS0 messages/);
-    await vscode.contextMenu('Contexts', /^ORDERS0/, 'Delete Stream…');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS0/, 'Delete Stream…');
     await vscode.pickQuickPick('Delete without a backup');
-    await vscode.inputPrompt(/This deletes stream ORDERS in shop.* No backup will be taken\. Type ORDERS to confirm/);
+    await vscode.waitForInputPrompt(
+      /This deletes stream ORDERS in shop.* No backup will be taken\. Type ORDERS to confirm/,
+    );
     await vscode.typeInput('ORDERS');
-    await vscode.notification(/Deleted stream ORDERS\./);
+    await vscode.waitForNotification(/Deleted stream ORDERS\./);
     await vscode.waitForTreeRowRemoval('Contexts', /^ORDERS0/);
   });
 

@@ -38,9 +38,9 @@ describe('configuration drift @full', () => {
 
   async function backUpConfiguration(): Promise<void> {
     await vscode.runCommand('JetStream: Back Up Configuration…');
-    await vscode.notification(/Configuration of local: 5 files written/);
+    await vscode.waitForNotification(/Configuration of local: 5 files written/);
     await vscode.treeRow('Backups', /^localconfiguration of 3 streams, 2 consumers/);
-    const menu = await vscode.menuEntries('Backups', /^localconfiguration/);
+    const menu = await vscode.readMenuEntries('Backups', /^localconfiguration/);
     for (const entry of ['Compare with Server', 'Restore Configuration…', 'Reveal in Explorer View', 'Copy Path']) {
       assert.ok(menu.includes(entry), `"${entry}" is not among: ${menu.join(', ')}`);
     }
@@ -75,7 +75,7 @@ describe('configuration drift @full', () => {
       const badges = await Promise.all(rows.map((row) => vscode.rowBadge('Contexts', row)));
       assert.deepEqual(badges, ['M', 'U', 'D', 'D', 'U', '', '']);
     });
-    const tooltip = await vscode.rowTooltip('Contexts', /^ORDERS500/, 'drift-tooltip');
+    const tooltip = await vscode.readRowTooltip('Contexts', /^ORDERS500/, 'drift-tooltip');
     assert.match(tooltip, /Differs from stream_ORDERS\.json in 1 field/);
     assert.match(tooltip, /max_msgs: 9007199254740993 → -1\n/);
     const activity = vscode.page.locator('.activitybar').getByRole('tab', { name: 'JetStream' });
@@ -84,12 +84,12 @@ describe('configuration drift @full', () => {
   }
 
   async function createMissingStream(): Promise<void> {
-    assert.deepEqual(await vscode.menuEntries('Contexts', /^RETURNSnot/), [
+    assert.deepEqual(await vscode.readMenuEntries('Contexts', /^RETURNSnot/), [
       'Restore Configuration…',
       'Reveal in Explorer View',
       'Copy Path',
     ]);
-    await vscode.rowButton('Contexts', /^RETURNSnot/, 'Restore Configuration…');
+    await vscode.clickRowButton('Contexts', /^RETURNSnot/, 'Restore Configuration…');
     await eventually(async () => assert.match(await vscode.editorText(), /stream RETURNS/));
     await vscode.page.locator('.codelens-decoration a').filter({ hasText: 'Apply (1)' }).click();
     await vscode.treeRow('Contexts', /^Configuration files1 differs · 2 without a file · 1 not on the server/);
@@ -102,7 +102,7 @@ describe('configuration drift @full', () => {
     await waitForDiff();
     // The notification offers "Show Source Control" only after VS Code has opened the repository.
     await vscode.page.locator('.statusbar-item[id^="status.scm"]').first().waitFor();
-    await vscode.contextMenu('Contexts', /^ORDERSmax_msgs/, 'Back Up Configuration…');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERSmax_msgs/, 'Back Up Configuration…');
     await vscode.treeRow('Contexts', /^Configuration files1 without a file · 1 not on the server/);
     await vscode.clickNotification(/2 files written/, 'Show Source Control');
     await vscode.page.locator('.scm-view .monaco-list-row').filter({ hasText: 'stream_ORDERS.json' }).first().waitFor();

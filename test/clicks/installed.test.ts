@@ -29,7 +29,7 @@ describe('a new installation @full', () => {
     // A command that needs a context offers to add the first one.
     await vscode.runCommand('JetStream: Back Up Account…');
     await vscode.clickNotification('There are no contexts yet', 'Add Context');
-    await vscode.inputPrompt(/^Context name/);
+    await vscode.waitForInputPrompt(/^Context name/);
     await vscode.page.keyboard.press('Escape');
 
     const { page } = vscode;
@@ -55,15 +55,15 @@ describe('a new installation @full', () => {
     await vscode.view('Contexts').getByText('Open the walkthrough').click();
 
     await startStep('Add a context');
-    await vscode.inputPrompt(/^Context name/);
+    await vscode.waitForInputPrompt(/^Context name/);
     await vscode.typeInput('shop');
-    await vscode.inputPrompt(/^Server URLs/);
+    await vscode.waitForInputPrompt(/^Server URLs/);
     await vscode.typeInput(server.url);
     await vscode.pickQuickPick('None');
     await vscode.quickPickRow('Inbox prefix').waitFor();
     await expectCompletedSteps(0);
     await vscode.pickMany([]);
-    await vscode.notification('Context "shop" was saved');
+    await vscode.waitForNotification('Context "shop" was saved');
 
     await startStep('Back up the account');
     await vscode.quickPickRow('Configuration and data').waitFor();

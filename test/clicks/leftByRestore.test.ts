@@ -24,31 +24,31 @@ describe('Leftovers of failed restores in the workbench', () => {
     await vscode.widenSideBar(640);
 
     await waitForLeaderWithMissingPeer(restoring, 'EMPTY');
-    await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.treeRow('Recovery', /^shoppossibly left by a failed restore: 3 · healthy: 1/);
     await vscode.screenshotInBothThemes('left-by-restore-recovery');
 
     await vscode.runCommand('JetStream: Clean Up Failed Restore…');
     await vscode.pickMany(['EMPTY', 'NAME']);
-    await vscode.inputPrompt(/^EMPTY is empty, and n\d never received its replica\. Type its name to delete it/);
+    await vscode.waitForInputPrompt(/^EMPTY is empty, and n\d never received its replica\. Type its name to delete it/);
     await vscode.screenshot('left-by-restore-clean-up');
     await vscode.typeInput('EMPTY');
-    await vscode.inputPrompt(/^The name NAME is in use/);
+    await vscode.waitForInputPrompt(/^The name NAME is in use/);
     await vscode.typeInput('NAME');
-    await vscode.notification(
+    await vscode.waitForNotification(
       /Deleted the leftovers of a failed restore of EMPTY.*restore of NAME\. The name is available again/,
     );
     await vscode.treeRow('Recovery', /^shoppossibly left by a failed restore: 1 · healthy: 1/);
 
-    await vscode.rowButton('Recovery', /^SAVED/, 'Restore Streams…');
+    await vscode.clickRowButton('Recovery', /^SAVED/, 'Restore Streams…');
     await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
-    await vscode.dialog(/Restore SAVED into shop\?.*No backup will be taken/);
+    await vscode.waitForDialog(/Restore SAVED into shop\?.*No backup will be taken/);
     await vscode.screenshot('left-by-restore-restore');
     await vscode.answerDialog('Delete and Replace');
-    await vscode.dialog(/shop does not report SAVED as lost/);
+    await vscode.waitForDialog(/shop does not report SAVED as lost/);
     await vscode.answerDialog('Delete Without Backup');
     await vscode.typeInput('SAVED');
-    await vscode.notification(/Restored SAVED into shop: 60 messages/);
+    await vscode.waitForNotification(/Restored SAVED into shop: 60 messages/);
     assert.deepEqual(await withClient(cluster.url, (_, jsm) => jsm.streams.names().next()), ['ORDERS', 'SAVED']);
   });
 });

@@ -52,14 +52,14 @@ describe('protected and read-only contexts @full', () => {
       () => vscode.quickPickRow('Save the archive').isVisible(),
     );
     await vscode.pickQuickPick('Save the archive');
-    await vscode.dialog(/Allow this task to connect to archive\?/);
+    await vscode.waitForDialog(/Allow this task to connect to archive\?/);
     await vscode.screenshot('task-asks');
     await vscode.answerDialog('Cancel');
     await vscode.page.locator('.xterm-rows', { hasText: /not allowed to connect to archive/ }).waitFor();
 
-    await vscode.contextMenu('Contexts', /^archive/, 'Schedule Backups…');
+    await vscode.runContextMenuEntry('Contexts', /^archive/, 'Schedule Backups…');
     await vscode.pickQuickPick('Every 6 hours');
-    await vscode.inputPrompt(/^Local time/);
+    await vscode.waitForInputPrompt(/^Local time/);
     await vscode.page.keyboard.press('Enter');
     await vscode.pickQuickPick('Configuration and data');
     await vscode.pickQuickPick('Keep all backups');

@@ -23,7 +23,7 @@ describe('Recovery view in the workbench', () => {
   });
 
   /** Creates a stream with one message on n3. It has no placement afterwards, so it can be restored on any server. */
-  const createOnN3 = (name: string) =>
+  const createStreamOnN3 = (name: string) =>
     withClient(cluster.url, async (nc, jsm) => {
       const placement = { cluster: cluster.name, tags: ['n3'] };
       const { config } = await jsm.streams.add({ name, subjects: [name], placement });
@@ -47,8 +47,8 @@ describe('Recovery view in the workbench', () => {
     await withClient(cluster.url, (_, jsm) =>
       jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 }),
     );
-    await createOnN3('SAVED');
-    await createOnN3('UNSAVED');
+    await createStreamOnN3('SAVED');
+    await createStreamOnN3('UNSAVED');
     const sets = temp('workspace', 'jetstream-backups');
     await runBackup(backupRequest(plainSettings(cluster.url, 'shop'), sets, { streams: ['SAVED'] }));
     const vscode = await openWorkbench({ 'jetstream.backupReminderDays': 7 });
@@ -59,10 +59,10 @@ describe('Recovery view in the workbench', () => {
     await vscode.screenshotInBothThemes('reminder');
     await vscode.collapseTreeRow('Contexts', /^shop/);
 
-    await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.treeRow('Recovery', /^UNSAVEDhealthy/);
     await vscode.screenshotInBothThemes('recovery-healthy');
-    await vscode.contextMenu('Recovery', /^shop/, 'Sort Streams By…');
+    await vscode.runContextMenuEntry('Recovery', /^shop/, 'Sort Streams By…');
     await vscode.pickQuickPick('Age of the last verified backup');
     await eventually(async () => {
       // SAVED is the only stream with a backup.
@@ -71,7 +71,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.runCommand('JetStream Recovery: Sort Streams By…');
     await vscode.pickQuickPick('Severity');
 
-    await vscode.rowButton('Recovery', /^shop/, 'Simulate Server Loss…');
+    await vscode.clickRowButton('Recovery', /^shop/, 'Simulate Server Loss…');
     await vscode.pickMany(['n3']);
     await vscode.treeRow('Recovery', /^UNSAVEDunrecoverable/);
     await vscode.treeRow('Recovery', /^SAVEDrestore from backup/);
@@ -88,7 +88,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.treeRow('Recovery', /^shopunrecoverable: 1 · restore from backup: 1 · waiting for peer removal: 1/);
     await vscode.screenshotInBothThemes('recovery-lost');
 
-    await vscode.rowButton('Recovery', /^shop/, 'Open Runbook');
+    await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
     const expectInRunbook = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
     await expectInRunbook(/Start n3 if its disk is intact/);
     const lens = (text: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: text }).first();
@@ -96,30 +96,30 @@ describe('Recovery view in the workbench', () => {
     await vscode.screenshotInBothThemes('runbook-lost');
     await lens('Back Up ORDERS').click();
 
-    await vscode.rowButton('Recovery', /^SAVED/, 'Restore Streams…');
+    await vscode.clickRowButton('Recovery', /^SAVED/, 'Restore Streams…');
     await vscode.quickPickRow('Delete the lost stream and restore from backup…').waitFor();
     await vscode.screenshotInBothThemes('recovery-give-up');
     await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
-    await vscode.dialog(/Restore SAVED into shop\?.*No backup will be taken/);
+    await vscode.waitForDialog(/Restore SAVED into shop\?.*No backup will be taken/);
     await vscode.screenshot('recovery-restore');
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('SAVED');
-    await vscode.notification(/Restored SAVED into shop: 1 message.*for which no server replied, was deleted/);
-    await vscode.rowButton('Recovery', /^shop/, 'Open Runbook');
+    await vscode.waitForNotification(/Restored SAVED into shop: 1 message.*for which no server replied, was deleted/);
+    await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
     await expectInRunbook(/✓ \d\. ORDERS has a verified backup/);
     await expectInRunbook(/✓ \d\. SAVED is available again/);
     await vscode.treeRow('Recovery', /^shopunrecoverable: 1 · waiting for peer removal: 1.* · healthy: 1/);
     await lens('Restore SAVED').waitFor({ state: 'detached' });
     await vscode.screenshotInBothThemes('runbook-restored');
 
-    await vscode.rowButton('Recovery', /^shop/, 'Open Recovery Report…');
+    await vscode.clickRowButton('Recovery', /^shop/, 'Open Recovery Report…');
     await vscode.pickQuickPick('Markdown');
     await eventually(async () => assert.match(await vscode.editorText(), /# Recovery report for shop/));
     await vscode.screenshot('recovery-report');
   });
 
   it('promotes the mirror of a lost stream step by step @full', async () => {
-    await createOnN3('COPIED');
+    await createStreamOnN3('COPIED');
     await withClient(cluster.url, async (_, jsm) => {
       const placement = { cluster: cluster.name, tags: ['n1'] };
       await jsm.streams.add({ name: 'COPY', mirror: { name: 'COPIED' }, placement });
@@ -128,9 +128,9 @@ describe('Recovery view in the workbench', () => {
     await stopN3();
     const vscode = await openWorkbench();
 
-    await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.treeRow('Recovery', /^COPIEDrestore from a mirror/);
-    await vscode.rowButton('Recovery', /^COPIED/, 'Promote Mirror…');
+    await vscode.clickRowButton('Recovery', /^COPIED/, 'Promote Mirror…');
     await vscode.quickPickRow('Copy COPY as COPIED.').waitFor();
     await vscode.screenshotInBothThemes('promotion-name');
     await vscode.pickQuickPick('Copy COPY as COPIED.');
@@ -141,11 +141,11 @@ describe('Recovery view in the workbench', () => {
     await vscode.pickQuickPick('2. Copy COPY as COPIED.');
     await vscode.screenshot('promotion-subjects');
     await vscode.typeInput('COPIED');
-    await vscode.dialog(/Restore COPY as COPIED into shop\?/);
+    await vscode.waitForDialog(/Restore COPY as COPIED into shop\?/);
     await vscode.screenshot('promotion-restore');
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('COPIED');
-    await vscode.notification(/Restored COPIED into shop: 1 message.*for which no server replied, was deleted/);
+    await vscode.waitForNotification(/Restored COPIED into shop: 1 message.*for which no server replied, was deleted/);
     await vscode.clickNotification(/step 2 of \d is done/, 'Next Step…');
     await vscode.quickPickRow('4. Resume publishing, and back up COPIED.').waitFor();
     await vscode.screenshot('promotion-next');

@@ -16,45 +16,50 @@ describe('Stream resets and pruning in the workbench', () => {
   // Hooks run in this order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
-  const location = () => temp('workspace', 'jetstream-backups');
+  const backupFolder = () => temp('workspace', 'jetstream-backups');
 
-  async function start() {
+  async function startScenario() {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
-    const create = (name: string, count: number) =>
+    const recreateStream = (name: string, count: number) =>
       withClient(url, async (nc, jsm) => {
         await jsm.streams.delete(name).catch(() => undefined);
         await jsm.streams.add({ name, subjects: [name] });
         await Promise.all(Array.from({ length: count }, (_, id) => nc.jetstream().publish(name, `order ${id}`)));
       });
-    const open = async () => {
+    const openWorkbench = async () => {
       const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
       await vscode.openContainer('JetStream');
       await vscode.widenSideBar(560);
       await vscode.expandTreeRow('Contexts', /^shop/);
       return vscode;
     };
-    return { url, create, open, backUp: () => createBackup(url, 'shop', location()) };
+    return {
+      url,
+      create: recreateStream,
+      open: openWorkbench,
+      backUp: () => createBackup(url, 'shop', backupFolder()),
+    };
   }
 
   it('reports wiped streams until one is restored and the other reset is accepted @full', async () => {
-    const { url, create, open, backUp } = await start();
-    await create('ORDERS', 500);
-    await create('EVENTS', 20);
+    const { url, create: recreateStream, open: openWorkbench, backUp } = await startScenario();
+    await recreateStream('ORDERS', 500);
+    await recreateStream('EVENTS', 20);
     await backUp();
-    await create('ORDERS', 0);
-    await create('EVENTS', 1);
+    await recreateStream('ORDERS', 0);
+    await recreateStream('EVENTS', 1);
     await backUp();
-    const vscode = await open();
+    const vscode = await openWorkbench();
     await vscode.treeRow('Contexts', /^ORDERS.*reset/);
-    assert.match(await vscode.rowTooltip('Contexts', /^ORDERS/, 'reset-tooltip'), /was reset.*500 messages/s);
-    await vscode.contextMenu('Contexts', /^ORDERS/, 'Restore Streams…');
+    assert.match(await vscode.readRowTooltip('Contexts', /^ORDERS/, 'reset-tooltip'), /was reset.*500 messages/s);
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Restore Streams…');
     await vscode.quickPickRow('ORDERS was reset, so there is no default. Choose a backup below.').waitFor();
     await vscode.screenshot('reset-picker');
     await vscode.page.keyboard.press('Escape');
 
-    await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.treeRow('Recovery', /^ORDERS.*messages lost/);
-    await vscode.rowButton('Recovery', /^ORDERS/, 'Restore Streams…');
+    await vscode.clickRowButton('Recovery', /^ORDERS/, 'Restore Streams…');
     await vscode.quickPickRow('After the reset').waitFor();
     await vscode.screenshot('reset-choice');
     await vscode.pickQuickPick('Before the reset');
@@ -65,14 +70,14 @@ describe('Stream resets and pruning in the workbench', () => {
     assert.equal((await readPayloads(url, 'ORDERS')).length, 500);
     await vscode.treeRow('Backups', /safety backup before a replace/);
 
-    await vscode.rowButton('Recovery', /^EVENTS/, 'Accept Reset…');
-    await vscode.dialog(/Accept the reset of EVENTS\?.*20 messages/);
+    await vscode.clickRowButton('Recovery', /^EVENTS/, 'Accept Reset…');
+    await vscode.waitForDialog(/Accept the reset of EVENTS\?.*20 messages/);
     await vscode.screenshot('reset-accept');
     await vscode.answerDialog('Accept Reset');
     await vscode.treeRow('Recovery', /^EVENTS.*healthy/);
     await vscode.waitForTreeRowRemoval('Contexts', /reset/);
 
-    await vscode.contextMenu('Contexts', /^ORDERS/, 'Restore Streams…');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Restore Streams…');
     await eventually(async () => {
       const focused = await vscode.page.locator('.quick-input-list .monaco-list-row.focused').innerText();
       assert.match(focused, /latest backup of ORDERS/);
@@ -81,29 +86,34 @@ describe('Stream resets and pruning in the workbench', () => {
   });
 
   it('remembers damage after a reload, and prunes a linked folder while keeping damaged, less complete and future-dated sets @full', async () => {
-    const { create, open, backUp } = await start();
+    const { create: recreateStream, open: openWorkbench, backUp } = await startScenario();
     mkdirSync(temp('disk'));
-    mkdirSync(location(), { recursive: true });
+    mkdirSync(backupFolder(), { recursive: true });
     symlinkSync(temp('disk'), temp('workspace', 'jetstream-backups', 'shop'), 'junction');
-    await create('ORDERS', 500);
+    await recreateStream('ORDERS', 500);
     const [oldest, intact] = [backdateSet(await backUp(), '2026-01-01'), backdateSet(await backUp(), '2026-01-02')];
     const damaged = backdateSet(await backUp(), '2026-01-03');
     const lessComplete = await writeSet(
-      location(),
+      backupFolder(),
       Date.now(),
       { ORDERS: { first: 1, last: 500 } },
       { context: 'shop', data: false },
     );
-    const future = await writeSet(location(), '2099-01-01', { ORDERS: { first: 1, last: 500 } }, { context: 'shop' });
+    const future = await writeSet(
+      backupFolder(),
+      '2099-01-01',
+      { ORDERS: { first: 1, last: 500 } },
+      { context: 'shop' },
+    );
     flipBit(damaged, 'ORDERS');
-    const vscode = await open();
+    const vscode = await openWorkbench();
     await vscode.runCommand('JetStream: Verify Backup…');
     await vscode.page.locator('.quick-input-list .monaco-list-row', { hasText: damaged }).last().click();
-    await vscode.notification(/damaged/);
+    await vscode.waitForNotification(/damaged/);
     await vscode.open();
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^shop/);
-    await eventually(async () => assert.ok((await vscode.rowTooltip('Contexts', /^ORDERS/)).includes(intact)));
+    await eventually(async () => assert.ok((await vscode.readRowTooltip('Contexts', /^ORDERS/)).includes(intact)));
 
     await vscode.runCommand('JetStream: Prune Backups…');
     await vscode.pickQuickPick('Other…');
@@ -112,7 +122,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.screenshot('prune-plan');
     await vscode.pickMany([]);
     await vscode.typeInput('delete');
-    await vscode.notification(/Deleted 1 backup/);
+    await vscode.waitForNotification(/Deleted 1 backup/);
     assert.deepEqual([oldest, intact, damaged, lessComplete, future].map(existsSync), [false, true, true, true, true]);
   });
 });

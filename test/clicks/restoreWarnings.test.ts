@@ -35,13 +35,13 @@ describe('Warnings before a restore in the workbench', () => {
 
     await beginRestore();
     await vscode.pickQuickPick('Restore under a new name…');
-    await vscode.inputPrompt(/^New name for/);
+    await vscode.waitForInputPrompt(/^New name for/);
     await vscode.typeInput('COPY');
     await vscode.pickQuickPick('Prefix with the new name');
-    await vscode.dialog(/COPY is restored inactive/);
+    await vscode.waitForDialog(/COPY is restored inactive/);
     await vscode.screenshot('restore-inactive-copy');
     await vscode.answerDialog('Keep Outputs Active…');
-    await vscode.dialog(/WORKER of COPY still delivers to work/);
+    await vscode.waitForDialog(/WORKER of COPY still delivers to work/);
     await vscode.screenshot('restore-active-copy');
     await vscode.answerDialog('Cancel');
 
@@ -51,10 +51,10 @@ describe('Warnings before a restore in the workbench', () => {
     );
     await beginRestore();
     await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
-    await vscode.dialog(/This deletes JOBS on the server\. No backup will be taken/);
+    await vscode.waitForDialog(/This deletes JOBS on the server\. No backup will be taken/);
     await vscode.screenshot('restore-lost-plan');
     await vscode.answerDialog('Delete and Replace');
-    await vscode.dialog(/shop does not report JOBS as lost/);
+    await vscode.waitForDialog(/shop does not report JOBS as lost/);
     await vscode.screenshot('restore-assume-lost');
     await vscode.answerDialog('Cancel');
     assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), ['JOBS']);

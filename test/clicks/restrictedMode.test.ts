@@ -8,7 +8,7 @@ import { natsServerVersions } from '../support/servers/tools';
 import { writeContextFiles } from '../support/vscode/contextFiles';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
-import { content, newSet, writeData } from '../unit/backupSet/sampleSet';
+import { buildManifestContent, startSampleSet, writeStreamData } from '../unit/backupSet/sampleSet';
 
 describe('Restricted Mode @full', () => {
   // Declared first, so that VS Code closes before its folder is removed.
@@ -55,7 +55,7 @@ describe('Restricted Mode @full', () => {
 });
 
 async function createSet(backupFolder: string, streams: string[]): Promise<void> {
-  const set = await newSet(backupFolder, streams);
-  for (const stream of streams) await writeData(set, stream);
-  await set.finish(content(streams));
+  const set = await startSampleSet(backupFolder, streams);
+  for (const stream of streams) await writeStreamData(set, stream);
+  await set.finish(buildManifestContent(streams));
 }

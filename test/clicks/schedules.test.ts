@@ -21,16 +21,16 @@ describe('a failed scheduled backup @full', () => {
       .getByText('1', { exact: true });
     const icon = vscode.view('Contexts').locator('.monaco-list-row .codicon-warning');
     await vscode.openContainer('JetStream');
-    await vscode.contextMenu('Contexts', /^prod/, 'Schedule Backups…');
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Schedule Backups…');
     await vscode.pickQuickPick('Every 24 hours');
-    await vscode.inputPrompt(/^Local time/);
+    await vscode.waitForInputPrompt(/^Local time/);
     await vscode.typeInput('02:30');
     await vscode.pickQuickPick('Configuration and data');
     await vscode.quickPickRow('Keep all backups').waitFor();
     await vscode.screenshot('schedule-retention');
     await vscode.pickQuickPick('Delete old backups by a retention rule…');
     await vscode.pickQuickPick('The last 10');
-    await vscode.notification(/scheduled backup of prod did not succeed/);
+    await vscode.waitForNotification(/scheduled backup of prod did not succeed/);
     await Promise.all([icon.waitFor(), badge.waitFor()]);
 
     await vscode.open();
@@ -38,10 +38,10 @@ describe('a failed scheduled backup @full', () => {
     await vscode.openContainer('JetStream');
     await vscode.treeRow('Contexts', /^prod.*backup failed/);
     await icon.waitFor();
-    await vscode.rowTooltip('Contexts', /^prod/, 'schedule-failed');
+    await vscode.readRowTooltip('Contexts', /^prod/, 'schedule-failed');
 
     await createSampleStreams(url);
-    await vscode.contextMenu('Contexts', /^prod/, 'Back Up Account…');
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Back Up Account…');
     await vscode.pickQuickPick('Configuration and data');
     await vscode.treeRow('Contexts', /^prod.*next backup .*02:30/);
     await Promise.all([icon.waitFor({ state: 'hidden' }), badge.waitFor({ state: 'hidden' })]);

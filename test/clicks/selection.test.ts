@@ -27,24 +27,24 @@ describe('row selection in the workbench @full', () => {
     // Refreshing the rows keeps them selected.
     await vscode.expandTreeRow('Contexts', /^local/);
     await vscode.selectTreeRows('Contexts', [/^CACHE/, /^KV_CONF/]);
-    await vscode.contextMenu('Contexts', /^KV_CONF/, 'Refresh');
+    await vscode.runContextMenuEntry('Contexts', /^KV_CONF/, 'Refresh');
     await vscode.openContextMenu(await vscode.treeRow('Contexts', /^KV_CONF/));
     const selected = vscode.view('Contexts').locator('.monaco-list-row.selected .label-name');
     assert.deepEqual(await selected.allInnerTexts(), ['CACHE', 'KV_CONF']);
     await vscode.chooseMenuEntry('Back Up Streams…');
-    await vscode.notification(/Backed up and verified 2 streams/);
+    await vscode.waitForNotification(/Backed up and verified 2 streams/);
     // VS Code forgets the rows of a view while it reloads them, so wait for the new set before selecting any.
     await vscode.treeRow('Backups', /^local.*(just now|min ago) · 2 streams/);
 
     for (const name of ['CACHE', 'KV_CONF']) await deleteStream(url, name);
     await vscode.selectTreeRows('Backups', [/^CACHE2 messages/, /^KV_CONF2 messages/]);
-    await vscode.contextMenu('Backups', /^KV_CONF2 messages/, 'Restore Streams…');
-    await vscode.dialog(/Restore 2 streams into local\?/);
+    await vscode.runContextMenuEntry('Backups', /^KV_CONF2 messages/, 'Restore Streams…');
+    await vscode.waitForDialog(/Restore 2 streams into local\?/);
     await vscode.screenshot('selection-restore');
     await vscode.answerDialog('Cancel');
 
-    await vscode.contextMenu('Backups', /^CACHE4 messages/, 'Restore Streams…');
-    const text = await (await vscode.dialog(/Restore CACHE into local\?/)).innerText();
+    await vscode.runContextMenuEntry('Backups', /^CACHE4 messages/, 'Restore Streams…');
+    const text = await (await vscode.waitForDialog(/Restore CACHE into local\?/)).innerText();
     assert.match(text, /From the backup of local taken at 2026-11-24 \d\d:00:00:\s+✓ CACHE: 4 messages/);
     assert.ok(!text.includes('2026-11-23'), text);
   });

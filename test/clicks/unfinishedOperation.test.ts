@@ -31,10 +31,10 @@ describe('Replace operations whose process was killed', () => {
           const names = await jsm.streams.names(request === 'UPDATE' ? name : undefined).next();
           assert.ok(!names.includes(name));
         });
-      const held = relay.dropRepliesAfter(`STREAM.${request}.${name}`);
+      const repliesDropped = relay.dropRepliesAfter(`STREAM.${request}.${name}`);
       await killDuring(
         planned,
-        held.then(() => eventually(assertNotListed)),
+        repliesDropped.then(() => eventually(assertNotListed)),
       );
     };
     await killReplace('ORDERS', 'DELETE');
@@ -44,32 +44,32 @@ describe('Replace operations whose process was killed', () => {
     await vscode.openContainer('JetStream');
     await vscode.view('Recovery').locator('.pane-header').click();
     await vscode.treeRow('Recovery', /^Unfinished replace of ORDERS/);
-    await vscode.notification(/replace of stream EVENTS in shop.*did not finish/);
+    await vscode.waitForNotification(/replace of stream EVENTS in shop.*did not finish/);
     await vscode.screenshot('unfinished-reported');
     await vscode.clickNotification(/replace of stream ORDERS in shop.*did not finish/, 'Roll Back…');
-    await vscode.dialog(/Roll back the operation on stream ORDERS in shop\?.*2 messages/);
+    await vscode.waitForDialog(/Roll back the operation on stream ORDERS in shop\?.*2 messages/);
     await vscode.screenshot('unfinished-roll-back');
     await vscode.answerDialog('Roll Back');
-    await vscode.notification(/Restored ORDERS into shop: 2 messages/);
+    await vscode.waitForNotification(/Restored ORDERS into shop: 2 messages/);
     await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replace of ORDERS/);
     assert.deepEqual(await readPayloads(url, 'ORDERS'), ['old', 'new']);
 
-    await vscode.rowButton('Recovery', /^Unfinished replace of EVENTS/, 'Resolve Unfinished Operation…');
+    await vscode.clickRowButton('Recovery', /^Unfinished replace of EVENTS/, 'Resolve Unfinished Operation…');
     await vscode.screenshot('unfinished-choices');
     await vscode.pickQuickPick('Finish…');
-    await vscode.dialog(/Finish the operation on stream EVENTS in shop\?.*existing stream will be deleted/);
+    await vscode.waitForDialog(/Finish the operation on stream EVENTS in shop\?.*existing stream will be deleted/);
     await vscode.screenshot('unfinished-finish');
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('EVENTS');
-    await vscode.notification(/Restored EVENTS into shop: 1 message/);
+    await vscode.waitForNotification(/Restored EVENTS into shop: 1 message/);
     await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replace of EVENTS/);
     await publish('EVENTS', 'next');
     assert.deepEqual(await readPayloads(url, 'EVENTS'), ['old', 'next']);
 
     await vscode.expandTreeRow('Contexts', /^shop/);
-    await vscode.contextMenu('Contexts', /^ORDERS/, 'Delete Stream…');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Delete Stream…');
     await vscode.pickQuickPick('Back up first, then delete');
-    await vscode.inputPrompt(/Publishers get errors as soon as the safety backup is complete/);
+    await vscode.waitForInputPrompt(/Publishers get errors as soon as the safety backup is complete/);
     await vscode.screenshot('delete-stream-warning');
   });
 });

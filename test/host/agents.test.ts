@@ -13,7 +13,7 @@ import { writeContext } from '../support/vscode/hostContext';
 const context = 'agents-host';
 
 describe('language model tools', () => {
-  const elsewhere = useSuiteTempDir();
+  const outsideFolder = useSuiteTempDir();
   let server: NatsServer;
   before(async () => {
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
@@ -66,9 +66,9 @@ describe('language model tools', () => {
 
   it('reject paths outside the open folders, including through a symbolic link', async () => {
     const link = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'agents-link');
-    symlinkSync(elsewhere(), link, 'junction');
+    symlinkSync(outsideFolder(), link, 'junction');
     try {
-      for (const source of [elsewhere(), link, '..']) {
+      for (const source of [outsideFolder(), link, '..']) {
         await assert.rejects(invokeTool('compare', { context, source }), /is not in the workspace/);
       }
     } finally {
@@ -79,14 +79,14 @@ describe('language model tools', () => {
   it('do not connect to a protected context, even as the system context of another context', async () => {
     const link = await startRelay({ target: `127.0.0.1:${server.port}` });
     const settings = workspace.getConfiguration('jetstream');
-    const locked = 'agents-locked';
-    writeContext(locked, { url: link.url });
+    const protectedContext = 'agents-locked';
+    writeContext(protectedContext, { url: link.url });
     try {
-      await settings.update('protectedContexts', [locked], true);
-      await settings.update('systemContexts', { [context]: locked }, true);
+      await settings.update('protectedContexts', [protectedContext], true);
+      await settings.update('systemContexts', { [context]: protectedContext }, true);
       const rejection = /agents-locked does not connect automatically/;
       for (const tool of ['compare', 'plan', 'recovery']) {
-        await assert.rejects(invokeTool(tool, { context: locked, source: '.' }), rejection);
+        await assert.rejects(invokeTool(tool, { context: protectedContext, source: '.' }), rejection);
       }
       await assert.rejects(invokeTool('recovery', { context }), rejection);
       assert.equal(link.sent + link.received, 0);

@@ -21,7 +21,7 @@ describe('the backup and restore commands', () => {
 
   const backup = (options: object) => commands.executeCommand<BackupResult>('jetstream.backupStream', options);
   const restore = (options: object) => commands.executeCommand<RestoreResult>('jetstream.restoreStream', options);
-  const rejects = (run: Thenable<unknown>, code: string, option?: string) =>
+  const assertRejectsWithCode = (run: Thenable<unknown>, code: string, option?: string) =>
     assert.rejects(Promise.resolve(run), (error: Error & { code?: string; option?: string }) => {
       assert.equal(error.code, code, error.message);
       assert.equal(error.option, option);
@@ -49,10 +49,14 @@ describe('the backup and restore commands', () => {
   }
 
   it('back up only an account\'s configuration by default, and its messages with "data"', async () => {
-    const account = (options: object) => commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
-    const plain = await account({ context: 'host' });
-    assert.deepEqual(new Set(plain.streams.map(({ outcome }) => outcome)), new Set(['configurationOnly']));
-    const withData = await account({ context: 'host', data: true });
+    const backUpAccount = (options: object) =>
+      commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
+    const configurationOnlyResult = await backUpAccount({ context: 'host' });
+    assert.deepEqual(
+      new Set(configurationOnlyResult.streams.map(({ outcome }) => outcome)),
+      new Set(['configurationOnly']),
+    );
+    const withData = await backUpAccount({ context: 'host', data: true });
     assert.equal(withData.streams.length, 3);
     assert.ok(withData.streams.every(({ outcome, verified }) => outcome === 'backedUp' && verified));
   });
@@ -69,17 +73,25 @@ describe('the backup and restore commands', () => {
   it('reject with "cancelled" if the token is already canceled', async () => {
     const source = new CancellationTokenSource();
     source.cancel();
-    await rejects(backup({ context: 'host', streams: 'EVENTS', token: source.token }), 'cancelled');
+    await assertRejectsWithCode(backup({ context: 'host', streams: 'EVENTS', token: source.token }), 'cancelled');
   });
 
   it('reject missing or contradictory options with an error code and the option name', async () => {
-    await rejects(backup({ streams: 'EVENTS' }), 'invalidOption', 'context');
-    await rejects(backup({ context: 'host' }), 'invalidOption', 'streams');
-    await rejects(backup({ context: 'host', streams: 'a.b' }), 'invalidOption', 'streams');
-    await rejects(backup({ context: 'host', streams: 'EVENTS', chunksize: 1 }), 'invalidOption', 'chunksize');
-    await rejects(backup({ context: 'nowhere', streams: 'EVENTS' }), 'contextNotFound');
-    await rejects(restore({ context: 'host', source: 'x', renameTo: ['Y'] }), 'invalidOption', 'renameTo');
-    await rejects(restore({ context: 'host', source: '/nowhere/at/all' }), 'fileAccess');
+    await assertRejectsWithCode(backup({ streams: 'EVENTS' }), 'invalidOption', 'context');
+    await assertRejectsWithCode(backup({ context: 'host' }), 'invalidOption', 'streams');
+    await assertRejectsWithCode(backup({ context: 'host', streams: 'a.b' }), 'invalidOption', 'streams');
+    await assertRejectsWithCode(
+      backup({ context: 'host', streams: 'EVENTS', chunksize: 1 }),
+      'invalidOption',
+      'chunksize',
+    );
+    await assertRejectsWithCode(backup({ context: 'nowhere', streams: 'EVENTS' }), 'contextNotFound');
+    await assertRejectsWithCode(
+      restore({ context: 'host', source: 'x', renameTo: ['Y'] }),
+      'invalidOption',
+      'renameTo',
+    );
+    await assertRejectsWithCode(restore({ context: 'host', source: '/nowhere/at/all' }), 'fileAccess');
   });
 
   it('report a stream that does not exist and back up the others', async () => {

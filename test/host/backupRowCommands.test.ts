@@ -6,7 +6,7 @@ import { backdateSet, createAbandonedSet, createBackup } from '../support/disk/b
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
-import { natsCliOk } from '../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../support/servers/natsCli';
 import { startNatsServer, withNatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2, natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams, readStream } from '../support/streams/sampleStreams';
@@ -37,7 +37,7 @@ describe('commands on the rows of the Backups view', () => {
 
   it('report that a NATS CLI backup is intact', async () => {
     const { url } = await backUpSampleServer();
-    await natsCliOk(['--server', url, 'stream', 'backup', 'ORDERS', temp('by-cli')]);
+    await runNatsCliOrThrow(['--server', url, 'stream', 'backup', 'ORDERS', temp('by-cli')]);
     await prompts.run('verifyBackup', setRow(temp('by-cli')));
     await prompts.notification(/by-cli is intact: 1 stream, 500 messages\./);
   });

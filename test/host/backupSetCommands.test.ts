@@ -19,17 +19,17 @@ import { deleteStream, createSampleStreams, readStream } from '../support/stream
 import { writeContext } from '../support/vscode/hostContext';
 import { readLensTitles } from '../support/vscode/scriptedPrompts';
 
-const run = async <T>(command: string, options: object) =>
+const runCommand = async <T>(command: string, options: object) =>
   await commands.executeCommand<T>(`jetstream.${command}`, options);
 
 describe('the backup set commands', () => {
   const backups = join(realpathSync(workspace.workspaceFolders?.[0]?.uri.fsPath ?? ''), 'jetstream-backups');
-  let elsewhere: string;
+  let outsideFolder: string;
   let server: NatsServer;
   const sets: string[] = [];
 
   before(async () => {
-    elsewhere = realpathSync(mkdtempSync(join(tmpdir(), 'sets-')));
+    outsideFolder = realpathSync(mkdtempSync(join(tmpdir(), 'sets-')));
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
     writeContext('sets', { url: server.url });
     await createSampleStreams(server.url);
@@ -41,25 +41,25 @@ describe('the backup set commands', () => {
   after(async () => {
     await commands.executeCommand('workbench.action.closeAllEditors');
     await server?.stop();
-    for (const folder of [elsewhere, join(backups, 'sets')]) rmSync(folder, { recursive: true, force: true });
+    for (const folder of [outsideFolder, join(backups, 'sets')]) rmSync(folder, { recursive: true, force: true });
   });
 
   it('copy a set to another folder, where it passes verification', async () => {
     const [source = ''] = sets;
-    const { directory } = await run<CopyBackupResult>('copyBackup', { source, target: elsewhere });
-    assert.equal(directory, join(elsewhere, 'sets', basename(source)));
-    assert.equal((await run<VerifyResult>('verifyBackup', { source: directory })).whole, true);
-    await assert.rejects(run('copyBackup', { source, target: elsewhere }), { code: 'fileAccess' });
+    const { directory } = await runCommand<CopyBackupResult>('copyBackup', { source, target: outsideFolder });
+    assert.equal(directory, join(outsideFolder, 'sets', basename(source)));
+    assert.equal((await runCommand<VerifyResult>('verifyBackup', { source: directory })).whole, true);
+    await assert.rejects(runCommand('copyBackup', { source, target: outsideFolder }), { code: 'fileAccess' });
   });
 
   it('rename a set, which stays restorable and read-only', async () => {
-    const source = join(elsewhere, 'sets', basename(sets[0] ?? ''));
-    const { directory } = await run<RenameBackupResult>('renameBackup', { source, name: 'before-migration' });
+    const source = join(outsideFolder, 'sets', basename(sets[0] ?? ''));
+    const { directory } = await runCommand<RenameBackupResult>('renameBackup', { source, name: 'before-migration' });
     assert.deepEqual(readdirSync(dirname(directory)), ['.catalog', 'before-migration']);
     const before = await readStream(server.url, 'EVENTS');
     await deleteStream(server.url, 'EVENTS');
     const restored = { context: 'sets', source: directory, streams: 'EVENTS' };
-    assert.equal((await run<RestoreResult>('restoreStream', restored)).streams[0]?.outcome, 'restored');
+    assert.equal((await runCommand<RestoreResult>('restoreStream', restored)).streams[0]?.outcome, 'restored');
     assert.deepEqual(await readStream(server.url, 'EVENTS'), before);
 
     // A set's files are treated as a backup even in a folder that no view lists: they can be read and restored, but not
@@ -79,7 +79,7 @@ describe('the backup set commands', () => {
   it('prune sets but keep the last verified backup of every stream', async () => {
     const [first = '', second = '', third = ''] = sets;
     const options = { context: 'sets', keepLast: 1 };
-    const planned = await run<PruneBackupsResult>('pruneBackups', {
+    const planned = await runCommand<PruneBackupsResult>('pruneBackups', {
       ...options,
       dryRun: true,
       confirm: basename(second),
@@ -94,7 +94,7 @@ describe('the backup set commands', () => {
     );
     assert.ok(sets.every((set) => existsSync(set)));
     const confirmed = { ...options, confirm: sets.map((set) => basename(set)), forGood: true };
-    const { sets: pruned } = await run<PruneBackupsResult>('pruneBackups', confirmed);
+    const { sets: pruned } = await runCommand<PruneBackupsResult>('pruneBackups', confirmed);
     assert.deepEqual(
       pruned.map(({ outcome, error }) => [outcome !== undefined, error]),
       [
@@ -112,9 +112,11 @@ describe('the backup set commands', () => {
   it('delete sets only if every set is named in "confirm"', async () => {
     const [first = '', , third = ''] = sets;
     const source = [first, third];
-    await assert.rejects(run('deleteBackup', { source, confirm: basename(first) }), { code: 'confirmationRequired' });
+    await assert.rejects(runCommand('deleteBackup', { source, confirm: basename(first) }), {
+      code: 'confirmationRequired',
+    });
     const confirm = source.map((set) => basename(set));
-    const { sets: deleted } = await run<DeleteBackupResult>('deleteBackup', { source, confirm, forGood: true });
+    const { sets: deleted } = await runCommand<DeleteBackupResult>('deleteBackup', { source, confirm, forGood: true });
     assert.deepEqual(
       deleted.map(({ directory, error }) => [directory, error]),
       source.map((set) => [set, undefined]),
@@ -131,7 +133,7 @@ describe('the backup set commands', () => {
   ];
   for (const [name, command, options, code, option] of invalidCalls) {
     it(`reject invalid input: ${name}`, async () => {
-      await assert.rejects(run(command, options), (error: Error & { code?: string; option?: string }) => {
+      await assert.rejects(runCommand(command, options), (error: Error & { code?: string; option?: string }) => {
         assert.deepEqual([error.code, error.option], [code, option], error.message);
         return true;
       });

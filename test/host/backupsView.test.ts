@@ -25,14 +25,14 @@ import type { RowTree } from '../../src/extension/views/rowTree';
 import { createAbandonedSet, createBackup, createSampleSet } from '../support/disk/backupSetFixtures';
 import { eventually } from '../support/eventually';
 import { newMemento } from '../support/vscode/extensionState';
-import { natsCliOk, oldNatsBackup } from '../support/servers/natsCli';
+import { runNatsCliOrThrow, backUpWithOldNatsCli } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
 import { createSampleStreams } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
-import { archiveBytes, content, newSet, writeData } from '../unit/backupSet/sampleSet';
+import { archiveBytes, buildManifestContent, startSampleSet, writeStreamData } from '../unit/backupSet/sampleSet';
 
 /** Returns the visible text of the rows at a path in the tree. */
-async function read(tree: RowTree, ...path: RegExp[]): Promise<string[]> {
+async function readRowTexts(tree: RowTree, ...path: RegExp[]): Promise<string[]> {
   let rows = await tree.getChildren();
   for (const pattern of path) rows = await tree.getChildren(row(rows, pattern));
   return rows.map(textOf);
@@ -69,7 +69,7 @@ function withoutAge(text: string): string {
 
 describe('the rows of the Backups view', () => {
   const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
-  let elsewhere: string;
+  let outsideFolder: string;
   let requests: RefreshRequests;
   let opened: OpenedFolders;
   let sets: BackupSets;
@@ -77,7 +77,7 @@ describe('the rows of the Backups view', () => {
 
   beforeEach(() => {
     rmSync(backupFolder, { recursive: true, force: true });
-    elsewhere = mkdtempSync(join(tmpdir(), 'elsewhere-'));
+    outsideFolder = mkdtempSync(join(tmpdir(), 'elsewhere-'));
     requests = new RefreshRequests();
     opened = new OpenedFolders(newMemento());
     sets = new BackupSets(new Settings(), opened, requests);
@@ -85,7 +85,7 @@ describe('the rows of the Backups view', () => {
   });
   afterEach(() => {
     for (const each of [tree, sets, opened, requests]) each.dispose();
-    for (const folder of [elsewhere, backupFolder]) rmSync(folder, { recursive: true, force: true });
+    for (const folder of [outsideFolder, backupFolder]) rmSync(folder, { recursive: true, force: true });
   });
 
   it('are empty if there is no backup, so that the welcome view appears', async () => {
@@ -93,24 +93,27 @@ describe('the rows of the Backups view', () => {
   });
 
   it('show a new set with its streams and files until it is deleted', async () => {
-    assert.deepEqual(await read(tree), []);
-    const set = await newSet(backupFolder, ['ORDERS', 'EVENTS']);
-    await eventually(async () => assert.match((await read(tree)).join(), /^local \| being written$/));
+    assert.deepEqual(await readRowTexts(tree), []);
+    const set = await startSampleSet(backupFolder, ['ORDERS', 'EVENTS']);
+    await eventually(async () => assert.match((await readRowTexts(tree)).join(), /^local \| being written$/));
     await set.writeConfiguration('ORDERS', { name: 'ORDERS' }, [{ durable_name: 'NEW' }]);
-    await writeData(set, 'ORDERS');
-    const path = await set.finish(content(['ORDERS', 'EVENTS'], { EVENTS: 'failed' }));
+    await writeStreamData(set, 'ORDERS');
+    const path = await set.finish(buildManifestContent(['ORDERS', 'EVENTS'], { EVENTS: 'failed' }));
 
     await eventually(async () => {
-      const [row, ...others] = await read(tree);
+      const [row, ...others] = await readRowTexts(tree);
       assert.match(row ?? '', /^local \| \d+ (h|days) ago · 1 of 2 streams · 120 B$/);
       assert.deepEqual(others, []);
     });
-    assert.deepEqual(await read(tree, /local/), ['ORDERS | 3 messages · 120 B', 'EVENTS | The server sent nothing.']);
+    assert.deepEqual(await readRowTexts(tree, /local/), [
+      'ORDERS | 3 messages · 120 B',
+      'EVENTS | The server sent nothing.',
+    ]);
     assert.match(
       accessibleLabelOf(row(await tree.getChildren(), /local/)),
       /^local, incomplete, verified, \d+ (h|days) ago · 1 of 2 streams · /,
     );
-    assert.deepEqual(await read(tree, /local/, /ORDERS/), [
+    assert.deepEqual(await readRowTexts(tree, /local/, /ORDERS/), [
       'backup.json | 79 B',
       'stream.tar.s2 | 10 B',
       'stream_ORDERS.json | 23 B',
@@ -121,77 +124,81 @@ describe('the rows of the Backups view', () => {
     const named = join(backupFolder, 'before-upgrade');
     renameSync(path, named);
     await eventually(async () =>
-      assert.match((await read(tree)).join(), /^before-upgrade \| \d+ (h|days) ago · local · 1 of 2 streams · 120 B$/),
+      assert.match(
+        (await readRowTexts(tree)).join(),
+        /^before-upgrade \| \d+ (h|days) ago · local · 1 of 2 streams · 120 B$/,
+      ),
     );
     rmSync(named, { recursive: true });
-    await eventually(async () => assert.deepEqual(await read(tree), []));
+    await eventually(async () => assert.deepEqual(await readRowTexts(tree), []));
   });
 
   it('escape invisible characters in a stream name, and mark an invalid name as damaged', async () => {
-    const set = await newSet(backupFolder, ['\u202eSREDRO']);
-    await writeData(set, '\u202eSREDRO');
-    const path = await set.finish(content(['\u202eSREDRO']));
-    const below = async () => await tree.getChildren(row(await tree.getChildren(), /local/));
+    const set = await startSampleSet(backupFolder, ['\u202eSREDRO']);
+    await writeStreamData(set, '\u202eSREDRO');
+    const path = await set.finish(buildManifestContent(['\u202eSREDRO']));
+    const readStreamRows = async () => await tree.getChildren(row(await tree.getChildren(), /local/));
     await eventually(async () => {
-      assert.deepEqual(await Promise.all((await below()).map(async (each) => (await tree.getTreeItem(each)).label)), [
-        '\\u202eSREDRO',
-      ]);
+      assert.deepEqual(
+        await Promise.all((await readStreamRows()).map(async (each) => (await tree.getTreeItem(each)).label)),
+        ['\\u202eSREDRO'],
+      );
     });
     const [folder = ''] = readdirSync(join(path, 'data'));
     writeFileSync(join(path, 'data', folder, 'backup.json'), '{"config":{"name":"A\\r\\nPUB b"},"state":{}}');
     await eventually(async () => {
-      const [damaged] = await below();
+      const [damaged] = await readStreamRows();
       assert.match(accessibleLabelOf(damaged!), /, damaged/);
       assert.match(damaged!.tooltip()?.value ?? '', /has the stream name .*, which is invalid because it/);
     });
   });
 
   it('report a changed or missing file on the rows of the file, its stream and its set', async () => {
-    const set = await newSet(backupFolder, ['ORDERS', 'EVENTS']);
+    const set = await startSampleSet(backupFolder, ['ORDERS', 'EVENTS']);
     for (const stream of ['ORDERS', 'EVENTS']) {
       await set.writeConfiguration(stream, { name: stream }, []);
-      await writeData(set, stream);
+      await writeStreamData(set, stream);
     }
-    const path = await set.finish(content(['ORDERS', 'EVENTS']));
+    const path = await set.finish(buildManifestContent(['ORDERS', 'EVENTS']));
     const readLabels = async (...patterns: RegExp[]) => {
       let rows = await tree.getChildren();
       for (const pattern of patterns) rows = await tree.getChildren(row(rows, pattern));
       return rows.map((each) => withoutAge(accessibleLabelOf(each)));
     };
-    const show = async (setLabel: string, ...streams: string[]) =>
+    const expectLabels = async (setLabel: string, ...streams: string[]) =>
       await eventually(async () => {
         assert.deepEqual(await readLabels(), [setLabel]);
         assert.deepEqual(await readLabels(/local/), streams);
       });
     const [orders, events] = ['ORDERS, verified, 3 messages · 120 B', 'EVENTS, verified, 3 messages · 120 B'];
-    await show('local, verified, 2 streams · 240 B', orders, events);
+    await expectLabels('local, verified, 2 streams · 240 B', orders, events);
 
     // The damage must show without the set being expanded or verified.
     writeFileSync(join(path, 'data', 'ORDERS', 'stream.tar.s2'), archiveBytes.subarray(1));
     await eventually(async () => assert.deepEqual(await readLabels(), ['local, damaged, 2 streams · 240 B']));
-    await show('local, damaged, 2 streams · 240 B', 'ORDERS, damaged, 3 messages · 120 B', events);
-    assert.match((await read(tree, /local/, /ORDERS/)).join(), /stream\.tar\.s2 \| changed · 9 B/);
+    await expectLabels('local, damaged, 2 streams · 240 B', 'ORDERS, damaged, 3 messages · 120 B', events);
+    assert.match((await readRowTexts(tree, /local/, /ORDERS/)).join(), /stream\.tar\.s2 \| changed · 9 B/);
     writeFileSync(join(path, 'data', 'ORDERS', 'stream.tar.s2'), archiveBytes);
-    await show('local, verified, 2 streams · 240 B', orders, events);
+    await expectLabels('local, verified, 2 streams · 240 B', orders, events);
 
     rmSync(join(path, 'config', 'stream_EVENTS.json'));
-    await show('local, damaged, 2 streams · 240 B', orders, 'EVENTS, damaged, 3 messages · 120 B');
+    await expectLabels('local, damaged, 2 streams · 240 B', orders, 'EVENTS, damaged, 3 messages · 120 B');
     writeFileSync(join(path, 'config', 'stream_EVENTS.json'), '{"name":"OTHER!"}\n');
-    await show('local, damaged, 2 streams · 240 B', orders, 'EVENTS, damaged, 3 messages · 120 B');
+    await expectLabels('local, damaged, 2 streams · 240 B', orders, 'EVENTS, damaged, 3 messages · 120 B');
 
     writeFileSync(join(path, 'manifest.json'), '{');
     await eventually(async () => {
       assert.match((await readLabels()).join(), /^2026-11-23T12-00-00Z, damaged/);
-      const [problem, stream] = await read(tree, /2026/);
+      const [problem, stream] = await readRowTexts(tree, /2026/);
       assert.match(problem ?? '', /manifest\.json is damaged/);
       assert.match(stream ?? '', /^EVENTS \| /);
     });
   });
 
-  async function setOfOrders(): Promise<string> {
-    const set = await newSet(backupFolder, ['ORDERS']);
-    await writeData(set, 'ORDERS');
-    return await set.finish(content(['ORDERS']));
+  async function createOrdersSet(): Promise<string> {
+    const set = await startSampleSet(backupFolder, ['ORDERS']);
+    await writeStreamData(set, 'ORDERS');
+    return await set.finish(buildManifestContent(['ORDERS']));
   }
 
   /**
@@ -205,7 +212,7 @@ describe('the rows of the Backups view', () => {
   }
 
   it('reuse the cached contents of a set until one of its files is modified', async () => {
-    const path = await setOfOrders();
+    const path = await createOrdersSet();
     const reload = async () => {
       sets.refresh();
       await sets.listAll();
@@ -217,19 +224,19 @@ describe('the rows of the Backups view', () => {
   });
 
   it('do not load the children of a collapsed set, but keep reporting its damage', async () => {
-    const path = await setOfOrders();
+    const path = await createOrdersSet();
     const file = join(path, 'data', 'ORDERS', 'backup.json');
     const original = readFileSync(file);
     alterBackupJson(path);
     const readLabels = async () => (await tree.getChildren()).map((each) => withoutAge(accessibleLabelOf(each))).sort();
     await eventually(async () => {
-      await read(tree, /local/);
+      await readRowTexts(tree, /local/);
       assert.deepEqual(await readLabels(), ['local, damaged, 1 stream · 120 B']);
     });
-    const closed = row(await tree.getChildren(), /local/);
-    await closed.children();
-    closed.isClosed = true;
-    await setOfOrders();
+    const collapsedRow = row(await tree.getChildren(), /local/);
+    await collapsedRow.children();
+    collapsedRow.isCollapsed = true;
+    await createOrdersSet();
     await eventually(async () => assert.equal((await sets.listAll()).filter(({ kind }) => kind === 'set').length, 2));
     await tree.reload();
     assert.ok(!(await tree.getChildren()).some(({ isLoaded }) => isLoaded));
@@ -243,12 +250,12 @@ describe('the rows of the Backups view', () => {
   });
 
   it('report an unreadable manifest even if its size and modification time are unchanged', async () => {
-    const path = await setOfOrders();
+    const path = await createOrdersSet();
     const manifest = join(path, 'manifest.json');
     const time = new Date('2026-11-23T12:00:00Z');
     utimesSync(manifest, time, time);
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
-    await eventually(async () => assert.match((await read(tree)).join(), / · 1 file added$/));
+    await eventually(async () => assert.match((await readRowTexts(tree)).join(), / · 1 file added$/));
     writeFileSync(manifest, ' '.repeat(statSync(manifest).size));
     utimesSync(manifest, time, time);
     await eventually(async () => {
@@ -259,22 +266,27 @@ describe('the rows of the Backups view', () => {
 
   it('show a set that appears in a linked context folder', async () => {
     mkdirSync(backupFolder);
-    symlinkSync(elsewhere, join(backupFolder, 'local'), 'junction');
-    assert.deepEqual(await read(tree), []);
-    const path = await setOfOrders();
-    await eventually(async () => assert.deepEqual(await read(tree, /1 stream/), ['ORDERS | 3 messages · 120 B']));
+    symlinkSync(outsideFolder, join(backupFolder, 'local'), 'junction');
+    assert.deepEqual(await readRowTexts(tree), []);
+    const path = await createOrdersSet();
+    await eventually(async () =>
+      assert.deepEqual(await readRowTexts(tree, /1 stream/), ['ORDERS | 3 messages · 120 B']),
+    );
     rmSync(path, { recursive: true });
-    await eventually(async () => assert.deepEqual(await read(tree), []));
+    await eventually(async () => assert.deepEqual(await readRowTexts(tree), []));
   });
 
   it('report a file that was added to a set', async () => {
-    const path = await setOfOrders();
+    const path = await createOrdersSet();
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
-    await eventually(async () => assert.match((await read(tree)).join(), / · 1 file added$/));
-    assert.deepEqual(await read(tree, /local/), ['ORDERS | 3 messages · 120 B', 'notes.txt | added since the backup']);
+    await eventually(async () => assert.match((await readRowTexts(tree)).join(), / · 1 file added$/));
+    assert.deepEqual(await readRowTexts(tree, /local/), [
+      'ORDERS | 3 messages · 120 B',
+      'notes.txt | added since the backup',
+    ]);
     // The file is also listed under its stream, and VS Code shows an empty view if two rows have the same ID.
     writeFileSync(join(path, 'data', 'ORDERS', 'more.txt'), 'of this stream');
-    await eventually(async () => assert.match((await read(tree)).join(), / · 2 files added$/));
+    await eventually(async () => assert.match((await readRowTexts(tree)).join(), / · 2 files added$/));
     const [stream, ...added] = await tree.getChildren(row(await tree.getChildren(), /local/));
     const idsOf = (rows: Row[]) => rows.map((each) => each.item().id);
     const shown = [...idsOf(added), ...idsOf(await tree.getChildren(stream))];
@@ -282,7 +294,7 @@ describe('the rows of the Backups view', () => {
   });
 
   it('have unique IDs if one listed folder contains another', async () => {
-    const path = await setOfOrders();
+    const path = await createOrdersSet();
     // The folder contains the same stream twice, and both rows list its configuration file.
     const flat = join(backupFolder, 'flat');
     mkdirSync(flat);
@@ -303,13 +315,13 @@ describe('the rows of the Backups view', () => {
   });
 
   it('show and watch a folder outside the workspace until it is closed', async () => {
-    await sets.openFolder(elsewhere);
-    assert.deepEqual(await read(tree), [
+    await sets.openFolder(outsideFolder);
+    assert.deepEqual(await readRowTexts(tree), [
       'workspace | jetstream-backups',
-      `${basename(elsewhere)} | ${dirname(elsewhere)}`,
+      `${basename(outsideFolder)} | ${dirname(outsideFolder)}`,
     ]);
-    assert.deepEqual(await read(tree, /elsewhere/), ['No backups in this folder']);
-    const stream = join(elsewhere, 'orders');
+    assert.deepEqual(await readRowTexts(tree, /elsewhere/), ['No backups in this folder']);
+    const stream = join(outsideFolder, 'orders');
     mkdirSync(`${stream}.new`);
     writeFileSync(
       join(`${stream}.new`, 'backup.json'),
@@ -319,9 +331,9 @@ describe('the rows of the Backups view', () => {
     renameSync(`${stream}.new`, stream);
     await eventually(async () => {
       const expected = ['orders | just now · ORDERS · 7 messages · 2.0 KiB'];
-      assert.deepEqual(await read(tree, /elsewhere/), expected);
+      assert.deepEqual(await readRowTexts(tree, /elsewhere/), expected);
     });
-    await sets.closeFolder(elsewhere);
+    await sets.closeFolder(outsideFolder);
     assert.deepEqual(await tree.getChildren(), []);
   });
 
@@ -331,35 +343,35 @@ describe('the rows of the Backups view', () => {
       mkdirSync(join(context, folder), { recursive: true });
       for (const name of names) writeFileSync(join(context, folder, name), '{"name":"A"}');
     };
-    const set = await newSet(backupFolder, ['ORDERS']);
-    await writeData(set, 'ORDERS');
-    await set.finish(content(['ORDERS']));
+    const set = await startSampleSet(backupFolder, ['ORDERS']);
+    await writeStreamData(set, 'ORDERS');
+    await set.finish(buildManifestContent(['ORDERS']));
     write('config', 'stream_A_consumer_C.json', 'stream_A.json', 'stream_B.json', 'README.md');
     write(join('undo', '2026-11-23T12-00-00Z'), 'stream_A.json');
     const [first = '', second = ''] = await eventually(async () => {
-      const rows = await read(tree);
+      const rows = await readRowTexts(tree);
       assert.equal(rows.length, 2, rows.join(' and '));
       return rows;
     });
     assert.equal(first, 'prod:eu | configuration of 2 streams, 1 consumer');
     assert.match(second, /^local \| .* · 1 stream · /);
-    assert.deepEqual(await read(tree, /prod/), [
+    assert.deepEqual(await readRowTexts(tree, /prod/), [
       'stream_A.json | 12 B',
       'stream_A_consumer_C.json | 12 B',
       'stream_B.json | 12 B',
       'Previous configurations | saved 1 time',
     ]);
-    const [saved = ''] = await read(tree, /prod/, /Before/);
+    const [saved = ''] = await readRowTexts(tree, /prod/, /Before/);
     assert.match(saved, /^Before the change at 2026-11-2\d \d\d:\d\d:00$/);
-    assert.deepEqual(await read(tree, /prod/, /Before/, /Before/), ['stream_A.json | 12 B']);
+    assert.deepEqual(await readRowTexts(tree, /prod/, /Before/, /Before/), ['stream_A.json | 12 B']);
     rmSync(join(context, 'config'), { recursive: true });
     await eventually(async () => {
-      assert.equal((await read(tree))[0], 'Previous configurations | prod:eu · saved 1 time');
+      assert.equal((await readRowTexts(tree))[0], 'Previous configurations | prod:eu · saved 1 time');
     });
   });
 
   it('show an opened account folder as a backup with its streams', async () => {
-    const account = join(elsewhere, 'account');
+    const account = join(outsideFolder, 'account');
     for (const name of ['A', 'B']) {
       mkdirSync(join(account, name), { recursive: true });
       writeFileSync(
@@ -393,16 +405,16 @@ describe('the rows of the Backups view', () => {
     const old = join(backupFolder, 'old');
     await withNatsServer({ version: natsServerVersions[0] ?? '' }, async ({ url }) => {
       await createSampleStreams(url);
-      await oldNatsBackup(url, old);
+      await backUpWithOldNatsCli(url, old);
     });
     await eventually(async () => {
       const expected = ['old | just now · data of 1 stream, configuration of 3'];
-      assert.deepEqual(await read(tree), expected);
+      assert.deepEqual(await readRowTexts(tree), expected);
     });
     const streams = await tree.getChildren(row(await tree.getChildren(), /^old/));
     const kinds = streams.map((each) => each.item().contextValue?.split(' onDisk')[0]);
-    const without = 'streamWithoutData configurationOnly';
-    assert.deepEqual(kinds, ['stream notVerified', without, without]);
+    const withoutDataKind = 'streamWithoutData configurationOnly';
+    assert.deepEqual(kinds, ['stream notVerified', withoutDataKind, withoutDataKind]);
     assert.deepEqual(streams.map(({ stream }) => stream).sort(), ['EVENTS', 'KV_settings', 'ORDERS']);
     // Menu commands act on this source.
     assert.deepEqual([...new Set(streams.map(({ source }) => source))], [old]);
@@ -412,7 +424,7 @@ describe('the rows of the Backups view', () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       await createSampleStreams(url);
       await createBackup(url, 'local', backupFolder);
-      await natsCliOk(['--server', url, 'stream', 'backup', 'ORDERS', join(backupFolder, 'by-cli')]);
+      await runNatsCliOrThrow(['--server', url, 'stream', 'backup', 'ORDERS', join(backupFolder, 'by-cli')]);
     });
     await eventually(async () => {
       const rows = await tree.getChildren();
@@ -426,11 +438,13 @@ describe('the rows of the Backups view', () => {
   it('count the streams that a large set lacks', async () => {
     const names = Array.from({ length: 500 }, (_, index) => `S${String(index).padStart(3, '0')}`);
     await createSampleSet(backupFolder, names, ['S007', 'S123']);
-    await eventually(async () => assert.match((await read(tree)).join(), /^local \| .* · 498 of 500 streams · /));
+    await eventually(async () =>
+      assert.match((await readRowTexts(tree)).join(), /^local \| .* · 498 of 500 streams · /),
+    );
   });
 
   it('explain a truncated archive in the tooltip of its stream', async () => {
-    truncateSync(join(await setOfOrders(), 'data', 'ORDERS', 'stream.tar.s2'), 5);
+    truncateSync(join(await createOrdersSet(), 'data', 'ORDERS', 'stream.tar.s2'), 5);
     await eventually(async () => {
       const orders = row(await tree.getChildren(row(await tree.getChildren(), /^local/)), /^ORDERS/);
       assert.match(accessibleLabelOf(orders), /^ORDERS, damaged, 3 messages/);
@@ -439,7 +453,7 @@ describe('the rows of the Backups view', () => {
   });
 
   it('mark a partial set as abandoned if its process has exited', async () => {
-    await createAbandonedSet(backupFolder, elsewhere);
-    await eventually(async () => assert.deepEqual(await read(tree), ['local | abandoned, can be removed']));
+    await createAbandonedSet(backupFolder, outsideFolder);
+    await eventually(async () => assert.deepEqual(await readRowTexts(tree), ['local | abandoned, can be removed']));
   });
 });

@@ -62,7 +62,7 @@ describe('Contexts tree rows of a cluster', () => {
   it('mark a lost replica in preference to configuration drift @full', async () => {
     const leader = await createReplicatedStreams();
     const expectMark = (kind: RegExp, ...path: string[]) =>
-      eventually(async () => assert.match(await tree.mark(context, ...path), kind));
+      eventually(async () => assert.match(await tree.readDecoration(context, ...path), kind));
     await tree.rows(context, 'THREE');
     mkdirSync(join(backupFolder, 'config'), { recursive: true });
     const config = { name: 'THREE', subjects: ['three', 'four'], num_replicas: 3 };

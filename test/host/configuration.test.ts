@@ -82,16 +82,16 @@ describe('the configuration file commands', () => {
   describe('with the file of a deleted stream', () => {
     const temp = useTempDir();
     const name = 'stream_DELETED.json';
-    const backUpWith = (removeGone: unknown) => backUp({ directory: temp('config'), removeGone });
+    const backUpWithRemoveGone = (removeGone: unknown) => backUp({ directory: temp('config'), removeGone });
     beforeEach(async () => {
       await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'DELETED' }));
-      await backUpWith(undefined);
+      await backUpWithRemoveGone(undefined);
       await deleteStream(server.url, 'DELETED');
     });
 
     for (const value of [false, null]) {
       it(`only report the file if removeGone is ${value}`, async () => {
-        const { gone, removed } = await backUpWith(value);
+        const { gone, removed } = await backUpWithRemoveGone(value);
         assert.deepEqual([gone.map((file) => file.name), removed], [[name], []]);
         assert.ok(existsSync(temp('config', name)));
       });
@@ -99,31 +99,35 @@ describe('the configuration file commands', () => {
 
     it('remove the file and keep a copy if removeGone is true', async () => {
       const text = readFileSync(temp('config', name), 'utf8');
-      const { gone, removed, replaced = '' } = await backUpWith(true);
+      const { gone, removed, replaced = '' } = await backUpWithRemoveGone(true);
       assert.deepEqual([gone, removed, existsSync(temp('config', name))], [[], [name], false]);
       assert.equal(readFileSync(join(replaced, name), 'utf8'), text);
     });
 
     it('remove the file if removeGone is the list from an earlier result', async () => {
-      const { gone } = await backUpWith(undefined);
-      assert.deepEqual((await backUpWith(gone)).removed, [name]);
+      const { gone } = await backUpWithRemoveGone(undefined);
+      assert.deepEqual((await backUpWithRemoveGone(gone)).removed, [name]);
     });
   });
 
   it('reject missing or unknown options', async () => {
-    const rejects = (run: Thenable<unknown>, code: string, option?: string) =>
+    const assertRejectsWithCode = (run: Thenable<unknown>, code: string, option?: string) =>
       assert.rejects(Promise.resolve(run), { code, ...(option === undefined ? {} : { option }) });
-    await rejects(commands.executeCommand('jetstream.backupConfiguration', {}), 'invalidOption', 'context');
-    await rejects(restore({}), 'invalidOption', 'source');
-    await rejects(restore({ source: '/nowhere/at/all' }), 'fileAccess');
-    await rejects(restore({ source: 'x', updatestreams: true }), 'invalidOption', 'updatestreams');
-    await rejects(backUp({ streams: 'a.b' }), 'invalidOption', 'streams');
-    await rejects(backUp({ removeGone: 'yes' }), 'invalidOption', 'removeGone');
-    await rejects(backUp({ removeGone: ['stream_ORDERS.json'] }), 'invalidOption', 'removeGone');
+    await assertRejectsWithCode(
+      commands.executeCommand('jetstream.backupConfiguration', {}),
+      'invalidOption',
+      'context',
+    );
+    await assertRejectsWithCode(restore({}), 'invalidOption', 'source');
+    await assertRejectsWithCode(restore({ source: '/nowhere/at/all' }), 'fileAccess');
+    await assertRejectsWithCode(restore({ source: 'x', updatestreams: true }), 'invalidOption', 'updatestreams');
+    await assertRejectsWithCode(backUp({ streams: 'a.b' }), 'invalidOption', 'streams');
+    await assertRejectsWithCode(backUp({ removeGone: 'yes' }), 'invalidOption', 'removeGone');
+    await assertRejectsWithCode(backUp({ removeGone: ['stream_ORDERS.json'] }), 'invalidOption', 'removeGone');
     const change = (options: object) =>
       commands.executeCommand('jetstream.changeStreams', { context: 'files', streams: 'ORDERS', ...options });
-    await rejects(change({ change: { max_msgs: 5 }, dryRun: 'no' }), 'invalidOption', 'dryRun');
-    await rejects(change({ change: {}, confirm: 7 }), 'invalidOption', 'confirm');
-    await rejects(change({ change: {} }), 'invalidOption', 'change');
+    await assertRejectsWithCode(change({ change: { max_msgs: 5 }, dryRun: 'no' }), 'invalidOption', 'dryRun');
+    await assertRejectsWithCode(change({ change: {}, confirm: 7 }), 'invalidOption', 'confirm');
+    await assertRejectsWithCode(change({ change: {} }), 'invalidOption', 'change');
   });
 });

@@ -42,7 +42,7 @@ describe('the editor for configuration files', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  const open = async (name: string, content: object): Promise<TextDocument> => {
+  const writeAndOpen = async (name: string, content: object): Promise<TextDocument> => {
     const file = join(folder, name);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, `${JSON.stringify(content, null, 2)}\n`);
@@ -50,7 +50,7 @@ describe('the editor for configuration files', () => {
     await window.showTextDocument(document, { preview: false });
     return document;
   };
-  const found = (document: TextDocument) =>
+  const readDiagnostics = (document: TextDocument) =>
     languages.getDiagnostics(document.uri).map(({ range, message, severity, tags }) => {
       assert.equal(severity, DiagnosticSeverity.Warning);
       // No diagnostic has the deprecated tag, which would strike the text through.
@@ -60,12 +60,12 @@ describe('the editor for configuration files', () => {
   /** Waits until a document has exactly the expected diagnostics. */
   const expectDiagnostics = async (document: TextDocument, expected: RegExp[]) => {
     await eventually(() => {
-      const all = found(document);
+      const all = readDiagnostics(document);
       assert.equal(all.length, expected.length, all.join('\n') || 'no diagnostics');
       expected.forEach((pattern, index) => assert.match(all[index] ?? '', pattern));
     });
   };
-  const hoverTexts = async (document: TextDocument, text: string) => {
+  const readHoverTexts = async (document: TextDocument, text: string) => {
     const position = document.positionAt(document.getText().indexOf(text) + 1);
     const hovers = await commands.executeCommand<Hover[]>('vscode.executeHoverProvider', document.uri, position);
     return hovers.flatMap(({ contents }) =>
@@ -74,7 +74,7 @@ describe('the editor for configuration files', () => {
   };
 
   it('underlines invalid values and unknown fields in a stream file', async () => {
-    const document = await open('stream_WRONG.json', {
+    const document = await writeAndOpen('stream_WRONG.json', {
       ...stream,
       retention: 'forever',
       max_age: '24h',
@@ -89,7 +89,7 @@ describe('the editor for configuration files', () => {
 
   it('validates a consumer file against the consumer schema', async () => {
     const wrong = { ...consumer, ack_policy: 'some', subjects: ['a'] };
-    const document = await open('stream_WRONG_consumer_NEW.json', wrong);
+    const document = await writeAndOpen('stream_WRONG_consumer_NEW.json', wrong);
     await expectDiagnostics(document, [
       /^"some": Value is not accepted\. Valid values: "none", "all", "explicit", "flow_control"\./,
       /^"subjects": \[\s*"a"\s*\]: This field is unknown to nats-server 2\.15 and earlier\./,
@@ -98,22 +98,22 @@ describe('the editor for configuration files', () => {
 
   it('underlines nothing in valid files, legacy envelopes or files of other tools', async () => {
     const documents = [
-      await open('stream_ORDERS.json', stream),
-      await open('stream_ORDERS_consumer_NEW.json', consumer),
-      await open('stream_A%5Fconsumer_B.json', { ...stream, name: 'A_consumer_B' }),
-      await open('old/stream_ORDERS.json', { type: 'stream', checksum: '', configuration: '' }),
-      await open('other/stream_settings.json', { url: 'x', retention_days: 3, max_age: undefined, on: true }),
-      await open('data/ORDERS/backup.json', { config: stream, state: {} }),
+      await writeAndOpen('stream_ORDERS.json', stream),
+      await writeAndOpen('stream_ORDERS_consumer_NEW.json', consumer),
+      await writeAndOpen('stream_A%5Fconsumer_B.json', { ...stream, name: 'A_consumer_B' }),
+      await writeAndOpen('old/stream_ORDERS.json', { type: 'stream', checksum: '', configuration: '' }),
+      await writeAndOpen('other/stream_settings.json', { url: 'x', retention_days: 3, max_age: undefined, on: true }),
+      await writeAndOpen('data/ORDERS/backup.json', { config: stream, state: {} }),
     ];
     // This file is validated last. When its warning appears, the earlier files have been validated too.
-    await expectDiagnostics(await open('stream_LAST.json', { ...stream, storage: 'disk' }), [/^"disk"/]);
-    for (const document of documents) assert.deepEqual(found(document), [], document.fileName);
+    await expectDiagnostics(await writeAndOpen('stream_LAST.json', { ...stream, storage: 'disk' }), [/^"disk"/]);
+    for (const document of documents) assert.deepEqual(readDiagnostics(document), [], document.fileName);
   });
 
   it('shows durations, sizes and field descriptions on hover', async () => {
-    const document = await open('stream_HOVER.json', stream);
+    const document = await writeAndOpen('stream_HOVER.json', stream);
     await eventually(async () => {
-      const texts = await hoverTexts(document, '86400000000000');
+      const texts = await readHoverTexts(document, '86400000000000');
       assert.ok(texts.includes('**24 h**'), texts.join('\n'));
       assert.ok(
         texts.some((text) => /Maximum age of a message[^]*Unit: nanoseconds/.test(text)),
@@ -121,20 +121,20 @@ describe('the editor for configuration files', () => {
       );
     });
     assert.match(
-      (await hoverTexts(document, '"max_bytes"')).join('\n'),
+      (await readHoverTexts(document, '"max_bytes"')).join('\n'),
       /\*\*1\.0 GiB \\?\(1,073,741,824 bytes\\?\)\*\*/,
     );
-    assert.match((await hoverTexts(document, '300000000000')).join('\n'), /\*\*5 min\*\*/);
-    const consumerDocument = await open('stream_HOVER_consumer_NEW.json', consumer);
-    assert.match((await hoverTexts(consumerDocument, '"backoff"')).join('\n'), /\*\*1 s, 5 s\*\*/);
-    assert.match((await hoverTexts(consumerDocument, '5000000000')).join('\n'), /\*\*5 s\*\*/);
+    assert.match((await readHoverTexts(document, '300000000000')).join('\n'), /\*\*5 min\*\*/);
+    const consumerDocument = await writeAndOpen('stream_HOVER_consumer_NEW.json', consumer);
+    assert.match((await readHoverTexts(consumerDocument, '"backoff"')).join('\n'), /\*\*1 s, 5 s\*\*/);
+    assert.match((await readHoverTexts(consumerDocument, '5000000000')).join('\n'), /\*\*5 s\*\*/);
   });
 
   it('shows hovers in a document from a backup, regardless of its name', async () => {
-    const source = (await open('stream_INSIDE.json', stream)).fileName;
+    const source = (await writeAndOpen('stream_INSIDE.json', stream)).fileName;
     const uri = backupUri({ source, stream: 'ORDERS' }, 'a backup', 'orders.json');
     const document = await workspace.openTextDocument(uri);
-    assert.ok((await hoverTexts(document, '86400000000000')).includes('**24 h**'));
+    assert.ok((await readHoverTexts(document, '86400000000000')).includes('**24 h**'));
   });
 
   it('allows comments, null and a trailing comma in a draft, but reports unknown fields', async () => {
@@ -144,11 +144,11 @@ describe('the editor for configuration files', () => {
     const document = await workspace.openTextDocument(uri);
     await window.showTextDocument(document, { preview: false });
     await expectDiagnostics(document, [/^"max_mesages": 5: This field is unknown to nats-server 2\.15 and earlier\./]);
-    assert.ok((await hoverTexts(document, '86400000000000')).includes('**24 h**'));
+    assert.ok((await readHoverTexts(document, '86400000000000')).includes('**24 h**'));
   });
 
   it('suggests the values of an enumeration', async () => {
-    const document = await open('stream_VALUES.json', stream);
+    const document = await writeAndOpen('stream_VALUES.json', stream);
     const position = document.positionAt(document.getText().indexOf('"limits"') + 1);
     await eventually(async () => {
       const { items } = await commands.executeCommand<CompletionList>(

@@ -41,30 +41,34 @@ describe('the CodeLenses of configuration files', () => {
     rmSync(backupFolder, { recursive: true, force: true });
   });
 
-  const open = async (parts: string[], content: object): Promise<TextDocument> => {
+  const writeAndOpen = async (parts: string[], content: object): Promise<TextDocument> => {
     const file = join(backupFolder, ...parts);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, `${JSON.stringify(content, null, 2)}\n`);
     return await workspace.openTextDocument(file);
   };
   /** Returns the title, command, context and source of each CodeLens. */
-  const read = async (uri: Uri) =>
+  const readLensSummaries = async (uri: Uri) =>
     (await readLenses(uri)).map(({ command }) => {
       const [target] = (command?.arguments ?? []) as CommandTarget[];
       return [command?.title, command?.command, target?.context, target?.source];
     });
-  const expected = (source: string, context: string) => [
+  const expectedLenses = (source: string, context: string) => [
     ['Compare with Server', 'jetstream.compareWithLive', context, source],
     [`Apply to ${context}`, 'jetstream.restoreConfiguration', context, source],
   ];
 
   it('use the context whose folder contains the file, or otherwise the selected context', async () => {
-    const kept = await open(['lens one', 'config', 'stream_ORDERS.json'], stream);
-    await eventually(async () => assert.deepEqual(await read(kept.uri), expected(kept.fileName, 'lens one')));
-    const elsewhere = await open(['..', 'elsewhere', 'stream_ORDERS.json'], stream);
-    assert.deepEqual(await read(elsewhere.uri), expected(elsewhere.fileName, 'lens-two'));
+    const contextFile = await writeAndOpen(['lens one', 'config', 'stream_ORDERS.json'], stream);
+    await eventually(async () =>
+      assert.deepEqual(await readLensSummaries(contextFile.uri), expectedLenses(contextFile.fileName, 'lens one')),
+    );
+    const elsewhere = await writeAndOpen(['..', 'elsewhere', 'stream_ORDERS.json'], stream);
+    assert.deepEqual(await readLensSummaries(elsewhere.uri), expectedLenses(elsewhere.fileName, 'lens-two'));
     await commands.executeCommand('jetstream.selectContext', { name: 'lens one' });
-    await eventually(async () => assert.deepEqual(await read(elsewhere.uri), expected(elsewhere.fileName, 'lens one')));
+    await eventually(async () =>
+      assert.deepEqual(await readLensSummaries(elsewhere.uri), expectedLenses(elsewhere.fileName, 'lens one')),
+    );
     await commands.executeCommand('jetstream.selectContext', { name: 'lens-two' });
     rmSync(dirname(elsewhere.fileName), { recursive: true });
   });
@@ -75,7 +79,7 @@ describe('the CodeLenses of configuration files', () => {
     const file = join(realpathSync(directory), 'config', 'stream_ORDERS_consumer_NEW.json');
     // A file in a backup is not editable, so it offers a restore instead of Apply.
     await eventually(async () =>
-      assert.deepEqual(await read(Uri.file(file)), [
+      assert.deepEqual(await readLensSummaries(Uri.file(file)), [
         ['Compare with Server', 'jetstream.compareWithLive', 'lens one', file],
         ['Restore Configuration…', 'jetstream.restoreConfiguration', 'lens one', file],
       ]),
@@ -83,8 +87,8 @@ describe('the CodeLenses of configuration files', () => {
   });
 
   it('prompt for a context if the folder names one that does not exist', async () => {
-    const file = await open(['gone', 'config', 'stream_ORDERS.json'], stream);
-    assert.deepEqual(await read(file.uri), [
+    const file = await writeAndOpen(['gone', 'config', 'stream_ORDERS.json'], stream);
+    assert.deepEqual(await readLensSummaries(file.uri), [
       ['Compare with Server…', 'jetstream.compareWithLive', undefined, file.fileName],
       ['Apply to… (context gone does not exist)', 'jetstream.restoreConfiguration', undefined, file.fileName],
     ]);
@@ -93,7 +97,11 @@ describe('the CodeLenses of configuration files', () => {
   it('do not appear on files that are not configuration files', async () => {
     for (const name of ['stream_settings.json', 'orders.json']) {
       const content = name === 'orders.json' ? stream : { url: 'x', retention_days: 3 };
-      assert.deepEqual(await read((await open(['lens one', 'config', name], content)).uri), [], name);
+      assert.deepEqual(
+        await readLensSummaries((await writeAndOpen(['lens one', 'config', name], content)).uri),
+        [],
+        name,
+      );
     }
   });
 
@@ -101,20 +109,22 @@ describe('the CodeLenses of configuration files', () => {
     // In a browser, VS Code saves automatically after one second.
     const setting = workspace.getConfiguration('files');
     await setting.update('autoSave', 'off', ConfigurationTarget.Global);
-    const document = await open(['lens one', 'config', 'stream_EDITED.json'], stream);
+    const document = await writeAndOpen(['lens one', 'config', 'stream_EDITED.json'], stream);
     await window.showTextDocument(document);
     const edit = new WorkspaceEdit();
     edit.insert(document.uri, new Position(1, 0), '\n');
     await workspace.applyEdit(edit);
-    const saving = ['Save to Compare or Apply', 'workbench.action.files.save', undefined, undefined];
-    assert.deepEqual(await read(document.uri), [saving]);
+    const saveLens = ['Save to Compare or Apply', 'workbench.action.files.save', undefined, undefined];
+    assert.deepEqual(await readLensSummaries(document.uri), [saveLens]);
     await commands.executeCommand('workbench.action.files.save');
-    await eventually(async () => assert.deepEqual(await read(document.uri), expected(document.fileName, 'lens one')));
+    await eventually(async () =>
+      assert.deepEqual(await readLensSummaries(document.uri), expectedLenses(document.fileName, 'lens one')),
+    );
     await setting.update('autoSave', undefined, ConfigurationTarget.Global);
   });
 
   it('compare the file with the server', async () => {
-    const document = await open(['lens one', 'config', 'stream_ORDERS.json'], stream);
+    const document = await writeAndOpen(['lens one', 'config', 'stream_ORDERS.json'], stream);
     const [compare] = await readLenses(document.uri);
     await commands.executeCommand(
       compare?.command?.command ?? '',

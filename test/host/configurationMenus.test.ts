@@ -5,7 +5,7 @@ import { Disposables } from '../../src/extension/services/disposables';
 import type { Row } from '../../src/extension/views/row';
 import type { BackupResult } from '../../src/extension/api';
 import { eventually } from '../support/eventually';
-import { backupsTree } from '../support/vscode/backupsTree';
+import { createTestBackupsTree } from '../support/vscode/backupsTree';
 import { createContextsTree } from '../support/vscode/contextsTree';
 import { useSampleContext } from '../support/vscode/sampleContext';
 
@@ -16,10 +16,10 @@ interface Manifest {
 const context = 'menus';
 
 /** Evaluates a `when` clause of the form `a == b && c =~ /d/ && !(e =~ /f/)`. Fails on any other syntax. */
-function isMatch(when: string, keys: Record<string, string>): boolean {
+function matchesWhenClause(when: string, keys: Record<string, string>): boolean {
   return when.split(' && ').every((term) => {
     const negated = /^!\((.*)\)$/.exec(term)?.[1];
-    if (negated !== undefined) return !isMatch(negated, keys);
+    if (negated !== undefined) return !matchesWhenClause(negated, keys);
     const [, key = '', operator, operand = ''] = /^(\w+) (==|=~) (.*)$/.exec(term) ?? [];
     const value = keys[key] ?? assert.fail(`unsupported condition: ${term}`);
     return operator === '==' ? value === operand.replaceAll("'", '') : new RegExp(operand.slice(1, -1)).test(value);
@@ -31,8 +31,10 @@ function assertOffers(view: string, row: Row | undefined, commandNames: (ApiComm
   const manifest = extensions.getExtension('jetstream-backup.jetstream-backup')?.packageJSON as Manifest;
   const entries = manifest.contributes.menus['view/item/context'].filter(({ group }) => !group.startsWith('inline'));
   const viewItem = row?.item().contextValue ?? assert.fail('the row does not exist');
-  const isOffered = (verb: ApiCommandName | RowCommandName) =>
-    entries.some(({ command, when }) => command === commandId(verb) && isMatch(when, { view, viewItem }));
+  const isOffered = (commandName: ApiCommandName | RowCommandName) =>
+    entries.some(
+      ({ command, when }) => command === commandId(commandName) && matchesWhenClause(when, { view, viewItem }),
+    );
   assert.deepEqual(commandNames.filter(isOffered), commandNames);
 }
 
@@ -57,7 +59,7 @@ describe('context menus', () => {
       context,
       data: true,
     });
-    const { tree } = await backupsTree(owned, sample.path());
+    const { tree } = await createTestBackupsTree(owned, sample.path());
     const findSet = async (parent?: Row): Promise<Row | undefined> => {
       const rows = await tree.getChildren(parent);
       const set = rows.find(({ source }) => source === directory);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { commands, TabInputTextDiff, window, workspace } from 'vscode';
-import { newestSetOf } from '../../src/engine';
+import { findNewestSet } from '../../src/engine';
 import type { BackupResult } from '../../src/extension/api';
 import { eventually } from '../support/eventually';
 import { deleteStream } from '../support/streams/sampleStreams';
@@ -97,7 +97,7 @@ describe('interactive configuration commands', () => {
       await prompts.answerDialog(warning, 'Back Up First');
       const confirmation = /ORDERS will lose 400 messages\. Type the name of the stream/;
       await prompts.typeInvalid(confirmation, 'orders', /^Type ORDERS to confirm/);
-      assert.ok(existsSync(join(await newestSetOf(sample.path('..'), context), 'data', 'ORDERS')));
+      assert.ok(existsSync(join(await findNewestSet(sample.path('..'), context), 'data', 'ORDERS')));
       assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 500 });
 
       await prompts.type(confirmation, 'ORDERS');

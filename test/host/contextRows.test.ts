@@ -4,8 +4,8 @@ import { workspace } from 'vscode';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
-import { assertNoSecret, keys } from '../support/servers/leaks';
-import { natsCliOk } from '../support/servers/natsCli';
+import { assertNoSecret, recognizableCredentials } from '../support/servers/leaks';
+import { runNatsCliOrThrow } from '../support/servers/natsCli';
 import { startNatsServer, type NatsServerOptions } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
@@ -83,7 +83,7 @@ describe('Contexts tree rows', () => {
   });
 
   it('hide secrets that were pasted into the wrong fields of a context', async () => {
-    const seed = keys[0] ?? assert.fail('there is no sample key');
+    const seed = recognizableCredentials[0] ?? assert.fail('there is no sample key');
     const address = `127.0.0.1:${(await startServer()).port}`;
     const tree = openTree({
       pasted: { url: `nats://joe:p@ss/word@${address}`, nkey: seed.value, description: seed.value },
@@ -160,7 +160,7 @@ describe('Contexts tree rows', () => {
     await withClient(second.url, (_, jsm) => jsm.streams.add({ name: 'SECOND' }), shopUser);
     const tree = openTree({ shop: { url: first.url } });
     writeFileSync(temp('nats', 'context.txt'), 'shop');
-    const runCli = (...args: string[]) => natsCliOk(['context', ...args], { configHome: temp() });
+    const runCli = (...args: string[]) => runNatsCliOrThrow(['context', ...args], { configHome: temp() });
     const expectContexts = (...rows: string[]) => eventually(async () => assert.deepEqual(await tree.rows(), rows));
     const expectStream = (row: RegExp) =>
       eventually(async () => assert.match((await tree.rows('cli')).at(-1) ?? '', row));

@@ -26,13 +26,13 @@ describe('commands that use two contexts', () => {
   });
 
   const copy = (options: object) => commands.executeCommand<RestoreResult>('jetstream.copyStream', options);
-  const setsOf = (context: string) => {
+  const listSets = (context: string) => {
     const folder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups', context);
     return existsSync(folder) ? readdirSync(folder) : [];
   };
 
   it('copy streams without leaving a backup', async () => {
-    const before = setsOf('old');
+    const before = listSets('old');
     const { streams } = await copy({ from: 'old', to: 'new', streams: ['EVENTS', 'ORDERS'] });
     assert.deepEqual(
       streams.map(({ name, outcome, compared, error }) => [name, outcome, compared, error?.message]),
@@ -41,7 +41,7 @@ describe('commands that use two contexts', () => {
     for (const name of ['ORDERS', 'EVENTS']) {
       assert.deepEqual(await readStream(to.url, name), await readStream(from.url, name));
     }
-    assert.deepEqual(setsOf('old'), before);
+    assert.deepEqual(listSets('old'), before);
   });
 
   it('report each stream that cannot be copied', async () => {
@@ -71,7 +71,7 @@ describe('commands that use two contexts', () => {
   });
 
   it("promote a mirror whose origin was deleted, under the origin's name or its own", async () => {
-    for (const [context, server, changed] of [
+    for (const [context, server, inPlaceOutcome] of [
       ['old', from, 'restored'],
       ['new', to, 'updated'],
     ] as const) {
@@ -95,7 +95,7 @@ describe('commands that use two contexts', () => {
       await deleteStream(server.url, 'LOST');
       await assert.rejects(promote({ as: 'MIRROR' }), /Specify MIRROR in the option "confirm"/);
       const inPlace = { as: 'MIRROR', subjects: ['lost.*'], confirm: 'MIRROR' };
-      assert.deepEqual(await promote(inPlace), [['MIRROR', changed, undefined]]);
+      assert.deepEqual(await promote(inPlace), [['MIRROR', inPlaceOutcome, undefined]]);
       assert.deepEqual((await readStream(server.url, 'MIRROR')).messages, messages);
       const { stream, seq } = await withClient(server.url, (nc) => nc.jetstream().publish('lost.4'));
       assert.deepEqual([stream, seq], ['MIRROR', 4]);

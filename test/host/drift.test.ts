@@ -24,7 +24,7 @@ import { watchRequests } from '../support/servers/watchRequests';
 const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
 
 /** A Contexts tree with its own services. */
-class Tree {
+class DriftTreeDriver {
   private readonly owned = new Disposables();
   readonly drift: Drift;
   private readonly tree: ContextsTree;
@@ -45,12 +45,12 @@ class Tree {
   }
 
   /** Returns the children of a row with their decorations, such as `ORDERS differs`. */
-  async marks(...names: string[]): Promise<string[]> {
+  async readMarkedLabels(...names: string[]): Promise<string[]> {
     const rows = await this.tree.getChildren(await this.row(...names));
     return rows.map((row) => `${labelOf(row)} ${row.item().resourceUri?.query ?? ''}`.trim());
   }
 
-  async files(): Promise<string> {
+  async readFilesSummary(): Promise<string> {
     return String((await this.row('Configuration files')).item().description);
   }
 
@@ -64,7 +64,7 @@ function labelOf(row: Row): string {
   return typeof label === 'string' ? label : '';
 }
 
-function edit(file: string, from: string, to: string): void {
+function replaceInFile(file: string, from: string, to: string): void {
   const text = readFileSync(file, 'utf8');
   assert.ok(text.includes(from), `${file} has no ${from}`);
   writeFileSync(file, text.replace(from, to));
@@ -74,14 +74,14 @@ describe('configuration drift in the Contexts tree', () => {
   const version = natsServerVersions.at(-1) ?? '';
   const config = join(backupFolder, 'drifting', 'config');
   let server: NatsServer;
-  let tree: Tree;
+  let tree: DriftTreeDriver;
 
   beforeEach(async () => {
     rmSync(join(backupFolder, 'drifting'), { recursive: true, force: true });
     server = await startNatsServer({ version });
     await createSampleStreams(server.url);
     writeContext('drifting', { url: server.url });
-    tree = new Tree('drifting');
+    tree = new DriftTreeDriver('drifting');
   });
   afterEach(async () => {
     tree.dispose();
@@ -92,29 +92,37 @@ describe('configuration drift in the Contexts tree', () => {
   const backUp = () => commands.executeCommand('jetstream.backupConfiguration', { context: 'drifting' });
 
   it('is shown only while the context has a configuration folder', async () => {
-    assert.deepEqual(await tree.marks(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']);
+    assert.deepEqual(await tree.readMarkedLabels(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']);
     await backUp();
-    await eventually(async () => assert.equal(await tree.files(), 'in sync'));
-    assert.deepEqual(await tree.marks(), ['Account', 'Configuration files', 'EVENTS', 'KV_settings', 'ORDERS']);
-    assert.deepEqual(await tree.marks('Configuration files'), ['No file differs from the server']);
+    await eventually(async () => assert.equal(await tree.readFilesSummary(), 'in sync'));
+    assert.deepEqual(await tree.readMarkedLabels(), [
+      'Account',
+      'Configuration files',
+      'EVENTS',
+      'KV_settings',
+      'ORDERS',
+    ]);
+    assert.deepEqual(await tree.readMarkedLabels('Configuration files'), ['No file differs from the server']);
     rmSync(config, { recursive: true });
-    await eventually(async () => assert.deepEqual(await tree.marks(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']));
+    await eventually(async () =>
+      assert.deepEqual(await tree.readMarkedLabels(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']),
+    );
   });
 
   it('updates when files are changed, added or deleted, without querying the server', async () => {
     await backUp();
     const { subjects, connection } = await watchRequests(server.url);
-    await eventually(async () => assert.equal(await tree.files(), 'in sync'));
-    assert.deepEqual(await tree.marks('ORDERS'), ['DISPATCH', 'NEW']);
+    await eventually(async () => assert.equal(await tree.readFilesSummary(), 'in sync'));
+    assert.deepEqual(await tree.readMarkedLabels('ORDERS'), ['DISPATCH', 'NEW']);
     const expectedRequests = ['INFO', 'STREAM.LIST', 'STREAM.INFO.ORDERS', 'CONSUMER.LIST.ORDERS'].sort();
     await eventually(() => assert.deepEqual([...subjects].sort(), expectedRequests));
 
-    edit(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
-    await eventually(async () => assert.equal(await tree.files(), '1 differs'));
+    replaceInFile(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
+    await eventually(async () => assert.equal(await tree.readFilesSummary(), '1 differs'));
     const tooltip = (await tree.row('ORDERS')).tooltip()?.value ?? '';
     assert.match(tooltip, /Differs from stream\\_ORDERS\.json in 1 field\. Run Compare with Server/);
     assert.match(tooltip, /max\\_msgs: 5&nbsp;→&nbsp;-1/);
-    edit(join(config, 'stream_ORDERS_consumer_NEW.json'), '"max_ack_pending": 1000', '"max_ack_pending": 7');
+    replaceInFile(join(config, 'stream_ORDERS_consumer_NEW.json'), '"max_ack_pending": 1000', '"max_ack_pending": 7');
     rmSync(join(config, 'stream_ORDERS_consumer_DISPATCH.json'));
     rmSync(join(config, 'stream_EVENTS.json'));
     writeFileSync(join(config, 'stream_GONE.json'), '{"name":"GONE","subjects":["gone"]}');
@@ -123,9 +131,9 @@ describe('configuration drift in the Contexts tree', () => {
     writeFileSync(join(config, 'stream_KV_settings.json'), '{');
     await eventually(async () => {
       const expected = '2 differ · 2 without a file · 2 not on the server · 1 file unusable';
-      assert.equal(await tree.files(), expected);
+      assert.equal(await tree.readFilesSummary(), expected);
     });
-    assert.deepEqual(await tree.marks(), [
+    assert.deepEqual(await tree.readMarkedLabels(), [
       'Account',
       'Configuration files',
       'EVENTS withoutFile',
@@ -134,8 +142,8 @@ describe('configuration drift in the Contexts tree', () => {
     ]);
     assert.match((await tree.row('EVENTS')).tooltip()?.value ?? '', /Not in the configuration files/);
     const ordersDrift = ['DISPATCH withoutFile', 'NEW differs', 'LOST onlyInFiles'];
-    await eventually(async () => assert.deepEqual(await tree.marks('ORDERS'), ordersDrift));
-    assert.deepEqual(await tree.marks('Configuration files'), [
+    await eventually(async () => assert.deepEqual(await tree.readMarkedLabels('ORDERS'), ordersDrift));
+    assert.deepEqual(await tree.readMarkedLabels('Configuration files'), [
       'ORDERS differs',
       'NEW differs',
       'GONE onlyInFiles',
@@ -149,33 +157,33 @@ describe('configuration drift in the Contexts tree', () => {
 
   it('does not render a row again if its drift is unchanged, which would close its tooltip', async () => {
     await backUp();
-    edit(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
-    await eventually(async () => assert.equal(await tree.files(), '1 differs'));
+    replaceInFile(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
+    await eventually(async () => assert.equal(await tree.readFilesSummary(), '1 differs'));
     const changedNames: string[] = [];
     tree.drift.onDidChange(({ names }) =>
       changedNames.push(...names.map(({ stream, consumer }) => consumer ?? stream)),
     );
     // A stream's info response contains more server metadata than its entry in a listing.
-    await tree.marks('ORDERS');
+    await tree.readMarkedLabels('ORDERS');
     await eventually(() => assert.ok(changedNames.length > 0));
     assert.deepEqual(changedNames, ['DISPATCH', 'NEW']);
   });
 
   it('is recomputed when the streams are listed again', async () => {
     await backUp();
-    await eventually(async () => assert.equal(await tree.files(), 'in sync'));
+    await eventually(async () => assert.equal(await tree.readFilesSummary(), 'in sync'));
     await withClient(server.url, async (_, jsm) => {
       await jsm.streams.add({ name: 'NEWER', subjects: ['newer'] });
       await jsm.consumers.add('NEWER', { durable_name: 'D', ack_policy: AckPolicy.Explicit });
     });
     await deleteStream(server.url, 'EVENTS');
-    (await tree.row()).forget();
+    (await tree.row()).clearChildren();
     await eventually(async () => {
-      await tree.marks();
-      assert.equal(await tree.files(), '1 without a file · 1 not on the server');
+      await tree.readMarkedLabels();
+      assert.equal(await tree.readFilesSummary(), '1 without a file · 1 not on the server');
     });
     // A consumer is compared when its stream is expanded, so its decoration appears slightly later.
-    await eventually(async () => assert.deepEqual(await tree.marks('NEWER'), ['D withoutFile']));
+    await eventually(async () => assert.deepEqual(await tree.readMarkedLabels('NEWER'), ['D withoutFile']));
     const [gone] = (await (await tree.row('Configuration files')).children()).filter(
       ({ stream }) => stream === 'EVENTS',
     );
@@ -190,10 +198,10 @@ eachServer('exported configuration', (server, version) => {
     await withClient(server().url, async (nc) => await createRichStreams(nc, Number(version.split('.')[1])));
     writeContext(context, { url: server().url });
     await commands.executeCommand('jetstream.backupConfiguration', { context });
-    const tree = new Tree(context);
+    const tree = new DriftTreeDriver(context);
     try {
       for (const row of await (await tree.row()).children()) await row.children();
-      await eventually(async () => assert.equal(await tree.files(), 'in sync'));
+      await eventually(async () => assert.equal(await tree.readFilesSummary(), 'in sync'));
     } finally {
       tree.dispose();
       rmSync(join(backupFolder, context), { recursive: true, force: true });
@@ -220,13 +228,13 @@ describe('the configuration files of 2,000 streams', () => {
         for await (const { config: stream } of jsm.streams.list()) {
           const text = canonicalStreamConfig(parseJson(JSON.stringify(stream)) as StreamConfig);
           // Half of the files differ only by a server default. One has a real difference.
-          const other = Number(stream.name.slice(1)) % 2 === 0 ? text : text.replace('  "max_age": 0,\n', '');
-          writeFileSync(join(config, `stream_${stream.name}.json`), other);
+          const fileText = Number(stream.name.slice(1)) % 2 === 0 ? text : text.replace('  "max_age": 0,\n', '');
+          writeFileSync(join(config, `stream_${stream.name}.json`), fileText);
         }
       },
       { user: 'a', pass: 'a' },
     );
-    edit(join(config, 'stream_S0100.json'), '"max_msgs": -1', '"max_msgs": 9');
+    replaceInFile(join(config, 'stream_S0100.json'), '"max_msgs": -1', '"max_msgs": 9');
   });
   after(async () => {
     await server.stop();
@@ -235,9 +243,9 @@ describe('the configuration files of 2,000 streams', () => {
 
   it('are compared without blocking the extension host', async () => {
     await assertNonBlocking('comparing', async () => {
-      const tree = new Tree('crowd');
+      const tree = new DriftTreeDriver('crowd');
       try {
-        await eventually(async () => assert.equal(await tree.files(), '1 differs'));
+        await eventually(async () => assert.equal(await tree.readFilesSummary(), '1 differs'));
       } finally {
         tree.dispose();
       }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import Mocha from 'mocha';
 import { extensions } from 'vscode';
 import TallyReporter from '../support/tallyReporter';
-import { printMarked } from '../support/vscode/printMarked';
+import { printTestOutput } from '../support/vscode/printTestOutput';
 
 /**
  * Runs the tests in the extension host of a served or desktop VS Code, which calls this function. The result is the
@@ -19,7 +19,7 @@ export async function run(): Promise<void> {
     forbidOnly: true,
     ...(grep ? { grep } : {}),
   });
-  Mocha.reporters.Base.consoleLog = printMarked;
+  Mocha.reporters.Base.consoleLog = printTestOutput;
   mocha.rootHooks({ beforeAll: printExtensionUnderTest });
   const files = readdirSync(__dirname, { recursive: true, encoding: 'utf8' });
   for (const file of files.filter((name) => name.endsWith('.test.js')).sort()) mocha.addFile(join(__dirname, file));
@@ -33,5 +33,5 @@ export async function run(): Promise<void> {
  */
 function printExtensionUnderTest(): void {
   const extension = extensions.getExtension('jetstream-backup.jetstream-backup');
-  printMarked(`extension under test: ${extension?.extensionPath ?? 'none'}`);
+  printTestOutput(`extension under test: ${extension?.extensionPath ?? 'none'}`);
 }

@@ -7,7 +7,7 @@ import type { Row } from '../../src/extension/views/row';
 import { writeUnflushedSet } from '../support/disk/backupSetFixtures';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
-import { backupsTree } from '../support/vscode/backupsTree';
+import { createTestBackupsTree } from '../support/vscode/backupsTree';
 
 const streams = Array.from({ length: 1200 }, (_, index) => `S${index}`);
 
@@ -34,7 +34,7 @@ describe('the Backups view with many streams or sets', () => {
   async function showLargeSet() {
     const path = temp('large');
     await writeUnflushedSet(path, streams);
-    const { tree } = await backupsTree(owned, path);
+    const { tree } = await createTestBackupsTree(owned, path);
     const findSet = async () => (await tree.getChildren()).find((row) => row.path === path) ?? assert.fail('no set');
     return { path, tree, findSet };
   }
@@ -86,7 +86,7 @@ describe('the Backups view with many streams or sets', () => {
     // The background check reports these files, which shows that it has checked every set.
     for (const path of paths) fs.writeFileSync(join(path, 'notes.txt'), '');
     const opened = recordOpenedFiles();
-    const { tree, sets } = await backupsTree(owned, temp('location'));
+    const { tree, sets } = await createTestBackupsTree(owned, temp('location'));
     const folder = (await tree.getChildren()).find((row) => row.path === temp('location'));
     assert.equal((await folder?.children())?.length, paths.length);
     await eventually(async () => assert.ok((await sets.list(temp('location'))).every(({ added }) => added === 1)));

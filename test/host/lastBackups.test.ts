@@ -32,13 +32,13 @@ describe('the last verified backup in the Contexts tree', () => {
     writeContext('reminded', { url: server.url });
   });
   after(async () => {
-    await remindAfter(undefined);
+    await setReminderDays(undefined);
     owned.dispose();
     await server.stop();
     rmSync(join(backupFolder, 'reminded'), { recursive: true, force: true });
   });
 
-  const remindAfter = async (days: number | undefined) =>
+  const setReminderDays = async (days: number | undefined) =>
     await workspace.getConfiguration('jetstream').update('backupReminderDays', days, ConfigurationTarget.Global);
 
   it('tracks the backups on disk for every kind of stream, and becomes overdue after the reminder period', async () => {
@@ -49,23 +49,23 @@ describe('the last verified backup in the Contexts tree', () => {
      * Returns each stream's name with its backup status, such as `ORDERS backup 3 h ago`, or only the name if it has no
      * status.
      */
-    const shown = async () =>
+    const readStatuses = async () =>
       (await streams()).map((row) => {
         const status = /backup (?:overdue: )?[^·]+/.exec(String(row.item().description));
         // On a busy machine, a minute can pass before the row is read.
         return `${row.stream} ${status?.[0] ?? ''}`.trim().replace(/\d+ min ago$/, 'just now');
       });
-    const show = async (...expected: string[]) =>
-      await eventually(async () => assert.deepEqual(await shown(), expected));
+    const expectStatuses = async (...expected: string[]) =>
+      await eventually(async () => assert.deepEqual(await readStatuses(), expected));
     const rendered: unknown[] = [];
     owned.add(tree.onDidChangeTreeData((row) => void rendered.push(row?.stream)));
 
-    await show('CACHE', 'COPY', 'KV_settings', 'ORDERS');
+    await expectStatuses('CACHE', 'COPY', 'KV_settings', 'ORDERS');
     const backup = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {
       context: 'reminded',
       data: true,
     });
-    await show('CACHE', 'COPY backup just now', 'KV_settings backup just now', 'ORDERS backup just now');
+    await expectStatuses('CACHE', 'COPY backup just now', 'KV_settings backup just now', 'ORDERS backup just now');
     assert.deepEqual(
       rendered.filter(Boolean).sort(),
       ['COPY', 'KV_settings', 'ORDERS'],
@@ -78,21 +78,31 @@ describe('the last verified backup in the Contexts tree', () => {
     const old = readFileSync(manifest, 'utf8').replaceAll(/"(started|takenAt)": "\d{4}/g, '"$1": "2020');
     writeFileSync(manifest, old);
     const age = /\d+ days ago/;
-    await eventually(async () => assert.match((await shown()).at(-1) ?? '', /^ORDERS backup \d{4} days ago$/));
+    await eventually(async () => assert.match((await readStatuses()).at(-1) ?? '', /^ORDERS backup \d{4} days ago$/));
     assert.deepEqual([...(lastBackups.allOverdue().get('reminded') ?? [])], []);
-    await remindAfter(7);
+    await setReminderDays(7);
     await eventually(async () => {
-      const statuses = (await shown()).map((text) => text.replace(age, 'long ago'));
-      const late = 'backup overdue: long ago';
-      assert.deepEqual(statuses, ['CACHE', `COPY ${late}`, `KV_settings ${late}`, `ORDERS ${late}`]);
+      const statuses = (await readStatuses()).map((text) => text.replace(age, 'long ago'));
+      const overdueStatus = 'backup overdue: long ago';
+      assert.deepEqual(statuses, [
+        'CACHE',
+        `COPY ${overdueStatus}`,
+        `KV_settings ${overdueStatus}`,
+        `ORDERS ${overdueStatus}`,
+      ]);
     });
     assert.match((await streams()).at(-1)?.tooltip()?.value ?? '', /No verified backup in the last 7 days/);
 
     rmSync(backup.directory ?? '', { recursive: true });
-    const none = 'backup overdue: none verified';
-    await show('CACHE', `COPY ${none}`, `KV_settings ${none}`, `ORDERS ${none}`);
+    const noBackupStatus = 'backup overdue: none verified';
+    await expectStatuses(
+      'CACHE',
+      `COPY ${noBackupStatus}`,
+      `KV_settings ${noBackupStatus}`,
+      `ORDERS ${noBackupStatus}`,
+    );
     assert.deepEqual([...(lastBackups.allOverdue().get('reminded') ?? [])], ['COPY', 'KV_settings', 'ORDERS']);
-    await remindAfter(undefined);
-    await show('CACHE', 'COPY', 'KV_settings', 'ORDERS');
+    await setReminderDays(undefined);
+    await expectStatuses('CACHE', 'COPY', 'KV_settings', 'ORDERS');
   });
 });

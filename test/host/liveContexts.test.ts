@@ -11,7 +11,7 @@ import { startRelay } from '../support/servers/relay';
 import { natsServerVersions } from '../support/servers/tools';
 import { watchRequests } from '../support/servers/watchRequests';
 import { deleteStream, createSampleStreams, withClient } from '../support/streams/sampleStreams';
-import { createContextsTree, type TestedTree } from '../support/vscode/contextsTree';
+import { createContextsTree, type ContextsTreeFixture } from '../support/vscode/contextsTree';
 import { writeContext } from '../support/vscode/hostContext';
 
 const version = natsServerVersions.at(-1) ?? '';
@@ -25,27 +25,27 @@ describe('live updates of the Contexts tree @full', () => {
    * A control server whose tree is always visible. Once it has been polled again, any other server that is still
    * refreshed has been polled too.
    */
-  let witness: NatsServer;
-  let shown: TestedTree;
+  let controlServer: NatsServer;
+  let visibleTree: ContextsTreeFixture;
 
-  const set = async (setting: string, value: unknown) =>
+  const updateSetting = async (setting: string, value: unknown) =>
     await workspace.getConfiguration('jetstream').update(setting, value, ConfigurationTarget.Global);
 
   before(async () => {
-    await set('liveRefreshSeconds', 1);
+    await updateSetting('liveRefreshSeconds', 1);
     server = await startNatsServer({ version });
-    witness = await startNatsServer({ version });
+    controlServer = await startNatsServer({ version });
     await createSampleStreams(server.url);
     writeContext('live', { url: server.url });
-    writeContext('witness', { url: witness.url });
-    await open(createContextsTree(owned), 'witness');
-    shown = createContextsTree(owned);
+    writeContext('witness', { url: controlServer.url });
+    await expandRow(createContextsTree(owned), 'witness');
+    visibleTree = createContextsTree(owned);
   });
   after(async () => {
-    await set('liveRefreshSeconds', undefined);
-    await set('protectedContexts', undefined);
+    await updateSetting('liveRefreshSeconds', undefined);
+    await updateSetting('protectedContexts', undefined);
     owned.dispose();
-    await witness.stop();
+    await controlServer.stop();
     await server.stop();
   });
 
@@ -54,15 +54,15 @@ describe('live updates of the Contexts tree @full', () => {
    *
    * @returns The row's children.
    */
-  async function open({ tree, openRows }: TestedTree, context: string, stream?: string): Promise<Row[]> {
+  async function expandRow({ tree, openRows }: ContextsTreeFixture, context: string, stream?: string): Promise<Row[]> {
     const row = (await tree.getChildren()).find((each) => each.context === context);
     assert.ok(row, `there is no context ${context}`);
     const rows = await tree.getChildren(row);
-    openRows.opened(row);
-    const below = rows.find((each) => each.stream === stream);
-    if (stream === undefined || below === undefined) return rows;
-    openRows.opened(below);
-    return await tree.getChildren(below);
+    openRows.handleExpand(row);
+    const streamRow = rows.find((each) => each.stream === stream);
+    if (stream === undefined || streamRow === undefined) return rows;
+    openRows.handleExpand(streamRow);
+    return await tree.getChildren(streamRow);
   }
 
   const labelOf = (row: Row) => row.item().label as string;
@@ -70,43 +70,43 @@ describe('live updates of the Contexts tree @full', () => {
 
   /** Waits until the visible expanded rows have been polled a few more times. */
   async function waitForPolls(): Promise<void> {
-    const { subjects, connection } = await watchRequests(witness.url);
+    const { subjects, connection } = await watchRequests(controlServer.url);
     await eventually(() => assert.ok(subjects.length > 4, `${subjects.length} requests`));
     await connection.close();
   }
 
   it('show changes on the server and render only the changed rows again', async () => {
-    const rowsOf = async (stream?: string) => (await open(shown, 'live', stream)).map(textOf);
-    const before = await open(shown, 'live');
-    await eventually(async () => assert.match((await rowsOf()).at(-1) ?? '', /^ORDERS 500 messages/));
+    const readRowTexts = async (stream?: string) => (await expandRow(visibleTree, 'live', stream)).map(textOf);
+    const before = await expandRow(visibleTree, 'live');
+    await eventually(async () => assert.match((await readRowTexts()).at(-1) ?? '', /^ORDERS 500 messages/));
     const rendered: (string | undefined)[] = [];
-    owned.add(shown.tree.onDidChangeTreeData((row) => void rendered.push(row && labelOf(row))));
+    owned.add(visibleTree.tree.onDidChangeTreeData((row) => void rendered.push(row && labelOf(row))));
     await withClient(server.url, async (nc) => void (await nc.jetstream().publish('orders.new', 'x')));
-    await eventually(async () => assert.match((await rowsOf()).at(-1) ?? '', /^ORDERS 501 messages/));
+    await eventually(async () => assert.match((await readRowTexts()).at(-1) ?? '', /^ORDERS 501 messages/));
     await waitForPolls();
     assert.deepEqual([...new Set(rendered)].sort(), ['ORDERS']);
-    assert.equal((await open(shown, 'live')).at(-1), before.at(-1), "the stream's row was replaced");
+    assert.equal((await expandRow(visibleTree, 'live')).at(-1), before.at(-1), "the stream's row was replaced");
 
-    await rowsOf('ORDERS');
+    await readRowTexts('ORDERS');
     await withClient(server.url, async (_, jsm) => {
       await jsm.consumers.add('ORDERS', { durable_name: 'LATER', ack_policy: AckPolicy.Explicit });
       await jsm.streams.add({ name: 'NEWER', subjects: ['newer'] });
     });
     await eventually(async () =>
-      assert.ok((await rowsOf('ORDERS')).some((row) => row.startsWith('LATER 501 pending'))),
+      assert.ok((await readRowTexts('ORDERS')).some((row) => row.startsWith('LATER 501 pending'))),
     );
-    await eventually(async () => assert.ok((await rowsOf()).some((row) => row.startsWith('NEWER 0 messages'))));
+    await eventually(async () => assert.ok((await readRowTexts()).some((row) => row.startsWith('NEWER 0 messages'))));
     await deleteStream(server.url, 'NEWER');
-    await eventually(async () => assert.ok(!(await rowsOf()).some((row) => row.startsWith('NEWER'))));
+    await eventually(async () => assert.ok(!(await readRowTexts()).some((row) => row.startsWith('NEWER'))));
   });
 
   it('send no requests while the view is hidden', async () => {
-    shown.openRows.show(false);
+    visibleTree.openRows.setVisible(false);
     await waitForPolls();
     const { subjects, connection } = await watchRequests(server.url);
     await waitForPolls();
     assert.equal(subjects.length, 0, subjects.join(', '));
-    shown.openRows.show(true);
+    visibleTree.openRows.setVisible(true);
     await eventually(() => assert.ok(subjects.includes('INFO')));
     await connection.close();
   });
@@ -115,44 +115,50 @@ describe('live updates of the Contexts tree @full', () => {
     const late = await startNatsServer({ version });
     await late.stop();
     writeContext('late', { url: late.url });
-    await eventually(async () => assert.match((await open(shown, 'late')).map(textOf).join(), /^Connection refused/));
+    await eventually(async () =>
+      assert.match((await expandRow(visibleTree, 'late')).map(textOf).join(), /^Connection refused/),
+    );
     const restarted = await startNatsServer({ version, port: late.port });
-    await eventually(async () => assert.match((await open(shown, 'late')).map(textOf).join(), /^Account.*No streams/));
+    await eventually(async () =>
+      assert.match((await expandRow(visibleTree, 'late')).map(textOf).join(), /^Account.*No streams/),
+    );
     await restarted.stop();
     rmSync(join(contextFolder(), 'late.json'));
   });
 
   it('never connect to a protected or removed context', async () => {
-    await set('protectedContexts', ['guarded']);
+    await updateSetting('protectedContexts', ['guarded']);
     const [guarded, removed] = await Promise.all(
       ['guarded', 'removed'].map(() => startRelay({ target: `127.0.0.1:${server.port}` })),
     );
     assert.ok(guarded && removed);
     writeContext('guarded', { url: guarded.url });
     writeContext('removed', { url: removed.url });
-    await eventually(async () => assert.match((await open(shown, 'guarded')).map(textOf).join(), /^Connect /));
-    await open(shown, 'removed');
+    await eventually(async () =>
+      assert.match((await expandRow(visibleTree, 'guarded')).map(textOf).join(), /^Connect /),
+    );
+    await expandRow(visibleTree, 'removed');
     rmSync(join(contextFolder(), 'removed.json'));
     await eventually(async () =>
-      assert.ok(!(await shown.tree.getChildren()).some(({ context }) => context === 'removed')),
+      assert.ok(!(await visibleTree.tree.getChildren()).some(({ context }) => context === 'removed')),
     );
     await waitForPolls();
-    const passed = removed.sent + removed.received;
+    const bytesBefore = removed.sent + removed.received;
     await waitForPolls();
-    assert.deepEqual([guarded.sent + guarded.received, removed.sent + removed.received], [0, passed]);
+    assert.deepEqual([guarded.sent + guarded.received, removed.sent + removed.received], [0, bytesBefore]);
     await Promise.all([guarded.cut(), removed.cut()]);
     rmSync(join(contextFolder(), 'guarded.json'));
   });
 
   it("discard a context's drift report when its URL changes", async () => {
     writeContext('moved', { url: server.url });
-    await eventually(async () => await open(shown, 'moved'));
+    await eventually(async () => await expandRow(visibleTree, 'moved'));
     await commands.executeCommand('jetstream.backupConfiguration', { context: 'moved' });
-    await eventually(() => assert.ok(shown.drift.reportOf('moved')));
+    await eventually(() => assert.ok(visibleTree.drift.reportOf('moved')));
     const stopped = await startNatsServer({ version });
     await stopped.stop();
     writeContext('moved', { url: stopped.url });
-    await eventually(() => assert.equal(shown.drift.reportOf('moved'), undefined));
+    await eventually(() => assert.equal(visibleTree.drift.reportOf('moved'), undefined));
     rmSync(join(backupFolder, 'moved'), { recursive: true });
     rmSync(join(contextFolder(), 'moved.json'));
   });

@@ -9,7 +9,7 @@ import { canonicalStreamConfig } from '../../src/engine';
 import { liveUri } from '../../src/extension/services/documents/uris';
 import { eventually } from '../support/eventually';
 import { writeContext } from '../support/vscode/hostContext';
-import { assertNoSecret, keys } from '../support/servers/leaks';
+import { assertNoSecret, recognizableCredentials } from '../support/servers/leaks';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { deleteStream, createSampleStreams, withClient } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
@@ -52,7 +52,7 @@ describe('a live document @full', () => {
   });
 
   it('shows why it cannot be read without revealing a secret that was pasted into the context', async () => {
-    for (const key of keys) {
+    for (const key of recognizableCredentials) {
       writeContext('live-pasted', { url: server.url, nkey: key.value, user_seed: key.value });
       await commands.executeCommand('jetstream.refresh', {});
       const document = await workspace.openTextDocument(liveUri({ context: 'live-pasted', stream: key.kind }));
@@ -114,13 +114,13 @@ describe('a live document @full', () => {
     await commands.executeCommand('jetstream.refresh', {});
     await expectDescription(first, 'as it was');
     const path = join(folder, 'stream_EVENTS.json');
-    const tabs = JSON.stringify(JSON.parse(first.getText()), undefined, '\t');
-    writeFileSync(path, tabs);
+    const tabIndentedText = JSON.stringify(JSON.parse(first.getText()), undefined, '\t');
+    writeFileSync(path, tabIndentedText);
     const uri = liveUri({ context, stream: 'EVENTS', form: Uri.file(path) });
     assert.equal(uri.path, '/live in live-host/stream_EVENTS.json');
     const document = await workspace.openTextDocument(uri);
-    assert.equal(document.getText(), tabs);
-    const line = JSON.stringify(JSON.parse(tabs));
+    assert.equal(document.getText(), tabIndentedText);
+    const line = JSON.stringify(JSON.parse(tabIndentedText));
     writeFileSync(path, line.replace('as it was', 'as the file says'));
     await eventually(() => assert.equal(document.getText(), line));
     const file = await window.showTextDocument(Uri.file(path));
@@ -148,16 +148,16 @@ describe('a live document @full', () => {
   });
 
   it('is read from the new server if its context changes during a read', async () => {
-    const silent = createServer().listen(0, '127.0.0.1');
-    await once(silent, 'listening');
+    const unresponsiveServer = createServer().listen(0, '127.0.0.1');
+    await once(unresponsiveServer, 'listening');
     try {
-      writeContext('moves', { url: `nats://127.0.0.1:${(silent.address() as AddressInfo).port}` });
+      writeContext('moves', { url: `nats://127.0.0.1:${(unresponsiveServer.address() as AddressInfo).port}` });
       const opened = workspace.openTextDocument(liveUri({ context: 'moves', stream: 'EVENTS' }));
-      await once(silent, 'connection');
+      await once(unresponsiveServer, 'connection');
       writeContext('moves', { url: server.url });
       assert.match((await opened).getText(), /"name": "EVENTS"/);
     } finally {
-      silent.close();
+      unresponsiveServer.close();
     }
   });
 

@@ -35,11 +35,11 @@ describe('the message and deletion commands', () => {
     rmSync(join(backups, context), { recursive: true, force: true });
   });
 
-  const state = () => withClient(server.url, async (_, jsm) => (await jsm.streams.info(stream)).state);
+  const readStreamState = () => withClient(server.url, async (_, jsm) => (await jsm.streams.info(stream)).state);
   const expectSequences = async (sequences: number[], command: string, options?: object) => {
     await run(command, options);
-    const shown = () => window.activeTextEditor?.document.getText().match(/^\d+/gm) ?? [];
-    await eventually(() => assert.deepEqual(shown().map(Number), sequences));
+    const readShownSequences = () => window.activeTextEditor?.document.getText().match(/^\d+/gm) ?? [];
+    await eventually(() => assert.deepEqual(readShownSequences().map(Number), sequences));
   };
   const remove = async (command: string, options: object) => {
     const [result] = (await run<RemoveResult>(command, { context, confirm: stream, ...options })).streams;
@@ -60,7 +60,7 @@ describe('the message and deletion commands', () => {
   it('page through a live stream, and through its safety backup after it is deleted', async () => {
     await pageThrough({ context });
     const { savedIn: source } = await remove('deleteStream', { streams: stream });
-    await assert.rejects(state(), /not found/);
+    await assert.rejects(readStreamState(), /not found/);
     const cancel = new CancellationTokenSource();
     cancel.cancel();
     await assert.rejects(run('showMessages', { source, stream, token: cancel.token }), { code: 'cancelled' });
@@ -72,16 +72,16 @@ describe('the message and deletion commands', () => {
     assert.equal((await remove('purgeStream', { streams: [stream], subject: 'log.1', backup: false })).messages, 3);
     await expectSequences([6, 2], 'showMessages', { context, stream });
     await remove('deleteConsumer', { stream, consumer: 'READER', confirm: 'READER', backup: false });
-    assert.equal((await state()).consumer_count, 0);
+    assert.equal((await readStreamState()).consumer_count, 0);
   });
 
   it('delete nothing if an option is invalid or a name is not confirmed', async () => {
-    const before = await state();
+    const before = await readStreamState();
     const [one, all] = [
       { stream, confirm: stream },
       { streams: stream, confirm: stream },
     ];
-    const wrong: [verb: string, option: string, options: object][] = [
+    const invalidCalls: [verb: string, option: string, options: object][] = [
       ['showMessages', 'context', { stream, source: backups }],
       ['showMessages', 'source', { stream, context: undefined, source: 'relative' }],
       ['showMessages', 'subject', { stream, subject: 'log..1' }],
@@ -101,8 +101,8 @@ describe('the message and deletion commands', () => {
       ['deleteMessage', 'confirm', { stream, seq: '1' }],
       ['deleteMessage', 'seq', { ...one, seq: 1 }],
     ];
-    for (const [command, option, options] of wrong)
+    for (const [command, option, options] of invalidCalls)
       await assert.rejects(run(command, { context, ...options }), { option });
-    assert.deepEqual(await state(), before);
+    assert.deepEqual(await readStreamState(), before);
   });
 });

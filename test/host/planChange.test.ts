@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { workspace } from 'vscode';
-import { nothingSelected } from '../../src/extension/commands/options/selection';
+import { emptySelection } from '../../src/extension/commands/options/selection';
 import { planChange } from '../../src/extension/commands/plan/planChange';
 import { eventually } from '../support/eventually';
 
@@ -10,19 +10,19 @@ describe('planning a draft', () => {
     const draft = { kind: 'change', name: 'Change', title: 'Plan', request: {} } as const;
     const drafts = { find: () => draft, close: () => Promise.resolve() };
     const shown: string[] = [];
-    const waiting: (() => void)[] = [];
+    const pendingResolvers: (() => void)[] = [];
     const plan = async (_request: object, _content: object, isLatest: () => boolean) => {
-      const number = waiting.length + 1;
-      await new Promise<void>((resolve) => waiting.push(resolve));
+      const number = pendingResolvers.length + 1;
+      await new Promise<void>((resolve) => pendingResolvers.push(resolve));
       if (isLatest()) shown.push(`plan ${number}`);
       return false;
     };
     const run = planChange(drafts, { change: plan, restore: plan });
-    const selection = { ...nothingSelected, draft: uri.toString() };
+    const selection = { ...emptySelection, draft: uri.toString() };
     const first = run(selection);
     const second = run(selection);
-    await eventually(() => assert.equal(waiting.length, 2));
-    for (const end of waiting.reverse()) end();
+    await eventually(() => assert.equal(pendingResolvers.length, 2));
+    for (const end of pendingResolvers.reverse()) end();
     await Promise.all([first, second]);
     assert.deepEqual(shown, ['plan 2']);
   });

@@ -22,7 +22,7 @@ describe('the document of an applied plan', () => {
 
   it('is kept while it is open, regardless of how many plans follow it @full', async () => {
     const { page } = await pages.open(planFrom('/first'));
-    pages.finish(page, { applied: [], failed: [], plan: [], problems: [] } satisfies RestoreConfigurationResult);
+    pages.markApplied(page, { applied: [], failed: [], plan: [], problems: [] } satisfies RestoreConfigurationResult);
     for (let number = 0; number < 3; number += 1) {
       const { page: other } = await pages.open(planFrom(`/${number}`));
       await window.tabGroups.close(tabsOf(other.uri));

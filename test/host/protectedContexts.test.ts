@@ -5,7 +5,7 @@ import type { BackupResult, RestoreResult } from '../../src/extension/api';
 import {
   commandEffects,
   commandId,
-  type Effect,
+  type CommandEffect,
   type OperationCommandName,
   type RowCommandName,
   type ApiCommandName,
@@ -19,7 +19,7 @@ import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 const settings = () => workspace.getConfiguration('jetstream');
 
 /** The minimal options that each writing command needs to reach the permission check. */
-const writing: Partial<Record<ApiCommandName, object>> = {
+const optionsByWriteCommand: Partial<Record<ApiCommandName, object>> = {
   restoreStream: { source: join('jetstream-backups', 'none') },
   cleanUpRestore: { streams: 'ORDERS', confirm: 'ORDERS' },
   deleteStream: { streams: 'ORDERS', confirm: 'ORDERS' },
@@ -61,23 +61,25 @@ describe('protected contexts', () => {
   });
 
   it('rely on an effect classification that covers every registered command', async () => {
-    const ours = (await commands.getCommands(true)).filter((id) => /^jetstream\.[a-zA-Z]+$/.test(id)).sort();
+    const registeredIds = (await commands.getCommands(true)).filter((id) => /^jetstream\.[a-zA-Z]+$/.test(id)).sort();
     const classified = Object.keys(commandEffects).map((command) => commandId(command as ApiCommandName));
-    assert.deepEqual(ours, classified.sort());
-    const writes = (Object.entries(commandEffects) as [ApiCommandName | RowCommandName, Effect][])
+    assert.deepEqual(registeredIds, classified.sort());
+    const writes = (Object.entries(commandEffects) as [ApiCommandName | RowCommandName, CommandEffect][])
       .filter(([, effect]) => effect === 'writes' || effect === 'destroys')
       .map(([command]) => command);
     assert.deepEqual(
       writes.sort(),
-      [...Object.keys(writing), ...documentCommands].sort(),
+      [...Object.keys(optionsByWriteCommand), ...documentCommands].sort(),
       'a command that writes is not covered by this suite',
     );
   });
 
-  for (const [command, options] of Object.entries(writing)) {
+  for (const [command, options] of Object.entries(optionsByWriteCommand)) {
     const call = ({ context, ...more }: { context: string; confirmContext?: string }) => {
-      const written = command === 'copyStream' ? { to: context } : { context };
-      return Promise.resolve(commands.executeCommand(`jetstream.${command}`, { ...options, ...written, ...more }));
+      const contextOption = command === 'copyStream' ? { to: context } : { context };
+      return Promise.resolve(
+        commands.executeCommand(`jetstream.${command}`, { ...options, ...contextOption, ...more }),
+      );
     };
     const hasCode = (code: string) => (error: Error & { code?: string }) => (
       assert.equal(error.code, code, error.message),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RecoveryReport, SavedStream, StreamRecovery } from '../../src/engine';
 import type { StreamOrder } from '../../src/extension/ui/verdicts';
-import { recoveryRows } from '../../src/extension/views/recovery/recoveryRows';
+import { buildRecoveryRows } from '../../src/extension/views/recovery/recoveryRows';
 import type { Row } from '../../src/extension/views/row';
 
 describe('the rows of the Recovery view', () => {
@@ -10,10 +10,10 @@ describe('the rows of the Recovery view', () => {
     const emptyReport = { servers: [], streams: [], notKnown: [], clustered: false, allServers: false };
     const onlyInBackups = [{ name: 'ORDERS', lastVerifiedBackup } as SavedStream];
     const report: RecoveryReport = { context: 'local', at: '', serverVersion: '2.15.2', ...emptyReport, onlyInBackups };
-    const [account] = recoveryRows({ context: 'local', report, supposed: [] }, 'verdict');
+    const [account] = buildRecoveryRows({ context: 'local', report, supposed: [] }, 'verdict');
     assert.equal(account?.item().description, 'no streams · 1 only in backups');
-    const last = async (row: Row | undefined) => (await row?.children())?.at(-1);
-    const saved = await last(await last(account));
+    const lastChildOf = async (row: Row | undefined) => (await row?.children())?.at(-1);
+    const saved = await lastChildOf(await lastChildOf(account));
     const { context, stream, source } = saved ?? {};
     assert.deepEqual({ context, stream, source }, { context: 'local', stream: 'ORDERS', source: '/backups/local' });
     assert.match(saved?.tooltip()?.value ?? '', /deleted on purpose/);
@@ -30,7 +30,7 @@ describe('the rows of the Recovery view', () => {
       { name: 'UNSAVED', verdict: 'noWayBack' },
     ].map((stream) => ({ replicas: 1, current: 1, ...stream }) as StreamRecovery);
     const report = { streams } as RecoveryReport;
-    const buildRows = (order: StreamOrder) => recoveryRows({ context: 'shop', report, supposed: [] }, order);
+    const buildRows = (order: StreamOrder) => buildRecoveryRows({ context: 'shop', report, supposed: [] }, order);
 
     it('count the streams by recovery status, most severe first', () => {
       assert.equal(

@@ -24,7 +24,7 @@ describe('resets in the API', () => {
 
   const run = async <T>(command: string, options: object = {}) =>
     await commands.executeCommand<T>(`jetstream.${command}`, { context, ...options });
-  const recreate = (messages: number) =>
+  const recreateStreams = (messages: number) =>
     withClient(server.url, async (nc, jsm) => {
       for (const name of ['A', 'B', 'C']) {
         await jsm.streams.delete(name).catch(() => undefined);
@@ -32,14 +32,14 @@ describe('resets in the API', () => {
         for (let id = 0; id < messages; id += 1) await nc.jetstream().publish(name);
       }
     });
-  const verdicts = async () => (await run<RecoveryReport>('assessRecovery')).streams.map(({ verdict }) => verdict);
-  const actions = async () =>
+  const readVerdicts = async () => (await run<RecoveryReport>('assessRecovery')).streams.map(({ verdict }) => verdict);
+  const readPruneActions = async () =>
     (await run<PruneBackupsResult>('pruneBackups', { keepLast: 1, dryRun: true })).sets.map(({ action }) => action);
 
   it('keep the backup from before a reset until the reset of every stream is accepted', async () => {
-    await recreate(3);
+    await recreateStreams(3);
     await run('backupAccount', { data: true });
-    await recreate(0);
+    await recreateStreams(0);
     const { resets } = await run<BackupResult>('backupAccount', { data: true });
     assert.deepEqual(
       resets?.map(({ stream }) => stream),
@@ -50,9 +50,9 @@ describe('resets in the API', () => {
     assert.deepEqual(await run<AcceptResetResult>('acceptReset', { streams: ['A', 'B', 'OTHER'] }), {
       streams: ['A', 'B'],
     });
-    assert.deepEqual(await verdicts(), ['healthy', 'healthy', 'behindBackup']);
-    assert.deepEqual(await actions(), ['keep', 'keep']);
+    assert.deepEqual(await readVerdicts(), ['healthy', 'healthy', 'behindBackup']);
+    assert.deepEqual(await readPruneActions(), ['keep', 'keep']);
     await run('acceptReset', { streams: 'C' });
-    assert.deepEqual(await actions(), ['keep', 'remove']);
+    assert.deepEqual(await readPruneActions(), ['keep', 'remove']);
   });
 });

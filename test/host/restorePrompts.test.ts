@@ -60,8 +60,8 @@ describe('the prompts of a restore', () => {
     assert.deepEqual(await readStream(origin, 'BEFORE'), await readStream(origin, 'CACHE'));
   });
 
-  for (const isKept of [false, true]) {
-    it(`${isKept ? 'keep' : 'disable'} the push consumer of a copy ${isKept ? 'on request' : 'by default'}`, async () => {
+  for (const shouldKeepOutputs of [false, true]) {
+    it(`${shouldKeepOutputs ? 'keep' : 'disable'} the push consumer of a copy ${shouldKeepOutputs ? 'on request' : 'by default'}`, async () => {
       await withClient(origin, async (_, jsm) => {
         await jsm.consumers.add('CACHE', { durable_name: 'PUSH', deliver_subject: 'work', ack_policy: AckPolicy.All });
       });
@@ -74,12 +74,12 @@ describe('the prompts of a restore', () => {
       await prompts.pick('Restore under a new name…');
       await prompts.type(/New name for CACHE in origin/, 'COPY');
       await prompts.pick('Prefix with the new name');
-      await prompts.answerDialog(/COPY is restored inactive/, isKept ? 'Keep Outputs Active…' : 'Restore');
-      if (isKept) await prompts.answerDialog(/PUSH of COPY still delivers to work/, 'Restore');
+      await prompts.answerDialog(/COPY is restored inactive/, shouldKeepOutputs ? 'Keep Outputs Active…' : 'Restore');
+      if (shouldKeepOutputs) await prompts.answerDialog(/PUSH of COPY still delivers to work/, 'Restore');
       await prompts.notification(/Restored COPY into origin/);
       await command;
       const { config } = await withClient(origin, (_, jsm) => jsm.consumers.info('COPY', 'PUSH'));
-      assert.equal(config.deliver_subject, isKept ? 'work' : '_INACTIVE.COPY.work');
+      assert.equal(config.deliver_subject, shouldKeepOutputs ? 'work' : '_INACTIVE.COPY.work');
     });
   }
 

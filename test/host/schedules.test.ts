@@ -43,7 +43,7 @@ describe('backup schedules', () => {
     await commands.executeCommand('jetstream.scheduleBackups', { context, hours: 24, directory: temp(), ...options });
   const addStream = () => withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
   const createOldSet = async (day: string) => backdateSet(await createBackup(server.url, context, temp()), day);
-  const hasFailed = () =>
+  const assertOneFailedRun = () =>
     assert.equal(
       readdirSync(temp(context, '.catalog', 'failed-runs')).filter((name) => name.endsWith('.json')).length,
       1,
@@ -61,7 +61,7 @@ describe('backup schedules', () => {
       assert.ok(schedules.stateOf(context));
       return {
         isWarned: (row.item().iconPath as ThemeIcon).id === 'warning',
-        badge: contextsBadge(schedules.warnedContexts(), new Map())?.value,
+        badge: contextsBadge(schedules.listContextsWithWarnings(), new Map())?.value,
         tooltip: (row.tooltip()?.value ?? '').replaceAll('&nbsp;', ' '),
       };
     };
@@ -70,17 +70,17 @@ describe('backup schedules', () => {
   it('warn about a failed backup in a new window until a backup succeeds', async () => {
     // The backup of an account without streams fails.
     await schedule({});
-    await eventually(hasFailed);
-    const read = openWindow();
+    await eventually(assertOneFailedRun);
+    const readWarningState = openWindow();
     await eventually(async () => {
-      const { isWarned, badge, tooltip } = await read();
+      const { isWarned, badge, tooltip } = await readWarningState();
       assert.deepEqual([isWarned, badge], [true, 1]);
       assert.match(tooltip, /The account has no streams/);
     });
     await addStream();
     await commands.executeCommand('jetstream.backupAccount', { context, data: true, directory: temp() });
     await eventually(async () => {
-      const { isWarned, badge } = await read();
+      const { isWarned, badge } = await readWarningState();
       assert.deepEqual([isWarned, badge], [false, undefined]);
     });
   });
@@ -92,9 +92,9 @@ describe('backup schedules', () => {
     await settings.update('protectedContexts', [context], ConfigurationTarget.Global);
     try {
       await schedule({});
-      const read = openWindow();
+      const readWarningState = openWindow();
       await eventually(async () => {
-        const { isWarned, badge, tooltip } = await read();
+        const { isWarned, badge, tooltip } = await readWarningState();
         assert.deepEqual([isWarned, badge], [true, 1]);
         assert.match(tooltip, /has been overdue since 2020/);
       });

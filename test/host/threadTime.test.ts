@@ -9,7 +9,7 @@ import { inParallel } from '../../src/engine/util/inParallel';
 import { Disposables } from '../../src/extension/services/disposables';
 import type { Row } from '../../src/extension/views/row';
 import { createBigStream } from '../support/streams/bigStream';
-import { backupsTree } from '../support/vscode/backupsTree';
+import { createTestBackupsTree } from '../support/vscode/backupsTree';
 import { createContextsTree } from '../support/vscode/contextsTree';
 import { writeContext } from '../support/vscode/hostContext';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
@@ -24,13 +24,13 @@ const maxCpuShare = 0.25;
 
 const version = natsServerVersions.at(-1) ?? '';
 /** Number of streams on the server: ten pages of a listing. Creating more would take the server too long. */
-const liveStreams = 2500;
+const liveStreamCount = 2500;
 /**
  * Number of streams to back up and restore. It is large enough that planning the restore would block for a long time if
  * it did not yield.
  */
-const restoredStreams = 600;
-const tenThousand = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}`);
+const restoredStreamCount = 600;
+const allStreamNames = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}`);
 
 describe('the extension host thread @full', () => {
   let folder: string;
@@ -68,8 +68,8 @@ describe('the extension host thread @full', () => {
     await deleteStream(server.url, 'BIG');
   });
 
-  it(`stays responsive while ${restoredStreams} streams are backed up and restored`, async () => {
-    const names = tenThousand.slice(0, restoredStreams);
+  it(`stays responsive while ${restoredStreamCount} streams are backed up and restored`, async () => {
+    const names = allStreamNames.slice(0, restoredStreamCount);
     await createStreams(server.url, names);
     writeContext('account', { url: server.url });
     const options = { context: 'account', data: true, directory: join(folder, 'account') };
@@ -83,8 +83,8 @@ describe('the extension host thread @full', () => {
     await deleteStreams(server.url, names);
   });
 
-  it(`stays responsive while ${liveStreams} streams are listed and rendered, with the first page shown immediately`, async () => {
-    const names = tenThousand.slice(0, liveStreams);
+  it(`stays responsive while ${liveStreamCount} streams are listed and rendered, with the first page shown immediately`, async () => {
+    const names = allStreamNames.slice(0, liveStreamCount);
     await createStreams(server.url, names);
     writeContext('many', { url: server.url });
     const { tree, rows } = await assertNonBlocking('listing', async () => {
@@ -97,7 +97,7 @@ describe('the extension host thread @full', () => {
       tree.onDidChangeTreeData((row) => row === context && tree.getChildren(row).then((rendered) => (rows = rendered)));
       await eventually(() => assert.equal(rows.length, 1 + names.length));
       assert.equal(rows[1], first);
-      context?.forget();
+      context?.clearChildren();
       assert.equal((await tree.getChildren(context)).length, rows.length, 'rows disappeared during a refresh');
       return { tree, rows };
     });
@@ -107,15 +107,15 @@ describe('the extension host thread @full', () => {
 
   it('stays responsive while a backup of 10,000 streams is found, expanded and refreshed', async () => {
     const path = join(folder, 'large');
-    await writeUnflushedSet(path, tenThousand);
-    const { tree, sets } = await backupsTree(owned, path);
+    await writeUnflushedSet(path, allStreamNames);
+    const { tree, sets } = await createTestBackupsTree(owned, path);
     const rows = await assertNonBlocking('opening the set', async () => {
       sets.refresh();
       const set = (await tree.getChildren()).find((row) => row.path === path);
       assert.ok(set, 'the set is not listed');
       return await set.children();
     });
-    assert.equal(rows.length, tenThousand.length);
+    assert.equal(rows.length, allStreamNames.length);
     await assertNonBlocking('refreshing the set', () => {
       sets.refresh();
       return tree.reload();

@@ -8,7 +8,7 @@ import { PlainClient } from './plainClient';
 import { Random } from './random';
 import { readObservedStream } from './observedStream';
 
-export interface BucketRun {
+export interface BusyBucketOptions {
   seed: number;
   origin: NatsServer;
   /** A server of the same version without streams. */
@@ -20,7 +20,7 @@ export interface BucketRun {
  * Backs up a random KV bucket while a client rewrites some of its keys. After a restore, every key must exist, hold only
  * revisions that were written, and be at least as new as when the backup started.
  */
-export async function runBusyBucket({ seed, origin, target, folder }: BucketRun): Promise<ModelReport> {
+export async function runBusyBucket({ seed, origin, target, folder }: BusyBucketOptions): Promise<ModelReport> {
   const random = new Random(seed);
   const [stream, prefix] = [`KV_B${seed}`, `$KV.B${seed}`];
   const shape = {
@@ -31,32 +31,32 @@ export async function runBusyBucket({ seed, origin, target, folder }: BucketRun)
     writeIntervalMs: random.pick(0, 1, 5),
   };
   const [client, reader] = [await PlainClient.connect(origin.url), await PlainClient.connect(target.url)];
-  const written = new Map<number, string>();
-  const latest = new Map<string, number>();
+  const writtenBySeq = new Map<number, string>();
+  const latestSeqBySubject = new Map<string, number>();
   const put = async (key: number, isRollup = false) => {
     const [subject, value] = [`${prefix}.key-${key}`, random.bytes(100)];
     const rollup = headers();
     rollup.set('Nats-Rollup', 'sub');
     const { seq, error } = await client.publish(subject, value, isRollup ? rollup : undefined);
     if (seq === undefined || error !== undefined) throw new Error(`${subject}: ${error?.description}`);
-    written.set(seq, `${subject} ${value.toString('base64')}`);
-    latest.set(subject, seq);
+    writtenBySeq.set(seq, `${subject} ${value.toString('base64')}`);
+    latestSeqBySubject.set(subject, seq);
   };
   try {
     const limits = { max_msgs_per_subject: shape.history, discard: 'new', allow_rollup_hdrs: true, deny_delete: true };
-    await client.get(`STREAM.CREATE.${stream}`, { name: stream, subjects: [`${prefix}.>`], ...limits });
+    await client.requestOrThrow(`STREAM.CREATE.${stream}`, { name: stream, subjects: [`${prefix}.>`], ...limits });
     await inParallel([...Array(shape.keys).keys()], 64, (key) => put(key));
-    const before = new Map(latest);
+    const before = new Map(latestSeqBySubject);
 
     let isRunning = true;
-    const rewrite = async () => {
+    const rewriteHotKeys = async () => {
       while (isRunning) {
-        await put(random.between(0, shape.hotKeys - 1), random.percent(shape.rollupPercent));
+        await put(random.between(0, shape.hotKeys - 1), random.chancePercent(shape.rollupPercent));
         if (shape.writeIntervalMs > 0) await delay(shape.writeIntervalMs);
       }
     };
     const backup = runBackup(backupRequest(plainSettings(origin.url), folder, { streams: [stream] }));
-    const [{ result }] = await Promise.all([backup.finally(() => (isRunning = false)), rewrite()]);
+    const [{ result }] = await Promise.all([backup.finally(() => (isRunning = false)), rewriteHotKeys()]);
     const problems = result.streams.flatMap(({ error }) => (error ? [`backup is incomplete: ${error.message}`] : []));
 
     if (result.directory !== undefined) await runRestore(restoreRequest(plainSettings(target.url), result.directory));
@@ -66,7 +66,7 @@ export async function runBusyBucket({ seed, origin, target, folder }: BucketRun)
       'keys are missing': [...before.keys()].filter((subject) => !restored.has(subject)),
       'keys are older than the backup': [...before].filter(([subject, seq]) => (restored.get(subject) ?? seq) < seq),
       'revisions were never written': messages.filter(
-        ({ seq, subject, data }) => written.get(seq) !== `${subject} ${data}`,
+        ({ seq, subject, data }) => writtenBySeq.get(seq) !== `${subject} ${data}`,
       ),
     };
     for (const [what, { length }] of Object.entries(failures)) if (length > 0) problems.push(`${length} ${what}`);
@@ -74,7 +74,7 @@ export async function runBusyBucket({ seed, origin, target, folder }: BucketRun)
     await client.sendRequest(`STREAM.DELETE.${stream}`);
     await reader.sendRequest(`STREAM.DELETE.${stream}`);
     const fault = { where: `${stream} on ${origin.version}`, what: problems, history: [JSON.stringify(shape)] };
-    const counts = { steps: written.size - shape.keys, backups: 1, live: 1, restores: 1, refused: 0 };
+    const counts = { steps: writtenBySeq.size - shape.keys, backups: 1, live: 1, restores: 1, refused: 0 };
     return { ...counts, faults: problems.length === 0 ? [] : [fault] };
   } finally {
     await Promise.all([client.close(), reader.close()]);

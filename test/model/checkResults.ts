@@ -12,7 +12,7 @@ export interface BackupObservation {
 }
 
 /** Returns whether the stream was unchanged during the backup, in which case the backup must match it exactly. */
-export function isQuiet({ before, after, inUse }: BackupObservation): boolean {
+export function wasIdleDuringBackup({ before, after, inUse }: BackupObservation): boolean {
   return !inUse && isDeepStrictEqual({ ...before, at: after.at }, after);
 }
 
@@ -22,7 +22,7 @@ export function checkModelBackup(backedUp: BackupObservation): string[] {
   const { outcome, verified, compared, messages, error } = result;
   if (outcome !== 'backedUp') return [`backup ${outcome}: ${error?.message}`];
   if (!verified) return ['backup not verified'];
-  if (!isQuiet(backedUp)) return [];
+  if (!wasIdleDuringBackup(backedUp)) return [];
   const reported = { compared, messages };
   const expectedResult = { compared: 'equal', messages: before.messages.size };
   return isDeepStrictEqual(reported, expectedResult)
@@ -31,7 +31,7 @@ export function checkModelBackup(backedUp: BackupObservation): string[] {
 }
 
 /** Returns the ways in which a restored stream differs from the backed-up one: extra, missing or changed data. */
-export function differencesOf(backedUp: BackupObservation, restored: ObservedStream): string[] {
+export function findRestoreDifferences(backedUp: BackupObservation, restored: ObservedStream): string[] {
   return [
     ...compareSequences(backedUp, restored),
     ...compareMessages(backedUp, restored),
@@ -65,18 +65,18 @@ function compareMessages({ before, after }: BackupObservation, restored: Observe
 function compareConsumers({ before, after, inUse, result }: BackupObservation, restored: ObservedStream): string[] {
   const names = new Set([...before.consumers.keys(), ...restored.consumers.keys()]);
   // Messages can expire between two requests.
-  const isAging = [...before.messages.values()].some((message) => mayHaveExpired(message, restored));
+  const mayHaveExpiredMessages = [...before.messages.values()].some((message) => mayHaveExpired(message, restored));
   return [...names].flatMap((name) => {
-    const [original, then, actual] = [before, after, restored].map(({ consumers }) => consumers.get(name));
-    if (actual === undefined) return then === undefined ? [] : [`consumer ${name} is missing`];
+    const [original, afterBackup, actual] = [before, after, restored].map(({ consumers }) => consumers.get(name));
+    if (actual === undefined) return afterBackup === undefined ? [] : [`consumer ${name} is missing`];
     if (original === undefined) return inUse ? [] : [`consumer ${name} did not exist`];
-    if (then === undefined || !isDeepStrictEqual(original, then)) return [];
+    if (afterBackup === undefined || !isDeepStrictEqual(original, afterBackup)) return [];
     if (result.missingConsumers.includes(name)) return checkRecreatedPosition(original, actual, restored);
-    if (isMovedToFirst(original, actual, restored)) return [];
-    const changed = describeChanges(
+    if (wasResetToFirstMessage(original, actual, restored)) return [];
+    const changed = describeConsumerChanges(
       normalizePositions(original, restored),
       normalizePositions(actual, restored),
-      isAging,
+      mayHaveExpiredMessages,
     );
     return changed === '' ? [] : [`consumer ${name}: ${changed}`];
   });
@@ -86,14 +86,18 @@ function compareConsumers({ before, after, inUse, result }: BackupObservation, r
  * Checks the position of a consumer that the server omitted from its snapshot. It is recreated so that it receives its
  * unacknowledged messages. 2.9.10 does not report the start position of a consumer that has acknowledged nothing.
  */
-function checkRecreatedPosition(original: ObservedConsumer, is: ObservedConsumer, restored: ObservedStream): string[] {
-  const unused = original.delivered.consumer_seq === 0;
-  const isPositionKnown = unused || original.ack_floor.stream_seq > 0;
+function checkRecreatedPosition(
+  original: ObservedConsumer,
+  recreated: ObservedConsumer,
+  restored: ObservedStream,
+): string[] {
+  const hasNoDeliveries = original.delivered.consumer_seq === 0;
+  const isPositionKnown = hasNoDeliveries || original.ack_floor.stream_seq > 0;
   if (!isPositionKnown || restored.config['retention'] === 'workqueue') return [];
   const startSeq = original.config['deliver_policy'] === 'all' ? 0 : original.delivered.stream_seq;
-  const done = unused ? startSeq : original.ack_floor.stream_seq;
-  const expected = Math.max(done, restored.firstSeq - 1);
-  const actual = Math.max(is.delivered.stream_seq, restored.firstSeq - 1);
+  const processedSeq = hasNoDeliveries ? startSeq : original.ack_floor.stream_seq;
+  const expected = Math.max(processedSeq, restored.firstSeq - 1);
+  const actual = Math.max(recreated.delivered.stream_seq, restored.firstSeq - 1);
   return expected === actual
     ? []
     : [`consumer ${original.name} was recreated to resume after ${actual}, not ${expected}`];
@@ -104,8 +108,8 @@ function checkRecreatedPosition(original: ObservedConsumer, is: ObservedConsumer
  * may report any of them. Normalization never advances a position past the end of the stream.
  */
 function normalizePositions(consumer: ObservedConsumer, { messages, lastSeq }: ObservedStream): ObservedConsumer {
-  const { filter_subject: one = '', filter_subjects: several = [] } = consumer.config;
-  const filters = [one, ...(several as unknown[])].filter((filter) => filter !== '');
+  const { filter_subject: singleFilter = '', filter_subjects: multipleFilters = [] } = consumer.config;
+  const filters = [singleFilter, ...(multipleFilters as unknown[])].filter((filter) => filter !== '');
   const matching = [...messages.values()].filter(({ subject }) => filters.length === 0 || filters.includes(subject));
   const normalize = (pair: ObservedConsumer['delivered']) => {
     const next = matching.find(({ seq }) => seq > pair.stream_seq)?.seq ?? lastSeq + 1;
@@ -120,7 +124,7 @@ function normalizePositions(consumer: ObservedConsumer, { messages, lastSeq }: O
  * Returns whether the server reset the consumer. On startup, a server moves a consumer whose ack floor precedes the
  * first message up to that message, and restarts its delivery count.
  */
-function isMovedToFirst(
+function wasResetToFirstMessage(
   original: ObservedConsumer,
   { delivered, ack_floor }: ObservedConsumer,
   { firstSeq }: ObservedStream,
@@ -129,13 +133,17 @@ function isMovedToFirst(
   return original.ack_floor.stream_seq < firstSeq && isDeepStrictEqual([delivered, ack_floor], [first, first]);
 }
 
-function describeChanges(original: ObservedConsumer, actual: ObservedConsumer, isAging: boolean): string {
+function describeConsumerChanges(
+  original: ObservedConsumer,
+  actual: ObservedConsumer,
+  mayHaveExpiredMessages: boolean,
+): string {
   const fields = ['delivered', 'ack_floor', 'num_ack_pending', 'num_redelivered', 'num_pending', 'config'] as const;
   // After startup, a server counts one pending message per subject for such a consumer, although it delivers more.
-  const miscounts = original.config['deliver_policy'] === 'last_per_subject';
+  const hasUnreliablePendingCount = original.config['deliver_policy'] === 'last_per_subject';
   return (
     fields
-      .filter((field) => !(miscounts || isAging) || field !== 'num_pending')
+      .filter((field) => !(hasUnreliablePendingCount || mayHaveExpiredMessages) || field !== 'num_pending')
       // The redelivery count matters only while messages are awaiting acknowledgment.
       .filter((field) => field !== 'num_redelivered' || original.num_ack_pending > 0)
       .filter((field) => !isDeepStrictEqual(original[field], actual[field]))

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { planRestore } from '../../src/engine/jobs/restore/plan/planRestore';
 import { restore } from '../../src/engine/jobs/restore/restore';
-import { minorOf } from '../../src/engine/util/serverVersion';
-import { addSoloConsumer, findLeader, killStreamLeader, soloConsumer } from '../soak/outages';
+import { minorVersionOf } from '../../src/engine/util/serverVersion';
+import { addR1Consumer, findLeader, killStreamLeader, r1ConsumerName } from '../soak/outages';
 import { Deployment } from '../soak/deployment';
 import {
   backupRequest,
@@ -22,7 +22,7 @@ import { Random } from './random';
 import { randomLimits } from './randomConfigs';
 import { readObservedStream, type ObservedStream } from './observedStream';
 
-export interface ClusterRun {
+export interface ClusterRunOptions {
   seed: number;
   /** A standalone server without streams. The cluster runs the same version. */
   target: NatsServer;
@@ -39,34 +39,35 @@ interface ClusterStream extends OperationTarget {
  * Backs up a stream while the server of its R1 consumer is down. The backup must keep the messages and report the
  * consumer.
  */
-export async function runOfflineConsumer(run: ClusterRun): Promise<ModelReport> {
+export async function runBackupWithOfflineConsumer(run: ClusterRunOptions): Promise<ModelReport> {
   return await withClusterStream(run, async ({ stream, place: deployment, client, random, history }) => {
-    const server = await addSoloConsumer(deployment.url, stream);
+    const server = await addR1Consumer(deployment.url, stream);
     const before = await readObservedStream(client, stream);
-    const [isGraceful, data] = [random.percent(50), random.percent(70)];
-    history.push(`${isGraceful ? 'stop' : 'kill'} the server of ${soloConsumer}`, `back up with data: ${data}`);
+    const [isGraceful, data] = [random.chancePercent(50), random.chancePercent(70)];
+    history.push(`${isGraceful ? 'stop' : 'kill'} the server of ${r1ConsumerName}`, `back up with data: ${data}`);
     await deployment.takeDown(server, isGraceful);
     await findLeader(deployment.url, stream);
-    await eventually(() => client.get('INFO', undefined, 2000));
+    await eventually(() => client.requestOrThrow('INFO', undefined, 2000));
     const { result } = await runBackup(backupRequest(plainSettings(deployment.url), run.folder, { data }));
     const { outcome, error } = result.streams[0] ?? {};
-    const isKept = !data || hasMessagesOf(before, await restoreAndRead(run.target, result.directory, stream));
+    const areMessagesKept =
+      !data || containsAllMessages(before, await restoreAndRead(run.target, result.directory, stream));
     return [
-      ...(error?.message.includes(soloConsumer) ? [] : [`backup is ${outcome} without naming ${soloConsumer}`]),
-      ...(isKept ? [] : [`backup lacks messages: ${error?.message}`]),
+      ...(error?.message.includes(r1ConsumerName) ? [] : [`backup is ${outcome} without naming ${r1ConsumerName}`]),
+      ...(areMessagesKept ? [] : [`backup lacks messages: ${error?.message}`]),
     ];
   });
 }
 
 /** Replaces a stream just after its leader was killed. Its messages must remain on the server or be in the safety backup. */
-export async function runElection(run: ClusterRun): Promise<ModelReport> {
-  return await withClusterStream(run, async (subject) => {
-    const { stream, place: deployment, client, history } = subject;
+export async function runReplaceDuringElection(run: ClusterRunOptions): Promise<ModelReport> {
+  return await withClusterStream(run, async (clusterStream) => {
+    const { stream, place: deployment, client, history } = clusterStream;
     const settings = plainSettings(deployment.url);
     const backedUp = await readObservedStream(client, stream);
     const { directory = '' } = (await runBackup(backupRequest(settings, run.folder))).result;
     history.push('back up');
-    await change(subject);
+    await applyRandomChanges(clusterStream);
     const before = await readObservedStream(client, stream);
 
     history.push('kill the leader', 'replace');
@@ -86,16 +87,18 @@ export async function runElection(run: ClusterRun): Promise<ModelReport> {
     if (result?.replaced?.now !== 'onlyInBackup') await findLeader(deployment.url, stream);
     const live = await readObservedStream(client, stream);
     const saved = await restoreAndRead(run.target, result?.replaced?.savedIn, stream);
-    const isKept = hasMessagesOf(before, live) || hasMessagesOf(before, saved);
+    const areMessagesKept = containsAllMessages(before, live) || containsAllMessages(before, saved);
     return [
-      ...(isKept ? [] : ['messages are neither on the server nor in the safety backup']),
-      ...(result?.outcome !== 'restored' || hasMessagesOf(backedUp, live) ? [] : ['restored stream lacks messages']),
+      ...(areMessagesKept ? [] : ['messages are neither on the server nor in the safety backup']),
+      ...(result?.outcome !== 'restored' || containsAllMessages(backedUp, live)
+        ? []
+        : ['restored stream lacks messages']),
     ];
   });
 }
 
 async function withClusterStream(
-  { seed, target: { version } }: ClusterRun,
+  { seed, target: { version } }: ClusterRunOptions,
   check: (stream: ClusterStream) => Promise<string[]>,
 ): Promise<ModelReport> {
   const [random, stream] = [new Random(seed), `C${seed}`];
@@ -106,20 +109,20 @@ async function withClusterStream(
     // Without an age limit, only the operations of the model remove messages.
     const limits = { ...randomLimits(random), max_age: 0 };
     const config = { name: stream, subjects: [`${stream}.>`], num_replicas: 3, allow_rollup_hdrs: true, ...limits };
-    await client.get(`STREAM.CREATE.${stream}`, config);
+    await client.requestOrThrow(`STREAM.CREATE.${stream}`, config);
     const history = [`create ${JSON.stringify(config)}`];
-    const subject = {
+    const clusterStream = {
       stream,
       client,
       random,
-      minor: minorOf(version),
+      minor: minorVersionOf(version),
       ttl: false,
       consumers: [],
       place: deployment,
       history,
     };
-    await change(subject);
-    const differences = await check(subject);
+    await applyRandomChanges(clusterStream);
+    const differences = await check(clusterStream);
     const faults =
       differences.length === 0 ? [] : [{ where: `${stream} on a cluster of ${version}`, what: differences, history }];
     return { steps: history.length, backups: 1, live: 0, restores: 1, refused: 0, faults };
@@ -130,9 +133,9 @@ async function withClusterStream(
 }
 
 /** Changes the messages at random, then publishes one, so that the stream always differs from an earlier backup. */
-async function change(subject: ClusterStream): Promise<void> {
-  const { client, stream, random, history } = subject;
-  for (let steps = random.between(3, 15); steps > 0; steps -= 1) history.push(await changeMessages(subject));
+async function applyRandomChanges(clusterStream: ClusterStream): Promise<void> {
+  const { client, stream, random, history } = clusterStream;
+  for (let steps = random.between(3, 15); steps > 0; steps -= 1) history.push(await changeMessages(clusterStream));
   await client.publish(`${stream}.a`, random.bytes(20));
 }
 
@@ -146,15 +149,15 @@ async function restoreAndRead(
   await runRestore(restoreRequest(plainSettings(target.url), set, { overrides: { replicas: 1 } }));
   const client = await PlainClient.connect(target.url);
   try {
-    const expected = await readObservedStream(client, stream);
+    const restored = await readObservedStream(client, stream);
     await client.sendRequest(`STREAM.DELETE.${stream}`);
-    return expected;
+    return restored;
   } finally {
     await client.close();
   }
 }
 
-function hasMessagesOf(original: ObservedStream | undefined, copy: ObservedStream | undefined): boolean {
+function containsAllMessages(original: ObservedStream | undefined, copy: ObservedStream | undefined): boolean {
   if (original === undefined) throw new Error('the original stream could not be read');
   return [...original.messages].every(([seq, message]) => isDeepStrictEqual(copy?.messages.get(seq), message));
 }

@@ -84,7 +84,9 @@ const limitations: readonly Limitation[] = [
       const isReported =
         reported?.explained.some(({ because }) => because.includes('no consumer needs the removed messages')) === true;
       return (
-        message !== undefined && isReported && [...before.consumers.values()].every((each) => isDone(each, message))
+        message !== undefined &&
+        isReported &&
+        [...before.consumers.values()].every((each) => isAckedOrFilteredOut(each, message))
       );
     },
   },
@@ -93,8 +95,8 @@ const limitations: readonly Limitation[] = [
     matches: (difference, { reported }) => {
       const [, name = '', changed = ''] = /^consumer (\S+): (.*)$/.exec(difference) ?? [];
       const fields = changed.split('; ').map((each) => each.split(' ')[0]);
-      const isReported = ({ what: named, because }: { what: string; because: string }) =>
-        named === `consumer ${name}: ack pending` &&
+      const isReported = ({ what: explainedField, because }: { what: string; because: string }) =>
+        explainedField === `consumer ${name}: ack pending` &&
         because === 'its pending messages were acknowledged or no longer exist';
       const allowedFields = ['ack_floor', 'num_ack_pending', 'num_redelivered'];
       return (
@@ -115,9 +117,9 @@ function parseMissingSequence(difference: string): number {
   return Number(/^message (\d+) is missing/.exec(difference)?.[1] ?? NaN);
 }
 
-function isDone({ ack_floor, config }: ObservedConsumer, { seq, subject }: ObservedMessage): boolean {
-  const { filter_subject: one = '', filter_subjects: several = [] } = config;
-  const filters = [one, ...(several as unknown[])].filter((filter) => filter !== '');
+function isAckedOrFilteredOut({ ack_floor, config }: ObservedConsumer, { seq, subject }: ObservedMessage): boolean {
+  const { filter_subject: singleFilter = '', filter_subjects: multipleFilters = [] } = config;
+  const filters = [singleFilter, ...(multipleFilters as unknown[])].filter((filter) => filter !== '');
   return seq <= ack_floor.stream_seq || (filters.length > 0 && !filters.includes(subject));
 }
 

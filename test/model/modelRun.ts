@@ -3,16 +3,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../support/engine/engineRun';
 import type { NatsServer } from '../support/servers/natsServer';
-import { differencesOf, isQuiet, checkModelBackup, checkModelRestore, type BackupObservation } from './checkResults';
+import {
+  findRestoreDifferences,
+  wasIdleDuringBackup,
+  checkModelBackup,
+  checkModelRestore,
+  type BackupObservation,
+} from './checkResults';
 import { findKnownLimitation } from './knownLimitations';
 import { applyRandomOperation, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
 import { Random } from './random';
-import { randomStream } from './randomConfigs';
+import { randomStreamConfig } from './randomConfigs';
 import { readObservedStream, type ObservedStream } from './observedStream';
-import { minorOf } from '../../src/engine/util/serverVersion';
+import { minorVersionOf } from '../../src/engine/util/serverVersion';
 
-export interface ModelRun {
+export interface ModelRunOptions {
   seed: number;
   origin: NatsServer;
   /** Servers that the backup is restored to. */
@@ -29,10 +35,10 @@ export interface ModelReport {
   live: number;
   restores: number;
   refused: number;
-  faults: Fault[];
+  faults: ModelFailure[];
 }
 
-export interface Fault {
+export interface ModelFailure {
   where: string;
   what: string[];
   /** All operations on the stream, in order. */
@@ -47,16 +53,16 @@ interface ModelStream extends OperationTarget {
  * Creates random streams, applies random operations, backs the streams up at a random moment, then restores and
  * compares them.
  */
-export async function runModel({ seed, origin, targets, quiet }: ModelRun): Promise<ModelReport> {
+export async function runModel({ seed, origin, targets, quiet }: ModelRunOptions): Promise<ModelReport> {
   const random = new Random(seed);
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-model-'));
   const client = await PlainClient.connect(origin.url);
   const report: ModelReport = { steps: 0, backups: 0, live: 0, restores: 0, refused: 0, faults: [] };
   try {
-    const streams = await createStreams(client, random, `M${seed}`, minorOf(origin.version));
-    for (const stream of streams) await change(stream, random.between(5, 40), report);
-    const { backedUp, directory } = await backUp(origin, streams, folder, !quiet && random.percent(40), report);
-    for (const target of targets) await restoreTo(target, origin, directory, backedUp, streams, report);
+    const streams = await createStreams(client, random, `M${seed}`, minorVersionOf(origin.version));
+    for (const stream of streams) await applyRandomOperations(stream, random.between(5, 40), report);
+    const { backedUp, directory } = await backUp(origin, streams, folder, !quiet && random.chancePercent(40), report);
+    for (const target of targets) await restoreAndCompare(target, origin, directory, backedUp, streams, report);
     for (const { stream } of streams) await client.sendRequest(`STREAM.DELETE.${stream}`);
     return report;
   } finally {
@@ -72,9 +78,9 @@ async function createStreams(
   minor: number,
 ): Promise<ModelStream[]> {
   const streams: ModelStream[] = [];
-  for (let number = random.between(1, 4); number > 0; number -= 1) {
-    const stream = `${prefix}_${number}`;
-    const config = randomStream(random, stream, minor);
+  for (let streamNumber = random.between(1, 4); streamNumber > 0; streamNumber -= 1) {
+    const stream = `${prefix}_${streamNumber}`;
+    const config = randomStreamConfig(random, stream, minor);
     const { error } = await client.sendRequest(`STREAM.CREATE.${stream}`, config);
     if (error !== undefined) continue;
     // Give each stream its own generator, so that concurrent changes are reproducible from the seed.
@@ -86,7 +92,7 @@ async function createStreams(
   return streams;
 }
 
-async function change(stream: ModelStream, steps: number, report: ModelReport): Promise<void> {
+async function applyRandomOperations(stream: ModelStream, steps: number, report: ModelReport): Promise<void> {
   for (let step = 0; step < steps; step += 1) {
     stream.history.push(await applyRandomOperation(stream));
     report.steps += 1;
@@ -106,26 +112,26 @@ async function backUp(
   const before = await readStates();
   for (const { history } of streams) history.push('back up');
   let running = true;
-  const use = async (stream: ModelStream) => {
-    while (running) await change(stream, 1, report);
+  const keepStreamBusy = async (stream: ModelStream) => {
+    while (running) await applyRandomOperations(stream, 1, report);
   };
   const backup = runBackup(
     backupRequest(plainSettings(origin.url), folder, { streams: names, parallel: 1 }),
-    newSignal(),
+    createAbortSignal(),
   );
-  const using = inUse ? Promise.all(streams.map(use)) : undefined;
+  const backgroundLoad = inUse ? Promise.all(streams.map(keepStreamBusy)) : undefined;
   const { result } = await backup.finally(() => (running = false));
-  await using;
+  await backgroundLoad;
   const after = await readStates();
   const backedUp = new Map<string, BackupObservation>();
   for (const [index, stream] of streams.entries()) {
     const reported = result.streams.find(({ name }) => name === stream.stream);
-    const [was, is] = [before[index], after[index]];
-    if (reported === undefined || was === undefined || is === undefined)
+    const [stateBefore, stateAfter] = [before[index], after[index]];
+    if (reported === undefined || stateBefore === undefined || stateAfter === undefined)
       throw new Error(`${stream.stream} does not exist`);
-    const observation = { before: was, after: is, inUse, result: reported };
+    const observation = { before: stateBefore, after: stateAfter, inUse, result: reported };
     report.backups += 1;
-    if (!isQuiet(observation)) report.live += 1;
+    if (!wasIdleDuringBackup(observation)) report.live += 1;
     const faults = checkModelBackup(observation);
     recordFaults(report, `${stream.stream} on ${origin.version}`, faults, stream.history, {
       origin,
@@ -136,7 +142,7 @@ async function backUp(
   return { backedUp, directory: result.directory };
 }
 
-async function restoreTo(
+async function restoreAndCompare(
   target: NatsServer,
   origin: NatsServer,
   directory: string | undefined,
@@ -146,7 +152,7 @@ async function restoreTo(
 ): Promise<void> {
   if (directory === undefined || backedUp.size === 0) return;
   const request = restoreRequest(plainSettings(target.url), directory, { streams: [...backedUp.keys()], parallel: 1 });
-  const { plan, result } = await runRestore(request, newSignal());
+  const { plan, result } = await runRestore(request, createAbortSignal());
   const client = await PlainClient.connect(target.url);
   try {
     for (const reported of result.streams) {
@@ -170,7 +176,8 @@ async function restoreTo(
         continue;
       }
       report.restores += 1;
-      const all = restored === undefined ? ['the stream does not exist'] : differencesOf(observation, restored);
+      const all =
+        restored === undefined ? ['the stream does not exist'] : findRestoreDifferences(observation, restored);
       const unknown = all.filter((difference) => findKnownLimitation(difference, context) === undefined);
       recordFaults(report, where, [...unknown, ...checkModelRestore(reported, { all, unknown })], history, context);
       await client.sendRequest(`STREAM.DELETE.${reported.name}`);
@@ -192,6 +199,6 @@ function recordFaults(
 }
 
 /** Returns a new signal for each operation, because an operation may keep its listeners attached indefinitely. */
-function newSignal(): AbortSignal {
+function createAbortSignal(): AbortSignal {
   return new AbortController().signal;
 }

@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { natsServersBetween, natsServerVersions } from '../support/servers/tools';
+import { intermediateServerVersions, natsServerVersions } from '../support/servers/tools';
 import type { HazardKind } from '../soak/scenario';
 import { runBusyBucket } from './bucketRun';
-import { runElection, runOfflineConsumer } from './clusterRuns';
-import { runModel, type Fault, type ModelReport } from './modelRun';
+import { runReplaceDuringElection, runBackupWithOfflineConsumer } from './clusterRuns';
+import { runModel, type ModelFailure, type ModelReport } from './modelRun';
 import { Random } from './random';
 
-export interface ModelRuns {
+export interface ModelSuiteOptions {
   /** Seed of the first run. It is incremented for each further run. */
   firstSeed: number;
   /** Number of runs on each server. */
@@ -24,7 +24,7 @@ export interface ModelRuns {
   hazard?: HazardKind | undefined;
 }
 
-const allVersions = [...natsServerVersions, ...natsServersBetween].sort(
+const allVersions = [...natsServerVersions, ...intermediateServerVersions].sort(
   (a, b) => Number(a.split('.')[1]) - Number(b.split('.')[1]),
 );
 
@@ -37,7 +37,7 @@ const hazardBySeed: readonly (HazardKind | undefined)[] = [
 /**
  * Runs the model on every server, logs each fault and the statistics of each version, and returns the number of faults.
  */
-export async function runModels(options: ModelRuns, log: (line: string) => void): Promise<number> {
+export async function runModels(options: ModelSuiteOptions, log: (line: string) => void): Promise<number> {
   const servers = new ServerPool();
   let faults = 0;
   try {
@@ -49,7 +49,7 @@ export async function runModels(options: ModelRuns, log: (line: string) => void)
         if (hazard !== undefined) reports.push(await runHazard(servers, version, seed, hazard));
         for (const report of reports) {
           for (const fault of report.faults) log(formatFault(seed, fault));
-          add(total, report);
+          addReportToTotals(total, report);
         }
       }
       const statistics = Object.entries(total).map(([name, count]) => `${count} ${name}`);
@@ -66,11 +66,12 @@ async function runRandomStreams(
   servers: ServerPool,
   version: string,
   seed: number,
-  options: ModelRuns,
+  options: ModelSuiteOptions,
 ): Promise<ModelReport> {
   const origin = await servers.get('origin', version);
   const targets: NatsServer[] = [];
-  for (const target of options.targets ?? targetsOf(seed, version)) targets.push(await servers.get('target', target));
+  for (const target of options.targets ?? pickTargetVersions(seed, version))
+    targets.push(await servers.get('target', target));
   return await runModel({ seed, origin, targets, quiet: options.quiet });
 }
 
@@ -79,25 +80,25 @@ async function runHazard(servers: ServerPool, version: string, seed: number, haz
   try {
     const run = { seed, folder, target: await servers.get('target', version) };
     if (hazard === 'busy-bucket') return await runBusyBucket({ ...run, origin: await servers.get('origin', version) });
-    return await (hazard === 'election' ? runElection(run) : runOfflineConsumer(run));
+    return await (hazard === 'election' ? runReplaceDuringElection(run) : runBackupWithOfflineConsumer(run));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
 /** Returns the same version and one other. Over many runs, this covers every pair of versions. */
-function targetsOf(seed: number, version: string): string[] {
-  const other = new Random(seed).of(allVersions.filter((each) => each !== version));
+function pickTargetVersions(seed: number, version: string): string[] {
+  const other = new Random(seed).pickFrom(allVersions.filter((each) => each !== version));
   return [version, ...(other === undefined ? [] : [other])];
 }
 
-function add(total: Record<string, number>, { faults, ...report }: ModelReport): void {
+function addReportToTotals(total: Record<string, number>, { faults, ...report }: ModelReport): void {
   for (const [name, count] of Object.entries({ runs: 1, faults: faults.length, ...report })) {
     total[name] = (total[name] ?? 0) + count;
   }
 }
 
-function formatFault(seed: number, { where, what, history }: Fault): string {
+function formatFault(seed: number, { where, what, history }: ModelFailure): string {
   return [`seed ${seed}, ${where}:`, ...what.map((each) => `  ${each}`), ...history.map((step) => `    ${step}`)].join(
     '\n',
   );

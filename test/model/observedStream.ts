@@ -10,7 +10,7 @@ export interface ObservedMessage {
   data?: string;
 }
 
-interface Pair {
+interface SequencePair {
   consumer_seq: number;
   stream_seq: number;
 }
@@ -18,8 +18,8 @@ interface Pair {
 export interface ObservedConsumer {
   name: string;
   config: Record<string, unknown>;
-  delivered: Pair;
-  ack_floor: Pair;
+  delivered: SequencePair;
+  ack_floor: SequencePair;
   num_ack_pending: number;
   num_redelivered: number;
   num_pending: number;
@@ -36,18 +36,20 @@ export interface ObservedStream {
   at: number;
 }
 
-interface Info {
+interface StreamInfoReply {
   config: Record<string, unknown>;
   state: { messages: number; first_seq: number; last_seq: number };
 }
 
 /** Reads the complete state of a stream. Returns undefined if the stream does not exist. */
 export async function readObservedStream(client: PlainClient, stream: string): Promise<ObservedStream | undefined> {
-  const found = await client.sendRequest<Info>(`STREAM.INFO.${stream}`);
+  const found = await client.sendRequest<StreamInfoReply>(`STREAM.INFO.${stream}`);
   if (found.error !== undefined) return undefined;
   const { config, state } = found;
   const messages = state.messages === 0 ? [] : await readMessages(client, stream, state.first_seq, state.last_seq);
-  const { consumers } = await client.get<{ consumers: ObservedConsumer[] | null }>(`CONSUMER.LIST.${stream}`);
+  const { consumers } = await client.requestOrThrow<{ consumers: ObservedConsumer[] | null }>(
+    `CONSUMER.LIST.${stream}`,
+  );
   return {
     config: withoutServerMetadata(config),
     // An empty stream may report either the next sequence or no sequence as its first.
@@ -77,14 +79,14 @@ async function readMessages(
  * Extracts the comparable state of a consumer. Last-activity times are omitted, because backups do not preserve them.
  */
 function toObservedConsumer(info: ObservedConsumer): ObservedConsumer {
-  const pair = ({ consumer_seq, stream_seq }: Pair) => ({ consumer_seq, stream_seq });
+  const pickSequences = ({ consumer_seq, stream_seq }: SequencePair) => ({ consumer_seq, stream_seq });
   const { name, config, delivered, ack_floor, num_ack_pending, num_redelivered, num_pending } = info;
   const counts = { num_ack_pending, num_redelivered, num_pending };
   return {
     name,
     config: withoutServerMetadata(config),
-    delivered: pair(delivered),
-    ack_floor: pair(ack_floor),
+    delivered: pickSequences(delivered),
+    ack_floor: pickSequences(ack_floor),
     ...counts,
   };
 }

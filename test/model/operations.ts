@@ -1,7 +1,7 @@
 import { headers, type MsgHdrs } from 'nats';
 import type { PlainClient } from './plainClient';
 import type { Random } from './random';
-import { randomConsumer, randomLimits, subjectSuffixes } from './randomConfigs';
+import { randomConsumerConfig, randomLimits, subjectSuffixes } from './randomConfigs';
 
 /** A stream to which random operations are applied. */
 export interface OperationTarget {
@@ -37,42 +37,46 @@ export async function changeMessages(subject: OperationTarget): Promise<string> 
 
 const publish: Operation = async ({ client, random, stream, ttl }) => {
   const count = random.pick(1, 3, 10, 30);
-  const large = random.percent(5);
+  const allowsLargeBodies = random.chancePercent(5);
   const messages = Array.from({ length: count }, () => {
-    const subject = `${stream}.${random.of(subjectSuffixes)}`;
-    const size = random.pick(0, 5, random.between(1, 300), large ? 100_000 : 20);
+    const subject = `${stream}.${random.pickFrom(subjectSuffixes)}`;
+    const size = random.pick(0, 5, random.between(1, 300), allowsLargeBodies ? 100_000 : 20);
     // Compressible text or incompressible random bytes.
-    const body = random.percent(50) ? Buffer.alloc(size, 'text') : random.bytes(Math.min(size, 2_000));
+    const body = random.chancePercent(50) ? Buffer.alloc(size, 'text') : random.bytes(Math.min(size, 2_000));
     return client.publish(subject, body, randomHeaders(random, ttl));
   });
-  const answers = await Promise.all(messages);
-  const [refused] = answers.flatMap(({ error }) => error ?? []);
-  const last = answers.map(({ seq }) => seq ?? 0).reduce((a, b) => Math.max(a, b), 0);
-  return `publish ${count} up to sequence ${last}${describeRejection(refused)}`;
+  const responses = await Promise.all(messages);
+  const [firstRejection] = responses.flatMap(({ error }) => error ?? []);
+  const last = responses.map(({ seq }) => seq ?? 0).reduce((a, b) => Math.max(a, b), 0);
+  return `publish ${count} up to sequence ${last}${describeRejection(firstRejection)}`;
 };
 
 function randomHeaders(random: Random, ttl: boolean): MsgHdrs | undefined {
-  if (random.percent(40)) return undefined;
+  if (random.chancePercent(40)) return undefined;
   const result = headers();
-  if (random.percent(50)) result.append('Kind', random.pick('one', '', 'ünï'));
-  if (random.percent(30)) result.append('Kind', 'two');
-  if (random.percent(30)) result.set('Nats-Msg-Id', `id-${random.between(1, 200)}`);
-  if (ttl && random.percent(20)) result.set('Nats-TTL', random.pick('1h', '1h', '2s', 'never'));
-  if (random.percent(3)) result.set('Nats-Rollup', 'sub');
+  if (random.chancePercent(50)) result.append('Kind', random.pick('one', '', 'ünï'));
+  if (random.chancePercent(30)) result.append('Kind', 'two');
+  if (random.chancePercent(30)) result.set('Nats-Msg-Id', `id-${random.between(1, 200)}`);
+  if (ttl && random.chancePercent(20)) result.set('Nats-TTL', random.pick('1h', '1h', '2s', 'never'));
+  if (random.chancePercent(3)) result.set('Nats-Rollup', 'sub');
   return result;
 }
 
 const deleteMessage: Operation = async ({ client, random, stream }) => {
-  const { state } = await client.get<{ state: { first_seq: number; last_seq: number } }>(`STREAM.INFO.${stream}`);
+  const { state } = await client.requestOrThrow<{ state: { first_seq: number; last_seq: number } }>(
+    `STREAM.INFO.${stream}`,
+  );
   const seq = random.pick(state.first_seq, state.last_seq, random.between(state.first_seq, state.last_seq));
-  const no_erase = random.percent(50);
+  const no_erase = random.chancePercent(50);
   const { error } = await client.sendRequest(`STREAM.MSG.DELETE.${stream}`, { seq, no_erase });
   return `${no_erase ? 'delete' : 'erase'} message ${seq}${describeRejection(error)}`;
 };
 
 const purge: Operation = async ({ client, random, stream }) => {
-  const { state } = await client.get<{ state: { first_seq: number; last_seq: number } }>(`STREAM.INFO.${stream}`);
-  const filter = { filter: `${stream}.${random.of(subjectSuffixes)}` };
+  const { state } = await client.requestOrThrow<{ state: { first_seq: number; last_seq: number } }>(
+    `STREAM.INFO.${stream}`,
+  );
+  const filter = { filter: `${stream}.${random.pickFrom(subjectSuffixes)}` };
   const keep = { keep: random.between(1, 10) };
   const seq = { seq: random.between(state.first_seq, state.last_seq + 1) };
   const request = random.pick<object>({}, filter, keep, seq, { ...filter, ...keep }, { ...filter, ...seq });
@@ -81,17 +85,19 @@ const purge: Operation = async ({ client, random, stream }) => {
 };
 
 const changeLimits: Operation = async ({ client, random, stream }) => {
-  const { config } = await client.get<{ config: object }>(`STREAM.INFO.${stream}`);
-  const none = { max_msgs: -1, max_bytes: -1, max_age: 0, max_msgs_per_subject: -1 };
-  const limits = { ...none, ...randomLimits(random) };
+  const { config } = await client.requestOrThrow<{ config: object }>(`STREAM.INFO.${stream}`);
+  const noLimits = { max_msgs: -1, max_bytes: -1, max_age: 0, max_msgs_per_subject: -1 };
+  const limits = { ...noLimits, ...randomLimits(random) };
   const { error } = await client.sendRequest(`STREAM.UPDATE.${stream}`, { ...config, ...limits });
   return `change limits to ${JSON.stringify(limits)}${describeRejection(error)}`;
 };
 
 const createConsumer: Operation = async ({ client, random, stream, minor, consumers }) => {
   const name = `c${consumers.length + 1}`;
-  const config: { deliver_policy?: string } = randomConsumer(random, stream, name, minor);
-  const { state } = await client.get<{ state: { first_seq: number; last_seq: number } }>(`STREAM.INFO.${stream}`);
+  const config: { deliver_policy?: string } = randomConsumerConfig(random, stream, name, minor);
+  const { state } = await client.requestOrThrow<{ state: { first_seq: number; last_seq: number } }>(
+    `STREAM.INFO.${stream}`,
+  );
   const opt_start_seq = Math.max(1, random.between(state.first_seq, state.last_seq + 3));
   const start = config.deliver_policy === 'by_start_sequence' ? { opt_start_seq } : {};
   const durable = 'durable_name' in config;
@@ -102,7 +108,7 @@ const createConsumer: Operation = async ({ client, random, stream, minor, consum
 };
 
 const deleteConsumer: Operation = async ({ client, random, stream, consumers }) => {
-  const name = random.of(consumers);
+  const name = random.pickFrom(consumers);
   if (name === undefined) return 'delete no consumer';
   const { error } = await client.sendRequest(`CONSUMER.DELETE.${stream}.${name}`);
   return `delete consumer ${name}${describeRejection(error)}`;
@@ -110,7 +116,7 @@ const deleteConsumer: Operation = async ({ client, random, stream, consumers }) 
 
 /** Fetches messages from a consumer and responds to each with a random kind of acknowledgment, or with none. */
 const consumeMessages: Operation = async ({ client, random, stream, consumers }) => {
-  const name = random.of(consumers);
+  const name = random.pickFrom(consumers);
   if (name === undefined) return 'take of no consumer';
   type Info = { config: Record<string, unknown>; num_ack_pending: number };
   const found = await client.sendRequest<Info>(`CONSUMER.INFO.${stream}.${name}`);
@@ -119,13 +125,13 @@ const consumeMessages: Operation = async ({ client, random, stream, consumers })
   // The server does not reply once max_ack_pending is reached.
   const ackCapacity = Number(found.config['max_ack_pending'] ?? Infinity) - found.num_ack_pending;
   const fetched = await client.fetch(stream, name, Math.min(ackCapacity, random.between(1, 15)));
-  const answers: string[] = [];
+  const responses: string[] = [];
   for (const message of found.config['ack_policy'] === 'none' ? [] : fetched) {
     const answer = random.pick('+ACK', '+ACK', '+ACK', '-NAK', '-NAK {"delay":3600000000000}', '+TERM', '+WPI', '');
-    answers.push(answer || 'nothing');
+    responses.push(answer || 'nothing');
     if (answer !== '') await client.acknowledge(message, answer);
   }
-  return `take ${fetched.length} of consumer ${name}: ${answers.join(' ')}`;
+  return `take ${fetched.length} of consumer ${name}: ${responses.join(' ')}`;
 };
 
 function describeRejection(rejection: { description: string } | undefined): string {

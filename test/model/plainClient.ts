@@ -34,7 +34,7 @@ export class PlainClient {
   }
 
   /** Sends a JetStream API request that must succeed. Throws if the server rejects it. */
-  async get<T>(subject: string, request?: object, timeoutMs = requestTimeoutMs): Promise<T> {
+  async requestOrThrow<T>(subject: string, request?: object, timeoutMs = requestTimeoutMs): Promise<T> {
     const reply = await this.sendRequest<T>(subject, request, timeoutMs);
     if (reply.error !== undefined) throw new Error(`${subject}: ${reply.error.description}`);
     return reply;

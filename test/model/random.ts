@@ -20,7 +20,7 @@ export class Random {
   }
 
   /** Returns true with a probability of `chance` percent. */
-  percent(chance: number): boolean {
+  chancePercent(chance: number): boolean {
     return this.fraction() * 100 < chance;
   }
 
@@ -29,13 +29,13 @@ export class Random {
   }
 
   /** Returns a random element, or undefined if the list is empty. */
-  of<T>(list: readonly T[]): T | undefined {
+  pickFrom<T>(list: readonly T[]): T | undefined {
     return list[this.between(0, list.length - 1)];
   }
 
   /** Returns the fields with a probability of `chance` percent, otherwise an empty object. */
-  maybe(chance: number, fields: () => object): object {
-    return this.percent(chance) ? fields() : {};
+  maybeFields(chance: number, fields: () => object): object {
+    return this.chancePercent(chance) ? fields() : {};
   }
 
   bytes(count: number): Buffer {

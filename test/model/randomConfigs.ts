@@ -1,6 +1,6 @@
 import type { Random } from './random';
 
-const [second, hour] = [1_000_000_000, 3600 * 1_000_000_000];
+const [nanosPerSecond, nanosPerHour] = [1_000_000_000, 3600 * 1_000_000_000];
 
 /** Suffixes that follow the stream name in published subjects. */
 export const subjectSuffixes = ['a', 'b', 'c', 'ü', '日本.語', 'deep.er.and.deeper'] as const;
@@ -8,17 +8,20 @@ export const subjectSuffixes = ['a', 'b', 'c', 'ü', '日本.語', 'deep.er.and.
 /** Returns random stream limits. Each has a probability of 25%, so most streams have one or two. */
 export function randomLimits(random: Random): object {
   return {
-    ...random.maybe(25, () => ({ max_msgs: random.between(5, 80) })),
-    ...random.maybe(25, () => ({ max_bytes: random.between(2_000, 200_000) })),
-    ...random.maybe(25, () => ({ max_age: random.pick(2 * second, hour, hour), duplicate_window: second })),
-    ...random.maybe(25, () => ({ max_msgs_per_subject: random.between(1, 6) })),
+    ...random.maybeFields(25, () => ({ max_msgs: random.between(5, 80) })),
+    ...random.maybeFields(25, () => ({ max_bytes: random.between(2_000, 200_000) })),
+    ...random.maybeFields(25, () => ({
+      max_age: random.pick(2 * nanosPerSecond, nanosPerHour, nanosPerHour),
+      duplicate_window: nanosPerSecond,
+    })),
+    ...random.maybeFields(25, () => ({ max_msgs_per_subject: random.between(1, 6) })),
   };
 }
 
 /** Returns a random stream configuration that nats-server 2.`minor` supports. */
-export function randomStream(random: Random, name: string, minor: number): object {
-  const since = (version: number, chance: number, fields: () => object) =>
-    minor >= version ? random.maybe(chance, fields) : {};
+export function randomStreamConfig(random: Random, name: string, minor: number): object {
+  const maybeFieldsSince = (version: number, chance: number, fields: () => object) =>
+    minor >= version ? random.maybeFields(chance, fields) : {};
   const storage = random.pick('file', 'file', 'file', 'file', 'memory');
   return {
     name,
@@ -28,32 +31,34 @@ export function randomStream(random: Random, name: string, minor: number): objec
     discard: random.pick('old', 'old', 'new'),
     allow_rollup_hdrs: true,
     ...randomLimits(random),
-    ...random.maybe(50, () => ({ allow_direct: true })),
-    ...since(10, 30, () => ({ compression: 's2' })),
-    ...since(10, 20, () => ({ first_seq: random.pick(1, 17, 1_000_000, 2 ** 40) })),
-    ...since(10, 15, () => ({ subject_transform: { src: `${name}.a`, dest: `${name}.moved.a` } })),
-    ...since(10, 15, () => ({ metadata: { owner: 'model' } })),
-    ...since(11, 40, () => ({ allow_msg_ttl: true })),
-    ...since(11, 15, () => ({ allow_msg_ttl: true, subject_delete_marker_ttl: hour })),
-    ...since(12, storage === 'file' ? 15 : 0, () => ({ persist_mode: 'async' })),
-    ...since(14, 15, () => ({ allow_batched: true })),
+    ...random.maybeFields(50, () => ({ allow_direct: true })),
+    ...maybeFieldsSince(10, 30, () => ({ compression: 's2' })),
+    ...maybeFieldsSince(10, 20, () => ({ first_seq: random.pick(1, 17, 1_000_000, 2 ** 40) })),
+    ...maybeFieldsSince(10, 15, () => ({ subject_transform: { src: `${name}.a`, dest: `${name}.moved.a` } })),
+    ...maybeFieldsSince(10, 15, () => ({ metadata: { owner: 'model' } })),
+    ...maybeFieldsSince(11, 40, () => ({ allow_msg_ttl: true })),
+    ...maybeFieldsSince(11, 15, () => ({ allow_msg_ttl: true, subject_delete_marker_ttl: nanosPerHour })),
+    ...maybeFieldsSince(12, storage === 'file' ? 15 : 0, () => ({ persist_mode: 'async' })),
+    ...maybeFieldsSince(14, 15, () => ({ allow_batched: true })),
   };
 }
 
 /** Returns a random consumer configuration. The server rejects it if it is incompatible with the stream. */
-export function randomConsumer(random: Random, stream: string, name: string, minor: number): object {
-  const filters = subjectSuffixes.map((end) => `${stream}.${end}`);
-  const ephemeral = random.percent(20);
+export function randomConsumerConfig(random: Random, stream: string, name: string, minor: number): object {
+  const filters = subjectSuffixes.map((suffix) => `${stream}.${suffix}`);
+  const ephemeral = random.chancePercent(20);
   return {
-    ...(ephemeral ? { name, inactive_threshold: hour } : { durable_name: name }),
+    ...(ephemeral ? { name, inactive_threshold: nanosPerHour } : { durable_name: name }),
     ack_policy: random.pick('explicit', 'explicit', 'explicit', 'all', 'none'),
     deliver_policy: random.pick('all', 'all', 'all', 'last', 'new', 'last_per_subject', 'by_start_sequence'),
-    ...random.maybe(30, () => ({ filter_subject: random.of(filters) })),
-    ...random.maybe(25, () => ({ max_ack_pending: random.between(1, 20) })),
-    ...random.maybe(25, () => ({ max_deliver: random.between(1, 4) })),
-    ...random.maybe(15, () => ({ mem_storage: true })),
-    ...random.maybe(15, () => ({ headers_only: true })),
-    ...random.maybe(10, () => ({ deliver_subject: `to.${stream}.${name}` })),
-    ...(minor >= 10 ? random.maybe(10, () => ({ filter_subject: '', filter_subjects: filters.slice(1, 3) })) : {}),
+    ...random.maybeFields(30, () => ({ filter_subject: random.pickFrom(filters) })),
+    ...random.maybeFields(25, () => ({ max_ack_pending: random.between(1, 20) })),
+    ...random.maybeFields(25, () => ({ max_deliver: random.between(1, 4) })),
+    ...random.maybeFields(15, () => ({ mem_storage: true })),
+    ...random.maybeFields(15, () => ({ headers_only: true })),
+    ...random.maybeFields(10, () => ({ deliver_subject: `to.${stream}.${name}` })),
+    ...(minor >= 10
+      ? random.maybeFields(10, () => ({ filter_subject: '', filter_subjects: filters.slice(1, 3) }))
+      : {}),
   };
 }

@@ -24,11 +24,11 @@ export async function takePictures(version: string, target: string): Promise<voi
     await vscode.page.setViewportSize({ width: 1100, height: 560 });
     await vscode.openContainer('JetStream');
     await showRestore(vscode);
-    await save(vscode, join(target, 'restore.png'), '.monaco-workbench', 560);
+    await saveScreenshot(vscode, join(target, 'restore.png'), '.monaco-workbench', 560);
     await showPlan(vscode, join(folder, 'workspace'));
-    await save(vscode, join(target, 'plan.png'), '.part.editor', 356);
+    await saveScreenshot(vscode, join(target, 'plan.png'), '.part.editor', 356);
     await showRecovery(vscode, cluster);
-    await save(vscode, join(target, 'recovery.png'), '.sidebar .pane.expanded', 190);
+    await saveScreenshot(vscode, join(target, 'recovery.png'), '.sidebar .pane.expanded', 190);
   } finally {
     await vscode?.close();
     await cluster.stop();
@@ -38,10 +38,10 @@ export async function takePictures(version: string, target: string): Promise<voi
 
 async function showRestore(vscode: VscodePage): Promise<void> {
   await vscode.widenSideBar(480);
-  await vscode.contextMenu('Contexts', /^shop/, 'Back Up Account…');
+  await vscode.runContextMenuEntry('Contexts', /^shop/, 'Back Up Account…');
   await vscode.pickQuickPick('Configuration and data');
   await vscode.expandTreeRow('Backups', /3 streams/);
-  await vscode.contextMenu('Backups', /^ORDERS/, 'Restore Streams…');
+  await vscode.runContextMenuEntry('Backups', /^ORDERS/, 'Restore Streams…');
   await restoreOrdersUnderNewName(vscode);
   await vscode.expandTreeRow('Contexts', /^shop/);
   await vscode.expandTreeRow('Contexts', /^ORDERS\d/);
@@ -50,7 +50,7 @@ async function showRestore(vscode: VscodePage): Promise<void> {
 
 async function showPlan(vscode: VscodePage, workspace: string): Promise<void> {
   await vscode.runCommand('View: Close All Editors');
-  await vscode.contextMenu('Contexts', /^shop/, 'Back Up Configuration…');
+  await vscode.runContextMenuEntry('Contexts', /^shop/, 'Back Up Configuration…');
   await planOrdersLimitChange(vscode, workspace);
   await retryInputUntil(
     () => vscode.page.locator('.activitybar').getByRole('tab', { name: 'JetStream' }).click(),
@@ -60,7 +60,7 @@ async function showPlan(vscode: VscodePage, workspace: string): Promise<void> {
 
 /** Simulates the loss of the server that hosts ORDERS, a stream without a backup, and one replica of another stream. */
 async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void> {
-  const lost = await withClient(cluster.url, async (nc, jsm) => {
+  const lostServer = await withClient(cluster.url, async (nc, jsm) => {
     const server = (await jsm.streams.info('ORDERS')).cluster?.leader ?? '';
     await jsm.streams.delete('ORDERS_restored');
     await jsm.streams.add({ name: 'RETURNS', placement: { cluster: cluster.name, tags: [server] } });
@@ -71,19 +71,19 @@ async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void>
   await vscode.runCommand('View: Close All Editors');
   await vscode.openContainer('JetStream');
   await vscode.widenSideBar(800);
-  await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
+  await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
   await vscode.treeRow('Recovery', /^shophealthy: 5/);
   for (const view of ['Contexts', 'Backups']) await vscode.view(view).locator('.pane-header .title').click();
-  await vscode.rowButton('Recovery', /^shop/, 'Simulate Server Loss…');
-  await vscode.pickMany([lost]);
+  await vscode.clickRowButton('Recovery', /^shop/, 'Simulate Server Loss…');
+  await vscode.pickMany([lostServer]);
   await vscode.treeRow('Recovery', /^RETURNSunrecoverable/);
 }
 
 /** Saves a screenshot of the top of a window part, after clearing notifications and tooltips. */
-async function save(vscode: VscodePage, path: string, part: string, height: number): Promise<void> {
+async function saveScreenshot(vscode: VscodePage, path: string, selector: string, height: number): Promise<void> {
   await vscode.runCommand('Notifications: Clear All Notifications');
   await vscode.page.mouse.move(0, 0);
-  const box = await vscode.page.locator(part).boundingBox();
-  if (box === null) throw new Error(`${path}: VS Code does not show ${part}`);
+  const box = await vscode.page.locator(selector).boundingBox();
+  if (box === null) throw new Error(`${path}: VS Code does not show ${selector}`);
   await vscode.page.screenshot({ path, clip: { ...box, height } });
 }

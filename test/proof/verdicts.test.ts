@@ -3,20 +3,20 @@ import { plainSettings } from '../support/engine/engineRun';
 import { startCluster } from '../support/servers/cluster';
 import { startHubAndLeaf } from '../support/servers/hubAndLeaf';
 import { startNatsServer } from '../support/servers/natsServer';
-import { natsServersBetween, natsServerVersions } from '../support/servers/tools';
+import { intermediateServerVersions, natsServerVersions } from '../support/servers/tools';
 import { itChecksPredictions } from '../support/verdicts/itChecksPredictions';
 
-const [, archiveV1 = '', archiveV2 = ''] = natsServerVersions;
+const [, archiveV1ServerVersion = '', archiveV2ServerVersion = ''] = natsServerVersions;
 
-interface Running {
+interface RunningSetup {
   settings: ConnectionSettings;
   stop(): Promise<void>;
 }
 
 /** Defines the prediction tests, which CI runs on the pinned versions, for another server setup. */
-function describeSetup(setupName: string, start: () => Promise<Running>): void {
+function describeSetup(setupName: string, start: () => Promise<RunningSetup>): void {
   describe(`plan predictions on ${setupName}`, () => {
-    let running: Running | undefined;
+    let running: RunningSetup | undefined;
     before(async () => {
       running = await start();
     });
@@ -30,14 +30,20 @@ function describeSetup(setupName: string, start: () => Promise<Running>): void {
   });
 }
 
-async function toRunning<T extends { url: string; stop(): Promise<void> }>(starting: Promise<T>): Promise<Running> {
+async function toRunningSetup<T extends { url: string; stop(): Promise<void> }>(
+  starting: Promise<T>,
+): Promise<RunningSetup> {
   const server = await starting;
   return { settings: plainSettings(server.url), stop: () => server.stop() };
 }
 
-for (const version of natsServersBetween)
-  describeSetup(`nats-server ${version}`, () => toRunning(startNatsServer({ version })));
-describeSetup(`a hub ${archiveV1} behind a leaf node ${archiveV2}`, () => startHubAndLeaf(archiveV1, archiveV2));
-describeSetup(`a hub ${archiveV2} behind a leaf node ${archiveV1}`, () => startHubAndLeaf(archiveV2, archiveV1));
-for (const version of [archiveV1, archiveV2])
-  describeSetup(`a cluster of nats-server ${version}`, () => toRunning(startCluster({ version })));
+for (const version of intermediateServerVersions)
+  describeSetup(`nats-server ${version}`, () => toRunningSetup(startNatsServer({ version })));
+describeSetup(`a hub ${archiveV1ServerVersion} behind a leaf node ${archiveV2ServerVersion}`, () =>
+  startHubAndLeaf(archiveV1ServerVersion, archiveV2ServerVersion),
+);
+describeSetup(`a hub ${archiveV2ServerVersion} behind a leaf node ${archiveV1ServerVersion}`, () =>
+  startHubAndLeaf(archiveV2ServerVersion, archiveV1ServerVersion),
+);
+for (const version of [archiveV1ServerVersion, archiveV2ServerVersion])
+  describeSetup(`a cluster of nats-server ${version}`, () => toRunningSetup(startCluster({ version })));

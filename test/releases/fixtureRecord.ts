@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { repositoryRoot } from '../support/servers/tools';
-import type { ReadStream } from '../support/streams/sampleStreams';
+import type { RestorableStreamState } from '../support/streams/sampleStreams';
 import type { Configurations } from './serverConfigurations';
 
 export const releasesFolder = join(repositoryRoot, 'test', 'fixtures', 'releases');
@@ -44,14 +44,14 @@ export interface FixtureRecord {
   sha256: string;
   items: StoredItem[];
   schedule?: StoredSchedule;
-  streams: Record<string, ReadStream>;
+  streams: Record<string, RestorableStreamState>;
   configurations: Configurations;
 }
 
 /** Returns every checked-in fixture with its absolute folder. */
 export function readFixtures(): { folder: string; record: FixtureRecord }[] {
-  return subfoldersOf(releasesFolder)
-    .flatMap(subfoldersOf)
+  return listSubfolders(releasesFolder)
+    .flatMap(listSubfolders)
     .map((folder) => ({
       folder,
       record: JSON.parse(readFileSync(join(folder, recordFileName), 'utf8')) as FixtureRecord,
@@ -62,18 +62,18 @@ export function readFixtures(): { folder: string; record: FixtureRecord }[] {
 export function hashFolder(folder: string): string {
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
-    .map((entry) => portablePath(folder, join(entry.parentPath, entry.name)));
+    .map((entry) => toPortablePath(folder, join(entry.parentPath, entry.name)));
   const hash = createHash('sha256');
   for (const path of paths.sort()) hash.update(`${path}\0`).update(readFileSync(join(folder, path)));
   return hash.digest('hex');
 }
 
 /** Returns a path relative to `folder`, with forward slashes. */
-export function portablePath(folder: string, path: string): string {
+export function toPortablePath(folder: string, path: string): string {
   return relative(folder, path).replaceAll(sep, '/');
 }
 
-function subfoldersOf(folder: string): string[] {
+function listSubfolders(folder: string): string[] {
   return readdirSync(folder, { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => join(folder, name));

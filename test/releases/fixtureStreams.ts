@@ -36,10 +36,10 @@ async function createEvents(nc: NatsConnection, jsm: JetStreamManager): Promise<
   await jsm.streams.add({ name: escapedStream, subjects: ['events.*'] });
   const bodies = ['deleted', '', 'deleted', Uint8Array.of(0, 13, 10, 255, 128), 'Grüße', 'deleted'];
   for (const [index, body] of bodies.entries()) {
-    const values = headers();
-    values.append('Tag', 'a');
-    values.append('Tag', 'b');
-    await nc.jetstream().publish(`events.${index % 2}`, body, { headers: values, msgID: `id-${index}` });
+    const messageHeaders = headers();
+    messageHeaders.append('Tag', 'a');
+    messageHeaders.append('Tag', 'b');
+    await nc.jetstream().publish(`events.${index % 2}`, body, { headers: messageHeaders, msgID: `id-${index}` });
   }
   for (const seq of [1, 3, 6]) await jsm.streams.deleteMessage(escapedStream, seq);
   await jsm.consumers.add(escapedStream, {

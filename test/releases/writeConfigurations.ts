@@ -7,11 +7,11 @@ import { deleteStream, withClient } from '../support/streams/sampleStreams';
 import type { FixtureRun, WrittenItem } from './fixtureRun';
 import { escapedConsumer, escapedStream, memoryStream } from './fixtureStreams';
 
-const orders = ['ORDERS', 'ORDERS/NEW'];
+const ordersConfigKeys = ['ORDERS', 'ORDERS/NEW'];
 
 /** Exports the configuration of the account to the context's `config` folder. */
 export async function writeConfigurationFolder(run: FixtureRun): Promise<WrittenItem> {
-  const { directory: path } = await exportTo(run, 'config');
+  const { directory: path } = await exportConfiguration(run, 'config');
   const { configurations } = run;
   return { title: 'configuration folder', kind: 'configurationFolder', path, streams: [], configurations };
 }
@@ -22,22 +22,32 @@ export async function writeConfigurationFolder(run: FixtureRun): Promise<Written
  */
 export async function writeUndoFolders(run: FixtureRun): Promise<WrittenItem[]> {
   const items: WrittenItem[] = [];
-  const add = (title: string, kind: WrittenItem['kind'], path: string | undefined, configurations: string[]): void =>
-    void items.push({ title, kind, path, streams: [], configurations });
-  const { directory } = await exportTo(run, 'scratch');
+  const addItem = (
+    title: string,
+    kind: WrittenItem['kind'],
+    path: string | undefined,
+    configurations: string[],
+  ): void => void items.push({ title, kind, path, streams: [], configurations });
+  const { directory } = await exportConfiguration(run, 'scratch');
 
-  add('undo folder of an applied plan', 'undo', await applyEditedFiles(run), orders);
-  add('copies of overwritten files', 'undo', (await exportTo(run, 'scratch')).replaced, orders);
+  addItem('undo folder of an applied plan', 'undo', await applyEditedFiles(run), ordersConfigKeys);
+  addItem(
+    'copies of overwritten files',
+    'undo',
+    (await exportConfiguration(run, 'scratch')).replaced,
+    ordersConfigKeys,
+  );
 
   await withClient(run.url, (_, jsm) => jsm.consumers.update(escapedStream, escapedConsumer, { description: 'New' }));
-  const { replaced } = await exportTo(run, 'scratch');
-  add('copy of an overwritten consumer file', 'undo', replaced, [`${escapedStream}/${escapedConsumer}`]);
+  const { replaced } = await exportConfiguration(run, 'scratch');
+  addItem('copy of an overwritten consumer file', 'undo', replaced, [`${escapedStream}/${escapedConsumer}`]);
 
   await deleteStream(run.url, memoryStream);
-  const removal = await exportTo(run, 'scratch', (await exportTo(run, 'scratch')).gone);
+  const removal = await exportConfiguration(run, 'scratch', (await exportConfiguration(run, 'scratch')).gone);
   assert.equal(removal.removed.length, 1);
   // Commit 066f190 removes files without keeping a copy.
-  if (run.release.commit !== '066f190') add('copy of a removed file', 'removedFiles', removal.replaced, [memoryStream]);
+  if (run.release.commit !== '066f190')
+    addItem('copy of a removed file', 'removedFiles', removal.replaced, [memoryStream]);
 
   rmSync(directory, { recursive: true });
   return items;
@@ -47,7 +57,7 @@ export async function writeUndoFolders(run: FixtureRun): Promise<WrittenItem[]> 
 async function applyEditedFiles(run: FixtureRun): Promise<string | undefined> {
   const { settings, signal } = run;
   const { engine, workerFile } = run.release;
-  const { directory: source } = await exportTo(run, 'edited');
+  const { directory: source } = await exportConfiguration(run, 'edited');
   for (const name of ['stream_ORDERS.json', 'stream_ORDERS_consumer_NEW.json']) {
     const file = join(source, name);
     writeFileSync(file, readFileSync(file, 'utf8').replace('"description": "', '"description": "Edited: '));
@@ -55,12 +65,16 @@ async function applyEditedFiles(run: FixtureRun): Promise<string | undefined> {
   const plan = await finishRun(engine.planConfiguration({ settings, source, updateStreams: true, workerFile }, signal));
   const request = { settings, confirmed: [], undoFolder: join(run.folder, settings.context, 'undo') };
   const { result } = await finishRun(engine.applyConfiguration(request, plan.result, signal));
-  assert.deepEqual([result.failed, result.applied.length], [[], orders.length]);
+  assert.deepEqual([result.failed, result.applied.length], [[], ordersConfigKeys.length]);
   rmSync(source, { recursive: true });
   return result.saved;
 }
 
-async function exportTo(run: FixtureRun, name: string, removeGone?: GoneFile[]): Promise<BackupConfigurationResult> {
+async function exportConfiguration(
+  run: FixtureRun,
+  name: string,
+  removeGone?: GoneFile[],
+): Promise<BackupConfigurationResult> {
   const { settings, folder, release, signal } = run;
   const request = { settings, directory: join(folder, settings.context, name), ...(removeGone && { removeGone }) };
   const { result } = await finishRun(release.engine.backupConfiguration(request, signal));

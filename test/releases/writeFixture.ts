@@ -6,7 +6,7 @@ import type { NatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2, natsServerVersions } from '../support/servers/tools';
 import { readStream } from '../support/streams/sampleStreams';
 import type { Release } from './buildRelease';
-import { hashFolder, portablePath, recordFileName, storedFolderName, type FixtureRecord } from './fixtureRecord';
+import { hashFolder, toPortablePath, recordFileName, storedFolderName, type FixtureRecord } from './fixtureRecord';
 import type { FixtureRun } from './fixtureRun';
 import { createFixtureStreams, memoryStream } from './fixtureStreams';
 import { readServerConfigurations } from './serverConfigurations';
@@ -48,7 +48,7 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
     sha256: hashFolder(folder),
     items: written.map((item) => ({
       ...item,
-      path: portablePath(folder, item.path ?? assert.fail(`The release wrote no ${item.title}.`)),
+      path: toPortablePath(folder, item.path ?? assert.fail(`The release wrote no ${item.title}.`)),
     })),
     ...(schedule && { schedule }),
     streams,

@@ -17,12 +17,12 @@ export interface FaultTargets {
   /** The backup destination disk, if it can be frozen. */
   disk: SlowDisk | undefined;
   /** Starts a second, concurrent run of the same operation. */
-  startSecond: () => void;
+  startSecondRun: () => void;
 }
 
 /** Injects a fault and resolves when the injection is complete. Killed and paused servers recover in the background. */
 export async function applyFault(
-  { what, durationMs, server, stream }: PlannedFault,
+  { kind: what, durationMs, server, stream }: PlannedFault,
   targets: FaultTargets,
 ): Promise<void> {
   const { scenario, deployment, relay, engine, others, disk } = targets;
@@ -34,15 +34,15 @@ export async function applyFault(
     case 'cancel':
       return engine.cancel();
     case 'engine killed':
-      return await engine.end();
+      return await engine.kill();
     case 'second run':
-      return targets.startSecond();
+      return targets.startSecondRun();
     case 'server killed':
       return deployment.kill(server, durationMs);
     case 'server stopped':
       return deployment.suspend(server, durationMs);
     case 'link dropped':
-      return relay.drop();
+      return relay.dropConnections();
     case 'link cut':
       return await relay.cut();
     case 'link frozen':
@@ -52,7 +52,7 @@ export async function applyFault(
       await delay(durationMs);
       return await disk?.thaw();
     case 'stream deleted':
-      return await others.delete(name);
+      return await others.deleteStream(name);
     case 'name taken':
       return void (await others.tryCreateStream(name));
     case 'other client':

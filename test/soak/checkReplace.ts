@@ -2,13 +2,13 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RestoreResult } from '../../src/engine/results/runResults';
 import { withNatsServer } from '../support/servers/natsServer';
-import { readAccount, type Contents } from './contents';
+import { readAccount, type StreamContents } from './streamContents';
 import type { Finding } from './finding';
-import { compareStreamCopy, restoreWithNatsCli, type Account, type AccountObservation } from './checkStreams';
+import { compareStreamCopy, restoreWithNatsCli, type AccountContents, type AccountObservation } from './checkStreams';
 
 export interface ReplaceObservation extends AccountObservation {
   /** State of the account when the backup being restored was taken. */
-  backedUp: Account;
+  backedUp: AccountContents;
   /** Folder that holds the safety backups of the context. */
   safetyFolder: string;
 }
@@ -27,7 +27,7 @@ export async function checkReplace(
   const findings: Finding[] = [];
   for (const [name, original] of before) {
     const reported = result?.streams.find((stream) => stream.name === name);
-    const isComplete = (copy: Contents | undefined) =>
+    const isComplete = (copy: StreamContents | undefined) =>
       [...(original?.messages ?? [])].every(([seq, hash]) => copy?.messages.get(seq) === hash);
     if (!isComplete(after.get(name)) && !(await restoreSafetyBackups(version, safetyFolder, name)).some(isComplete)) {
       const text = `${name} is complete neither on the server nor in a safety backup (${reported?.outcome ?? 'no result'})`;
@@ -41,9 +41,13 @@ export async function checkReplace(
 }
 
 /** Restores each finished safety backup of a stream with the NATS CLI, and returns what it contains. */
-async function restoreSafetyBackups(version: string, folder: string, name: string): Promise<(Contents | undefined)[]> {
+async function restoreSafetyBackups(
+  version: string,
+  folder: string,
+  name: string,
+): Promise<(StreamContents | undefined)[]> {
   const sets = existsSync(folder) ? readdirSync(folder).filter((set) => !set.includes('.partial-')) : [];
-  const copies: (Contents | undefined)[] = [];
+  const copies: (StreamContents | undefined)[] = [];
   for (const archive of sets.map((set) => join(folder, set, 'data', name)).filter((path) => existsSync(path))) {
     await withNatsServer({ version }, async ({ url }) => {
       if ((await restoreWithNatsCli(url, archive)) === undefined) copies.push((await readAccount(url)).get(name));

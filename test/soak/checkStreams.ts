@@ -2,15 +2,15 @@ import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../src
 import { natsCli } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
 import { join } from 'node:path';
-import { readAccount, type Contents } from './contents';
+import { readAccount, type StreamContents } from './streamContents';
 import type { Finding } from './finding';
 
-export type Account = ReadonlyMap<string, Contents | undefined>;
+export type AccountContents = ReadonlyMap<string, StreamContents | undefined>;
 
 /** The observed state of the account before and after a run. */
 export interface AccountObservation {
-  before: Account;
-  after: Account;
+  before: AccountContents;
+  after: AccountContents;
   /** Whether a server was killed, which can lose the latest consumer state. */
   serverKilled: boolean;
   /** Name of the stream whose keys were rewritten during the run. */
@@ -44,13 +44,13 @@ export async function checkSoakBackup(
     const restored = await readAccount(url);
     for (const { name, missingConsumers, error } of saved) {
       // An incomplete backup may lack the consumers that its error names.
-      const named = [...(observed.before.get(name)?.consumers.keys() ?? [])].filter((each) =>
+      const consumersNamedInError = [...(observed.before.get(name)?.consumers.keys() ?? [])].filter((each) =>
         error?.message.includes(each),
       );
       const problem =
         name === observed.busyBucket
-          ? compareKeys(restored.get(name), observed.before.get(name), error === undefined)
-          : compareStreamCopy(restored.get(name), observed, name, [...missingConsumers, ...named]);
+          ? compareBucketKeys(restored.get(name), observed.before.get(name), error === undefined)
+          : compareStreamCopy(restored.get(name), observed, name, [...missingConsumers, ...consumersNamedInError]);
       if (problem !== undefined) findings.push({ broken: 'false success', text: `backup of ${name}: ${problem}` });
     }
     return findings;
@@ -58,18 +58,20 @@ export async function checkSoakBackup(
 }
 
 /** Checks that a copy of a bucket has the original or a newer revision of each key. An incomplete copy may lack keys. */
-function compareKeys(
-  copy: Contents | undefined,
-  original: Contents | undefined,
+function compareBucketKeys(
+  copy: StreamContents | undefined,
+  original: StreamContents | undefined,
   isComplete: boolean,
 ): string | undefined {
   if (copy === undefined || original === undefined) return 'the bucket does not exist';
-  const lost = [...original.latest].filter(([key, seq]) => {
-    const copied = copy.latest.get(key);
+  const lost = [...original.latestSeqBySubject].filter(([key, seq]) => {
+    const copied = copy.latestSeqBySubject.get(key);
     if (copied === undefined) return isComplete;
     return copied <= seq && copy.messages.get(seq) !== original.messages.get(seq);
   });
-  return lost.length === 0 ? undefined : `${lost.length} of ${original.latest.size} keys are missing or changed`;
+  return lost.length === 0
+    ? undefined
+    : `${lost.length} of ${original.latestSeqBySubject.size} keys are missing or changed`;
 }
 
 /** NATS CLI arguments for a restore with one replica, because the new server is standalone. */
@@ -129,21 +131,23 @@ function findRestoreProblem(
  * during the run may be present or absent.
  */
 export function compareStreamCopy(
-  copy: Contents | undefined,
+  copy: StreamContents | undefined,
   { before, after, serverKilled }: AccountObservation,
   name: string,
   mayBeMissing: readonly string[],
 ): string | undefined {
-  const old = before.get(name);
-  if (old === undefined) return 'no client created this stream';
+  const original = before.get(name);
+  if (original === undefined) return 'no client created this stream';
   if (copy === undefined) return 'the stream does not exist';
-  const now = after.get(name) ?? old;
-  const missing = [...old.messages].filter(([seq, hash]) => now.messages.has(seq) && copy.messages.get(seq) !== hash);
-  if (missing.length > 0) return `${missing.length} of ${old.messages.size} messages are missing or changed`;
-  const newest = Math.max(0, ...old.messages.keys());
-  const unexpected = [...copy.messages].filter(([seq, hash]) => seq <= newest && old.messages.get(seq) !== hash);
+  const current = after.get(name) ?? original;
+  const missing = [...original.messages].filter(
+    ([seq, hash]) => current.messages.has(seq) && copy.messages.get(seq) !== hash,
+  );
+  if (missing.length > 0) return `${missing.length} of ${original.messages.size} messages are missing or changed`;
+  const newest = Math.max(0, ...original.messages.keys());
+  const unexpected = [...copy.messages].filter(([seq, hash]) => seq <= newest && original.messages.get(seq) !== hash);
   if (unexpected.length > 0) return `${unexpected.length} deleted messages reappeared`;
-  for (const [consumer, floor] of old.consumers) {
+  for (const [consumer, floor] of original.consumers) {
     const copied = copy.consumers.get(consumer);
     if (copied === undefined && !mayBeMissing.includes(consumer)) return `consumer ${consumer} is missing`;
     if (copied !== undefined && copied !== floor && !serverKilled) {

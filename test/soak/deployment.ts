@@ -7,13 +7,13 @@ import type { Scenario } from './scenario';
 
 /** The servers of a scenario: a standalone server or a three-server cluster. */
 export class Deployment {
-  private readonly all: NatsServer[];
+  private readonly allStartedServers: NatsServer[];
   private readonly restarts: Promise<void>[] = [];
   /** Servers that were stopped on purpose. */
   private readonly killed = new Set<NatsServer>();
 
   private constructor(private readonly servers: NatsServer[]) {
-    this.all = [...servers];
+    this.allStartedServers = [...servers];
   }
 
   static async start({ version, clustered }: Pick<Scenario, 'version' | 'clustered'>): Promise<Deployment> {
@@ -26,12 +26,12 @@ export class Deployment {
     return this.server(0).url;
   }
 
-  get size(): number {
+  get serverCount(): number {
     return this.servers.length;
   }
 
   /** Index of the meta leader, from the first server's log. Only a system account could query it. */
-  get metaLeader(): number {
+  get metaLeaderIndex(): number {
     const elections = this.server(0)
       .log()
       .matchAll(/Self is new JetStream cluster metadata leader|new metadata leader: n(\d)/g);
@@ -63,13 +63,13 @@ export class Deployment {
   }
 
   /** The fatal error or panic of a crashed server, or undefined if none crashed. */
-  get crash(): string | undefined {
-    const crashed = this.all.find((server) => /^(fatal error|panic): /m.test(server.log()));
+  get crashMessage(): string | undefined {
+    const crashed = this.allStartedServers.find((server) => /^(fatal error|panic): /m.test(server.log()));
     return crashed === undefined ? undefined : /^(?:fatal error|panic): .*$/m.exec(crashed.log())?.[0];
   }
 
   get wasKilled(): boolean {
-    return this.killed.size > 0 || this.crash !== undefined;
+    return this.killed.size > 0 || this.crashMessage !== undefined;
   }
 
   /** Restarts any stopped servers, and resolves when all servers respond. */
@@ -87,7 +87,7 @@ export class Deployment {
 
   async stop(): Promise<void> {
     await Promise.allSettled(this.restarts);
-    for (const server of this.all.reverse()) await server.stop();
+    for (const server of this.allStartedServers.reverse()) await server.stop();
   }
 
   private async restart(index: number): Promise<void> {
@@ -95,7 +95,7 @@ export class Deployment {
     await waitForExit(server);
     const restarted = await server.restart();
     this.servers[index] = restarted;
-    this.all.push(restarted);
+    this.allStartedServers.push(restarted);
   }
 
   private server(index: number): NatsServer {

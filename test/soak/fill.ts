@@ -11,12 +11,12 @@ const messagesToFetch = 10;
 /** Creates and fills the streams of a scenario with an independent client. */
 export async function fillStreams(url: string, streams: readonly PlannedStream[]): Promise<void> {
   await withClient(url, async (nc, jsm) => {
-    for (const stream of streams) await fill(nc, jsm, stream);
+    for (const stream of streams) await fillStream(nc, jsm, stream);
   });
 }
 
 /** Publishes messages to plain streams, so that they are ahead of their backup. */
-export async function publishMore(url: string, streams: readonly PlannedStream[]): Promise<void> {
+export async function publishMoreMessages(url: string, streams: readonly PlannedStream[]): Promise<void> {
   await withClient(url, async (nc) => {
     for (const { name } of streams) {
       await inParallel([...Array(20).keys()], 8, () => nc.jetstream().publish(`${name}.new`, randomBytes(100)));
@@ -29,14 +29,14 @@ export function streamNameOnServer({ kind, name }: PlannedStream): string {
   return kind === 'bucket' || kind === 'busy bucket' ? `KV_${name}` : name;
 }
 
-async function fill(nc: NatsConnection, jsm: JetStreamManager, stream: PlannedStream): Promise<void> {
+async function fillStream(nc: NatsConnection, jsm: JetStreamManager, stream: PlannedStream): Promise<void> {
   const { name, kind, messages, messageSize, replicas } = stream;
   const js = nc.jetstream();
-  const bodies = Array.from({ length: messages }, (_, index) => index);
+  const messageIndexes = Array.from({ length: messages }, (_, index) => index);
   if (kind === 'bucket' || kind === 'busy bucket') {
     const [history, keys] = kind === 'bucket' ? [3, 20] : [1, messages];
     const bucket = await js.views.kv(name, { history, replicas });
-    await inParallel(bodies, 32, (index) => bucket.put(`key-${index % keys}`, randomBytes(messageSize)));
+    await inParallel(messageIndexes, 32, (index) => bucket.put(`key-${index % keys}`, randomBytes(messageSize)));
     return;
   }
   await jsm.streams.add({
@@ -46,7 +46,7 @@ async function fill(nc: NatsConnection, jsm: JetStreamManager, stream: PlannedSt
     num_replicas: replicas,
     retention: kind === 'queue' ? RetentionPolicy.Workqueue : RetentionPolicy.Limits,
   });
-  await inParallel(bodies, 64, (index) => js.publish(`${name}.${index % 7}`, randomBytes(messageSize)));
+  await inParallel(messageIndexes, 64, (index) => js.publish(`${name}.${index % 7}`, randomBytes(messageSize)));
   await jsm.consumers.add(name, { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit });
   if (messages < messagesToFetch) return;
   const consumer = await js.consumers.get(name, 'WORKER');

@@ -2,19 +2,19 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'nats';
 import { streamNameOnServer } from './fill';
-import { addSoloConsumer, findLeader, killStreamLeader } from './outages';
+import { addR1Consumer, findLeader, killStreamLeader } from './outages';
 import type { Deployment } from './deployment';
 import type { Scenario } from './scenario';
 
 /** Number of keys that are rewritten in a busy bucket. */
-const hotKeys = 50;
+const hotKeyCount = 50;
 
 /** Drives the hazard of a scenario, which always concerns its first stream. Does nothing if there is none. */
 export class HazardDriver {
   private readonly stream: string;
   private consumerServer = 0;
   private isWriting = false;
-  private writing: Promise<void> | undefined;
+  private writeLoop: Promise<void> | undefined;
 
   constructor(
     private readonly scenario: Scenario,
@@ -26,7 +26,7 @@ export class HazardDriver {
   /** Creates what the hazard needs. Call it before reading the account's initial state. */
   async prepare(): Promise<void> {
     if (this.scenario.hazard?.kind !== 'offline-consumer') return;
-    this.consumerServer = await addSoloConsumer(this.deployment.url, this.stream);
+    this.consumerServer = await addR1Consumer(this.deployment.url, this.stream);
   }
 
   /** Starts the hazard. Call it immediately before the run. */
@@ -38,7 +38,7 @@ export class HazardDriver {
         return;
       case 'busy-bucket':
         this.isWriting = true;
-        this.writing = this.rewriteKeys(hazard.writeIntervalMs);
+        this.writeLoop = this.rewriteKeys(hazard.writeIntervalMs);
         return;
       case 'offline-consumer':
         await deployment.takeDown(this.consumerServer, hazard.isGraceful);
@@ -51,7 +51,7 @@ export class HazardDriver {
   /** Stops writing to the busy bucket. Servers stay down until `Deployment.recover` restarts them. */
   async stop(): Promise<void> {
     this.isWriting = false;
-    await this.writing;
+    await this.writeLoop;
   }
 
   private async rewriteKeys(intervalMs: number): Promise<void> {
@@ -60,7 +60,7 @@ export class HazardDriver {
     if (nc === undefined) return;
     const bucket = this.scenario.streams[0]?.name ?? '';
     for (let count = 0; this.isWriting; count += 1) {
-      await nc.request(`$KV.${bucket}.key-${count % hotKeys}`, randomBytes(32)).catch(() => undefined);
+      await nc.request(`$KV.${bucket}.key-${count % hotKeyCount}`, randomBytes(32)).catch(() => undefined);
       await delay(intervalMs);
     }
     await nc.close();

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect, StorageType, type NatsConnection } from 'nats';
-import type { Contents } from './contents';
+import type { StreamContents } from './streamContents';
 import { indexOfServer } from './outages';
 
 /** An unrelated client application that uses the same account. */
@@ -36,7 +36,7 @@ export class OtherClient {
     });
   }
 
-  async delete(name: string): Promise<void> {
+  async deleteStream(name: string): Promise<void> {
     await this.tryWithConnection(async (nc) => void (await (await nc.jetstreamManager()).streams.delete(name)));
   }
 
@@ -59,7 +59,7 @@ export class OtherClient {
   }
 
   /** Returns the names of this client's streams that were deleted, recreated or emptied in the account. */
-  findLostStreams(account: ReadonlyMap<string, Contents | undefined>): string[] {
+  findLostStreams(account: ReadonlyMap<string, StreamContents | undefined>): string[] {
     return [...this.ownStreams].flatMap(([name, created]) => {
       const found = account.get(name);
       return found?.created === created && found.messages.size > 0 ? [] : [name];

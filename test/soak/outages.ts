@@ -6,7 +6,7 @@ import { withClient } from '../support/streams/sampleStreams';
 import type { Deployment } from './deployment';
 
 /** Name of the R1 consumer whose server is taken down. */
-export const soloConsumer = 'SOLO';
+export const r1ConsumerName = 'SOLO';
 
 /** Converts a server name such as `n2` to its index in the cluster. */
 export function indexOfServer(server: string | undefined): number {
@@ -15,14 +15,14 @@ export function indexOfServer(server: string | undefined): number {
 }
 
 /** Creates a durable R1 consumer on any server but the first, which clients connect to. Returns that server's index. */
-export async function addSoloConsumer(url: string, stream: string): Promise<number> {
-  const config = { durable_name: soloConsumer, ack_policy: AckPolicy.Explicit, num_replicas: 1 };
+export async function addR1Consumer(url: string, stream: string): Promise<number> {
+  const config = { durable_name: r1ConsumerName, ack_policy: AckPolicy.Explicit, num_replicas: 1 };
   return await withClient(url, async (_, jsm) => {
     // The cluster places consumers at random.
     for (;;) {
       const index = indexOfServer((await jsm.consumers.add(stream, config)).cluster?.leader);
       if (index > 0) return index;
-      await jsm.consumers.delete(stream, soloConsumer);
+      await jsm.consumers.delete(stream, r1ConsumerName);
     }
   });
 }
@@ -46,7 +46,7 @@ export async function findLeader(url: string, stream: string): Promise<number> {
 export async function killStreamLeader(deployment: Deployment, stream: string): Promise<void> {
   const index = await eventually(async () => {
     const leader = await findLeader(deployment.url, stream);
-    if (leader !== 0 && leader !== deployment.metaLeader) return leader;
+    if (leader !== 0 && leader !== deployment.metaLeaderIndex) return leader;
     await withClient(deployment.url, (nc) => nc.request(`$JS.API.STREAM.LEADER.STEPDOWN.${stream}`));
     throw new Error(`server ${leader} still leads ${stream}`);
   });

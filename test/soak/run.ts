@@ -70,19 +70,19 @@ export class Run {
   checkCompletion(killed: boolean): Finding[] {
     const { failure, engine } = this;
     if (failure === undefined || killed) return [];
-    const explained = failure.code !== undefined && failure.code !== 'internal';
-    return explained && !engine.begun ? [] : [{ broken: 'no result', text: failure.message }];
+    const hasSpecificError = failure.code !== undefined && failure.code !== 'internal';
+    return hasSpecificError && !engine.begun ? [] : [{ broken: 'no result', text: failure.message }];
   }
 
   private async perform({ scenario, url, backupFolder, safetyFolder, source }: RunRequest): Promise<void> {
-    const { parallel, cleanUp, keepPartial, streams, silenceMs } = scenario;
+    const { parallel, cleanUp, keepPartial, streams, idleTimeoutMs: silenceMs } = scenario;
     const timeouts = silenceMs === undefined ? {} : { idleTimeoutMs: silenceMs, serverAwayMs: silenceMs };
     const settings = plainSettings(url, context);
     if (source === undefined) {
       this.backup = await this.engine.backup(
         backupRequest(settings, backupFolder, { parallel, keepPartial, ...timeouts }),
       );
-    } else if (scenario.verb === 'replace') {
+    } else if (scenario.operation === 'replace') {
       const confirmed = streams.map(({ name }) => name);
       const request = restoreRequest(settings, source, {
         parallel,
@@ -92,9 +92,9 @@ export class Run {
       });
       this.restore = await this.engine.replace({ ...request, safetyFolder, toolVersion: '0.0.0' });
     } else {
-      const mayClean = cleanUp ? streams.map(({ name }) => name) : [];
+      const streamsToCleanUp = cleanUp ? streams.map(({ name }) => name) : [];
       this.restore = await this.engine.restore(
-        restoreRequest(settings, source, { parallel, cleanUp: mayClean, ...timeouts }),
+        restoreRequest(settings, source, { parallel, cleanUp: streamsToCleanUp, ...timeouts }),
       );
     }
   }

@@ -9,20 +9,20 @@ import { backupRequest, plainSettings } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
 import { startRelay, type Relay } from '../support/servers/relay';
 import { withClient } from '../support/streams/sampleStreams';
-import { readAccount } from './contents';
+import { readAccount } from './streamContents';
 import { withDestination } from './destination';
-import { fillStreams, publishMore, streamNameOnServer } from './fill';
+import { fillStreams, publishMoreMessages, streamNameOnServer } from './fill';
 import type { Finding } from './finding';
 import { applyFault } from './applyFault';
 import { HazardDriver } from './hazards';
 import { checkReplace } from './checkReplace';
-import { checkSoakBackup, checkSoakRestore, type Account } from './checkStreams';
+import { checkSoakBackup, checkSoakRestore, type AccountContents } from './checkStreams';
 import { OtherClient } from './otherClient';
 import { Deployment } from './deployment';
 import { context, Run } from './run';
-import { sizeOf, type PlannedFault, type Scenario } from './scenario';
+import { totalPayloadBytes, type PlannedFault, type Scenario } from './scenario';
 import {
-  foldersIn,
+  listContextEntries,
   hashFiles,
   checkNoTemporaryFolders,
   checkEarlierSets,
@@ -31,14 +31,14 @@ import {
 } from './sets';
 
 /** The result of a scenario. */
-export interface Outcome {
+export interface ScenarioOutcome {
   /** Faults that were injected while the run was in progress. */
   injectedFaults: PlannedFault[];
   /** Short summary of each run's result. */
   summaries: string[];
   findings: Finding[];
   /** Seconds from the first fault to the end of the run. */
-  endSeconds: number;
+  secondsAfterFirstFault: number;
   /** Log messages from the engine. */
   messages: string[];
   /** Fatal error or panic of a crashed server. */
@@ -49,7 +49,7 @@ export interface Outcome {
  * Runs a scenario and checks its outcome. An exception indicates a problem with the test harness or the machine, not a
  * finding.
  */
-export async function runScenario(scenario: Scenario): Promise<Outcome> {
+export async function runScenario(scenario: Scenario): Promise<ScenarioOutcome> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'soak-')));
   const deployment = await Deployment.start(scenario);
   try {
@@ -83,8 +83,8 @@ class ScenarioRunner {
   private readonly hazard: HazardDriver;
   private readonly engine = new EngineProcess();
   private readonly runs: Run[] = [];
-  private readonly happened: PlannedFault[] = [];
-  private firstAt: number | undefined;
+  private readonly injectedFaults: PlannedFault[] = [];
+  private firstFaultAt: number | undefined;
 
   constructor(
     private readonly scenario: Scenario,
@@ -98,34 +98,35 @@ class ScenarioRunner {
     this.hazard = new HazardDriver(scenario, deployment);
   }
 
-  async perform(): Promise<Outcome> {
+  async perform(): Promise<ScenarioOutcome> {
     try {
       await this.others.tryCreateStream('BYSTANDER');
       await this.hazard.prepare();
       const backedUp = await readAccount(this.deployment.url);
       const source = await this.createEarlierSet();
-      const before = this.scenario.verb === 'replace' ? await readAccount(this.deployment.url) : backedUp;
-      const earlier = new Map(this.sets().map((path) => [path, hashFiles(path)]));
+      const before = this.scenario.operation === 'replace' ? await readAccount(this.deployment.url) : backedUp;
+      const earlierSetHashes = new Map(this.listSetPaths().map((path) => [path, hashFiles(path)]));
       await this.hazard.start();
       await this.runWithFaults(source).finally(() => this.hazard.stop());
       const findings = await this.collectFindings(before, backedUp);
-      findings.push(...checkEarlierSets(earlier));
+      findings.push(...checkEarlierSets(earlierSetHashes));
       return {
-        injectedFaults: this.happened,
+        injectedFaults: this.injectedFaults,
         summaries: this.runs.map(({ summary }) => summary),
         findings,
-        endSeconds: this.firstAt === undefined ? 0 : ((this.runs[0]?.endedAt ?? 0) - this.firstAt) / 1000,
+        secondsAfterFirstFault:
+          this.firstFaultAt === undefined ? 0 : ((this.runs[0]?.endedAt ?? 0) - this.firstFaultAt) / 1000,
         messages: this.runs.flatMap(({ engine }) => engine.messages),
-        crash: this.deployment.crash,
+        crash: this.deployment.crashMessage,
       };
     } finally {
-      for (const engine of [this.engine, ...this.runs.map((run) => run.engine)]) await engine.end();
+      for (const engine of [this.engine, ...this.runs.map((run) => run.engine)]) await engine.kill();
     }
   }
 
   /** Creates a finished set before the run. Then deletes its streams for a restore, or adds messages for a replace. */
   private async createEarlierSet(): Promise<string | undefined> {
-    const data = this.scenario.verb !== 'backup';
+    const data = this.scenario.operation !== 'backup';
     const names = this.scenario.streams.map(streamNameOnServer);
     const request = backupRequest(plainSettings(this.deployment.url, context), this.backupFolder, {
       data,
@@ -135,8 +136,8 @@ class ScenarioRunner {
     const failed = streams.find(({ error }) => error !== undefined);
     if (failed !== undefined) throw new Error(`the set before the run failed: ${failed.error?.message}`);
     if (!data) return undefined;
-    if (this.scenario.verb === 'replace') {
-      await publishMore(this.deployment.url, this.scenario.streams);
+    if (this.scenario.operation === 'replace') {
+      await publishMoreMessages(this.deployment.url, this.scenario.streams);
       return directory;
     }
     await withClient(this.deployment.url, async (_, jsm) => {
@@ -151,24 +152,35 @@ class ScenarioRunner {
     const run = new Run(request, this.engine);
     this.runs.push(run);
     const faults = scenario.faults.map(async (fault) => {
-      await Promise.race([relay.passed(fault.at * sizeOf(scenario)).then(() => delay(fault.delayMs)), run.ended]);
+      await Promise.race([
+        relay.waitForBytes(fault.progressFraction * totalPayloadBytes(scenario)).then(() => delay(fault.delayMs)),
+        run.ended,
+      ]);
       if (run.endedAt !== undefined) return;
-      this.happened.push(fault);
-      this.firstAt ??= performance.now();
+      this.injectedFaults.push(fault);
+      this.firstFaultAt ??= performance.now();
       const startSecond = () => void this.runs.push(new Run(request));
-      await applyFault(fault, { scenario, deployment, relay, engine: run.engine, others, disk, startSecond });
+      await applyFault(fault, {
+        scenario,
+        deployment,
+        relay,
+        engine: run.engine,
+        others,
+        disk,
+        startSecondRun: startSecond,
+      });
     });
     await Promise.all(faults);
     for (const each of this.runs) await each.ended;
   }
 
-  private async collectFindings(before: Account, backedUp: Account): Promise<Finding[]> {
+  private async collectFindings(before: AccountContents, backedUp: AccountContents): Promise<Finding[]> {
     const { deployment, others, scenario } = this;
     const findings = this.runs.flatMap((run, index) =>
       run.checkCompletion(index === 0 && this.wasInjected('engine killed')),
     );
     if (!this.wasInjected('engine killed')) findings.push(...(await checkNoTemporaryFolders(this.contextFolder)));
-    for (const { engine } of this.runs) await engine.end();
+    for (const { engine } of this.runs) await engine.kill();
     findings.push(...(await checkAbandonedSetsOffered(this.backupFolder, this.contextFolder)));
     findings.push(...checkFinishedSets(this.contextFolder));
 
@@ -184,7 +196,7 @@ class ScenarioRunner {
         others.owns(name) ||
         otherRuns.some((other) => other.hasRestored(name) || (outcome !== 'restored' && other.mayHaveLeftovers(name)));
       if (backup !== undefined) findings.push(...(await checkSoakBackup(scenario.version, backup, observed)));
-      if (scenario.verb === 'replace') {
+      if (scenario.operation === 'replace') {
         const safetyFolder = join(this.safetyFolder, context);
         findings.push(...(await checkReplace(scenario.version, restore, { ...observed, backedUp, safetyFolder })));
       } else if (restore !== undefined) {
@@ -196,15 +208,15 @@ class ScenarioRunner {
     return findings;
   }
 
-  private wasInjected(kind: PlannedFault['what']): boolean {
-    return this.happened.some((fault) => fault.what === kind);
+  private wasInjected(kind: PlannedFault['kind']): boolean {
+    return this.injectedFaults.some((fault) => fault.kind === kind);
   }
 
   private get contextFolder(): string {
     return join(this.backupFolder, context);
   }
 
-  private sets(): string[] {
-    return foldersIn(this.contextFolder).map((name) => join(this.contextFolder, name));
+  private listSetPaths(): string[] {
+    return listContextEntries(this.contextFolder).map((name) => join(this.contextFolder, name));
   }
 }

@@ -49,9 +49,9 @@ export type FaultKind =
   | (typeof clusterFaults)[number];
 
 export interface PlannedFault {
-  what: FaultKind;
+  kind: FaultKind;
   /** Fraction of the expected bytes that have been transferred when the fault fires. Above 1, it fires at the end. */
-  at: number;
+  progressFraction: number;
   /** Additional delay before the fault fires, in milliseconds. */
   delayMs: number;
   /** Duration of a temporary fault, in milliseconds. */
@@ -76,7 +76,7 @@ export interface Scenario {
   seed: number;
   version: string;
   clustered: boolean;
-  verb: 'backup' | 'restore' | 'replace';
+  operation: 'backup' | 'restore' | 'replace';
   hazard?: Hazard;
   streams: PlannedStream[];
   faults: PlannedFault[];
@@ -88,7 +88,7 @@ export interface Scenario {
   /** Network bandwidth limit. It makes the operation last long enough for a fault to interrupt it. */
   bytesPerSecond: number;
   /** Timeout in milliseconds for an unresponsive server. Undefined selects the engine's defaults. */
-  silenceMs: number | undefined;
+  idleTimeoutMs: number | undefined;
 }
 
 const bytesPerMiB = 1024 * 1024;
@@ -105,18 +105,21 @@ export function parseHazard(value: string | undefined): HazardKind | undefined {
 
 /**
  * Generates the scenario for a seed.
- * @param forced Hazard to add. By default, 30% of the seeds get a random one.
+ * @param forcedHazard Hazard to add. By default, 30% of the seeds get a random one.
  */
-export function generateScenario(seed: number, forced?: HazardKind): Scenario {
+export function generateScenario(seed: number, forcedHazard?: HazardKind): Scenario {
   const random = new Random(seed);
   const scenario = generatePlainScenario(seed, random);
   const [hasHazard, randomHazard] = [random.chance(0.3), random.pick(hazardKinds)];
-  if (forced === undefined && !hasHazard) return scenario;
+  if (forcedHazard === undefined && !hasHazard) return scenario;
   const changed =
-    (forced ?? randomHazard) === 'busy-bucket'
+    (forcedHazard ?? randomHazard) === 'busy-bucket'
       ? withBusyBucket(scenario, random)
-      : withOutage(scenario, forced ?? randomHazard, random);
-  return { ...changed, bytesPerSecond: Math.max(minBytesPerSecond, sizeOf(changed) / random.pick([0.5, 2, 6])) };
+      : withOutage(scenario, forcedHazard ?? randomHazard, random);
+  return {
+    ...changed,
+    bytesPerSecond: Math.max(minBytesPerSecond, totalPayloadBytes(changed) / random.pick([0.5, 2, 6])),
+  };
 }
 
 function withBusyBucket(scenario: Scenario, random: Random): Scenario {
@@ -131,7 +134,7 @@ function withBusyBucket(scenario: Scenario, random: Random): Scenario {
     ...scenario,
     // Only the newest archive format omits overwritten keys, so that version gets most of the runs.
     version: random.chance(0.6) ? (natsServerVersions.at(-1) ?? scenario.version) : scenario.version,
-    verb: 'backup',
+    operation: 'backup',
     hazard: { kind: 'busy-bucket', writeIntervalMs: random.pick([1, 3, 10]) },
     streams: [bucket, ...scenario.streams.slice(1)],
     faults: scenario.faults.map((fault) => ({
@@ -145,18 +148,20 @@ function withOutage(scenario: Scenario, kind: HazardKind, random: Random): Scena
   const streams = scenario.streams
     .slice(0, 2)
     .map((stream): PlannedStream => ({ ...stream, kind: 'plain', replicas: 3 }));
-  const faults = scenario.faults.map((fault): PlannedFault => ({ ...fault, what: random.pick(faultsWithoutOutage) }));
+  const faults = scenario.faults.map((fault): PlannedFault => ({ ...fault, kind: random.pick(faultsWithoutOutage) }));
   const common = { ...scenario, clustered: true, streams, faults };
   if (kind !== 'election')
-    return { ...common, verb: 'backup', hazard: { kind: 'offline-consumer', isGraceful: random.chance(0.5) } };
+    return { ...common, operation: 'backup', hazard: { kind: 'offline-consumer', isGraceful: random.chance(0.5) } };
   const isBeforePlan = random.chance(0.5);
   // A replace transfers each stream twice: into the safety backup, and back from the backup that is restored.
-  const kill = faults.slice(0, 1).map((fault): PlannedFault => ({ ...fault, what: 'leader killed', at: fault.at * 2 }));
+  const leaderKillFaults = faults
+    .slice(0, 1)
+    .map((fault): PlannedFault => ({ ...fault, kind: 'leader killed', progressFraction: fault.progressFraction * 2 }));
   return {
     ...common,
-    verb: 'replace',
+    operation: 'replace',
     hazard: { kind, isBeforePlan },
-    faults: isBeforePlan ? faults : [...kill, ...faults.slice(1)],
+    faults: isBeforePlan ? faults : [...leaderKillFaults, ...faults.slice(1)],
   };
 }
 
@@ -169,8 +174,8 @@ function generatePlainScenario(seed: number, random: Random): Scenario {
     ...(clustered ? clusterFaults : []),
   ];
   const fault = (): PlannedFault => ({
-    what: random.pick(faultKinds),
-    at: random.fraction() * 1.1,
+    kind: random.pick(faultKinds),
+    progressFraction: random.fraction() * 1.1,
     delayMs: random.chance(0.5) ? 0 : random.between(0, 300),
     durationMs: random.pick([200, 1000, 3000, 7000, 30_000]),
     server: clustered ? random.between(0, 2) : 0,
@@ -181,14 +186,14 @@ function generatePlainScenario(seed: number, random: Random): Scenario {
     seed,
     version: random.pick(natsServerVersions),
     clustered,
-    verb,
+    operation: verb,
     streams,
     faults: Array.from({ length: random.chance(0.25) ? 2 : 1 }, fault),
     parallel: random.between(1, 4),
     cleanUp: random.chance(0.5),
     keepPartial: random.chance(0.7),
-    bytesPerSecond: Math.max(minBytesPerSecond, sizeOf({ streams }) / random.pick([0.5, 2, 6])),
-    silenceMs: random.pick([10_000, 10_000, undefined]),
+    bytesPerSecond: Math.max(minBytesPerSecond, totalPayloadBytes({ streams }) / random.pick([0.5, 2, 6])),
+    idleTimeoutMs: random.pick([10_000, 10_000, undefined]),
   };
 }
 
@@ -204,18 +209,18 @@ function generateStream(random: Random, index: number, clustered: boolean): Plan
 }
 
 /** Returns the total size of all message bodies in bytes. The bodies are incompressible. */
-export function sizeOf({ streams }: Pick<Scenario, 'streams'>): number {
+export function totalPayloadBytes({ streams }: Pick<Scenario, 'streams'>): number {
   return streams.reduce((sum, { messages, messageSize }) => sum + messages * messageSize, 0);
 }
 
 /** Returns a short description of a scenario for the log line. */
 export function describeScenario(scenario: Scenario): string {
-  const { version, clustered, verb, streams, hazard } = scenario;
-  const size = `${streams.length} streams, ${(sizeOf(scenario) / bytesPerMiB).toFixed(1)} MiB`;
+  const { version, clustered, operation: verb, streams, hazard } = scenario;
+  const size = `${streams.length} streams, ${(totalPayloadBytes(scenario) / bytesPerMiB).toFixed(1)} MiB`;
   return `${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${hazard ? `, ${hazard.kind}` : ''}`;
 }
 
 /** Lists the faults and the progress at which each one fires. */
 export function describeFaults(faults: readonly PlannedFault[]): string {
-  return faults.map(({ what, at }) => `${what} at ${(at * 100).toFixed(0)} %`).join(', ');
+  return faults.map(({ kind: what, progressFraction: at }) => `${what} at ${(at * 100).toFixed(0)} %`).join(', ');
 }

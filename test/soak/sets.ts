@@ -6,9 +6,9 @@ import { findAbandonedSets } from '../../src/engine/backupSet/read/abandonedSets
 import { eventually } from '../support/eventually';
 import type { Finding } from './finding';
 
-const partial = /\.partial-/;
+const partialSetPattern = /\.partial-/;
 /** Matches the name of a partial set or a read lock. */
-const temporary = /\.(partial|read)-/;
+const temporaryFolderPattern = /\.(partial|read)-/;
 
 /** Returns the SHA-256 of every file under a folder, keyed by relative path. */
 export function hashFiles(folder: string): Map<string, string> {
@@ -22,8 +22,10 @@ export function checkEarlierSets(earlier: ReadonlyMap<string, ReadonlyMap<string
   return [...earlier].flatMap(([folder, before]) => {
     const now = existsSync(folder) ? hashFiles(folder) : new Map<string, string>();
     const changed = [...before].filter(([path, hash]) => now.get(path) !== hash).map(([path]) => path);
-    const same = changed.length === 0 && now.size === before.size;
-    return same ? [] : [{ broken: 'lost set', text: `${folder} changed: ${changed.join(', ') || 'files were added'}` }];
+    const isUnchanged = changed.length === 0 && now.size === before.size;
+    return isUnchanged
+      ? []
+      : [{ broken: 'lost set', text: `${folder} changed: ${changed.join(', ') || 'files were added'}` }];
   });
 }
 
@@ -31,16 +33,20 @@ export function checkEarlierSets(earlier: ReadonlyMap<string, ReadonlyMap<string
  * Checks that every folder that is named like a finished set contains all files in its manifest, with matching hashes.
  */
 export function checkFinishedSets(contextFolder: string): Finding[] {
-  return foldersIn(contextFolder)
-    .filter((name) => !temporary.test(name))
+  return listContextEntries(contextFolder)
+    .filter((name) => !temporaryFolderPattern.test(name))
     .flatMap((name) => {
       const folder = join(contextFolder, name);
       const manifestPath = join(folder, 'manifest.json');
       if (!existsSync(manifestPath)) return [{ broken: 'lost set', text: `${folder} has no manifest` }];
       const { files } = JSON.parse(readFileSync(manifestPath, 'utf8')) as { files: { path: string; sha256: string }[] };
       const hashes = hashFiles(folder);
-      const wrong = files.filter(({ path, sha256 }) => hashes.get(join(path)) !== sha256).map(({ path }) => path);
-      return wrong.length === 0 ? [] : [{ broken: 'lost set', text: `${folder} is damaged: ${wrong.join(', ')}` }];
+      const mismatchedPaths = files
+        .filter(({ path, sha256 }) => hashes.get(join(path)) !== sha256)
+        .map(({ path }) => path);
+      return mismatchedPaths.length === 0
+        ? []
+        : [{ broken: 'lost set', text: `${folder} is damaged: ${mismatchedPaths.join(', ')}` }];
     });
 }
 
@@ -48,8 +54,8 @@ export function checkFinishedSets(contextFolder: string): Finding[] {
 export async function checkNoTemporaryFolders(contextFolder: string): Promise<Finding[]> {
   try {
     await eventually(() => {
-      const left = foldersIn(contextFolder).filter((name) => temporary.test(name));
-      if (left.length > 0) throw new Error(left.join(', '));
+      const leftovers = listContextEntries(contextFolder).filter((name) => temporaryFolderPattern.test(name));
+      if (leftovers.length > 0) throw new Error(leftovers.join(', '));
     });
     return [];
   } catch (error) {
@@ -60,13 +66,15 @@ export async function checkNoTemporaryFolders(contextFolder: string): Promise<Fi
 /** Checks that every partial set is offered for removal after its process has exited. */
 export async function checkAbandonedSetsOffered(backupFolder: string, contextFolder: string): Promise<Finding[]> {
   const offered = await findAbandonedSets(backupFolder);
-  const left = foldersIn(contextFolder).filter((name) => partial.test(name));
-  const hidden = left.filter((name) => !offered.includes(join(contextFolder, name)));
-  return hidden.length === 0 ? [] : [{ broken: 'left-over', text: `not offered for removal: ${hidden.join(', ')}` }];
+  const leftovers = listContextEntries(contextFolder).filter((name) => partialSetPattern.test(name));
+  const notOffered = leftovers.filter((name) => !offered.includes(join(contextFolder, name)));
+  return notOffered.length === 0
+    ? []
+    : [{ broken: 'left-over', text: `not offered for removal: ${notOffered.join(', ')}` }];
 }
 
 /** Lists the entries of a context folder, except for the catalog. */
-export function foldersIn(folder: string): string[] {
+export function listContextEntries(folder: string): string[] {
   return existsSync(folder) ? readdirSync(folder).filter((name) => name !== catalogFolderName) : [];
 }
 

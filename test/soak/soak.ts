@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { natsCliPath } from '../support/servers/tools';
 import { runScenario } from './runScenario';
 import { describeFaults, describeScenario, generateScenario, parseHazard, type Scenario } from './scenario';
-import { Tally } from './tally';
+import { SoakStatistics } from './soakStatistics';
 
 /**
  * Runs random scenarios with random faults for a given time. Prints one line per scenario, then the totals. Ctrl-C
@@ -17,13 +17,13 @@ export async function soak(args: string[]): Promise<boolean> {
   const { minutes, seed, only, lanes, hazard } = readOptions(args);
   // Fail early if the NATS CLI is missing. Otherwise, every backup would appear to be unrestorable.
   natsCliPath();
-  const tally = new Tally();
+  const tally = new SoakStatistics();
   const end = performance.now() + minutes * 60_000;
-  let next = seed;
+  let nextSeed = seed;
   let stopped = false;
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => (stopped = true));
   const runLoop = async () => {
-    do await runAndReport(generateScenario(next++, hazard), tally, () => stopped);
+    do await runAndReport(generateScenario(nextSeed++, hazard), tally, () => stopped);
     while (!only && !stopped && performance.now() < end);
   };
   await Promise.all(Array.from({ length: only ? 1 : lanes }, runLoop));
@@ -42,41 +42,42 @@ function readOptions(args: string[]) {
       lanes: { type: 'string', default: '2' },
     },
   });
-  const number = (name: 'minutes' | 'seed' | 'lanes') => {
+  const readNumberOption = (name: 'minutes' | 'seed' | 'lanes') => {
     const value = Number(values[name]);
     if (!(value >= 0)) throw new Error(`--${name} is ${values[name]}: give a number.`);
     return value;
   };
   return {
-    minutes: number('minutes'),
-    seed: number('seed'),
+    minutes: readNumberOption('minutes'),
+    seed: readNumberOption('seed'),
     only: values.only,
-    lanes: number('lanes'),
+    lanes: readNumberOption('lanes'),
     hazard: parseHazard(values.hazard),
   };
 }
 
 /** Runs one scenario and prints its outcome. A scenario that Ctrl-C interrupted is not counted. */
-async function runAndReport(scenario: Scenario, tally: Tally, isStopped: () => boolean): Promise<void> {
-  const begin = performance.now();
+async function runAndReport(scenario: Scenario, tally: SoakStatistics, isStopped: () => boolean): Promise<void> {
+  const startedAt = performance.now();
   const lines: string[] = [];
   try {
     const outcome = await runScenario(scenario);
     if (isStopped()) return;
     tally.add(outcome);
-    const { injectedFaults: happened, summaries, findings, messages, crash } = outcome;
-    lines.push(`[${describeFaults(happened) || 'too late'}]  ${summaries.join(' | ')}`);
+    const { injectedFaults, summaries, findings, messages, crash } = outcome;
+    lines.push(`[${describeFaults(injectedFaults) || 'too late'}]  ${summaries.join(' | ')}`);
     if (crash !== undefined) lines.push(`  the server crashed: ${crash}`);
     for (const { broken, text } of findings) lines.push(`  !! ${broken}: ${text}`);
     // Print the details of a failure without an injected fault, even though it was reported correctly. The usual cause
     // is an overloaded machine.
-    const withoutCause = happened.every(({ what }) => what === 'nothing') && /failed|timeout/.test(summaries.join());
-    if (findings.length > 0 || withoutCause) lines.push(...messages.map((message) => `     ${message}`));
+    const failedWithoutFault =
+      injectedFaults.every(({ kind: what }) => what === 'nothing') && /failed|timeout/.test(summaries.join());
+    if (findings.length > 0 || failedWithoutFault) lines.push(...messages.map((message) => `     ${message}`));
   } catch (error) {
     if (isStopped()) return;
     tally.addHarnessError();
     lines.push(`could not be run: ${error instanceof Error ? error.stack : String(error)}`);
   }
-  const seconds = ((performance.now() - begin) / 1000).toFixed(0);
+  const seconds = ((performance.now() - startedAt) / 1000).toFixed(0);
   console.log(`${scenario.seed}  ${describeScenario(scenario)}, ${seconds} s  ${lines.join('\n')}`);
 }

@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { reporters, Runner, type MochaOptions, type Runnable, type Test } from 'mocha';
-import { gatherEvidence } from './evidence';
+import { collectFailureDiagnostics } from './failureDiagnostics';
 
 interface Failure {
   file: string;
@@ -27,7 +27,7 @@ class TallyReporter extends reporters.Spec {
       const file = relative(process.cwd(), test.file ?? '');
       const failure = { file, title: test.fullTitle(), error: error.stack ?? String(error), evidence: '' };
       failures.push(failure);
-      void gatherEvidence().then((text) => {
+      void collectFailureDiagnostics().then((text) => {
         failure.evidence = text;
         // Save the failures now, in case a later test hangs and the process is killed.
         if (folder && existsSync(folder))

@@ -59,7 +59,8 @@ describe('redact', () => {
     ['dial joe:s3cret@nats.example:4222', 'dial …@nats.example:4222'],
     ['at C:\\code\\@nats\\a.js:1:2', 'at C:\\code\\@nats\\a.js:1:2'],
   ];
-  for (const [text, clean] of addresses) it(`redacts an address to ${clean}`, () => assert.equal(redact(text), clean));
+  for (const [text, redacted] of addresses)
+    it(`redacts an address to ${redacted}`, () => assert.equal(redact(text), redacted));
 });
 
 describe('a registered secret', () => {
@@ -67,7 +68,7 @@ describe('a registered secret', () => {
     rememberSecrets(['hunter2', 'p@ss "w" 5%', 'x7!', 'sesame', '4711', 'a', 'nats', 'orders'], ['orders', 'joe']);
   });
 
-  const found: [text: string, clean: string][] = [
+  const secretCases: [text: string, clean: string][] = [
     ['xhunter2x', 'x…x'],
     ['p@ss "w" 5%', '…'],
     [JSON.stringify({ x: 'p@ss "w" 5%' }), '{"x":"…"}'],
@@ -75,7 +76,7 @@ describe('a registered secret', () => {
     ['says x7! twice', 'says … twice'],
     ['open sesame', 'open …'],
   ];
-  for (const [text, clean] of found) it(`is removed from ${text}`, () => assert.equal(redact(text), clean));
+  for (const [text, redacted] of secretCases) it(`is removed from ${text}`, () => assert.equal(redact(text), redacted));
 
   it('is kept if redacting it would reveal it or make the text unreadable', () => {
     const text = 'Context "orders": a sesamebun, nats-server 2.14.9 at nats://orders:4711 holds 4,711 messages';

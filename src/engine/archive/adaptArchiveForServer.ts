@@ -1,6 +1,6 @@
-import type { ArchiveSummary, FilePlace, ReplacedFile } from '../model';
-import { inSlices, S2Decoder } from './s2/s2Stream';
-import { s2Header, storedS2Chunk } from './s2/writeS2';
+import type { ArchiveSummary, ArchiveFileLocation, ReplacedFile } from '../model';
+import { splitIntoSlices, S2Decoder } from './s2/s2Stream';
+import { s2Header, encodeUncompressedS2Chunk } from './s2/writeS2';
 import { IndexDowngrader } from './v1/indexDowngrader';
 
 /** Describes the changes that a restore makes to the saved archive while sending it. */
@@ -11,7 +11,7 @@ export interface ArchiveAdjustments extends Pick<ArchiveSummary, 'index' | 'ahea
 
 /** A file in the archive that is rewritten as it streams through. Its size does not change. */
 interface ChangedFile {
-  place: FilePlace;
+  place: ArchiveFileLocation;
   /** Changes the file's next bytes in place. */
   write(bytes: Uint8Array): void;
 }
@@ -34,8 +34,8 @@ export async function* adaptArchiveForServer(
   const files: ChangedFile[] = ahead.map(createFileReplacement);
   // Servers before 2.10 do not use `index.db` at all. The restore plan reports the consequences.
   if (index !== undefined && indexVersion > 0 && index.version > indexVersion) {
-    const older = new IndexDowngrader(index.size, index.version, indexVersion, stream);
-    files.push({ place: index, write: (bytes) => older.write(bytes) });
+    const downgrader = new IndexDowngrader(index.size, index.version, indexVersion, stream);
+    files.push({ place: index, write: (bytes) => downgrader.write(bytes) });
   }
   yield* files.length === 0 ? chunks : rewriteFiles(chunks, files);
 }
@@ -58,27 +58,27 @@ async function* rewriteFiles(
     files[0]!.place,
   );
   const last = files.reduce((maxEnd, { place }) => Math.max(maxEnd, place.end), 0);
-  const stored: Uint8Array[] = [];
+  const storedChunks: Uint8Array[] = [];
   let plainBytes = first.from;
   const decoder = new S2Decoder((plain) => {
-    const part = (at: number) => Math.max(0, Math.min(plain.length, at - plainBytes));
+    const clampOffset = (at: number) => Math.max(0, Math.min(plain.length, at - plainBytes));
     for (const file of files) {
-      const [begin, end] = [part(file.place.at), part(file.place.at + file.place.size)];
+      const [begin, end] = [clampOffset(file.place.at), clampOffset(file.place.at + file.place.size)];
       if (begin < end) file.write(plain.subarray(begin, end));
     }
     plainBytes += plain.length;
-    stored.push(storedS2Chunk(plain));
+    storedChunks.push(encodeUncompressedS2Chunk(plain));
   });
   decoder.write(s2Header);
   let position = 0;
   for await (const chunk of chunks) {
-    const part = (at: number) => Math.max(0, Math.min(chunk.length, at - position));
-    const [begin, end] = [part(first.begin), part(last)];
+    const clampOffset = (at: number) => Math.max(0, Math.min(chunk.length, at - position));
+    const [begin, end] = [clampOffset(first.begin), clampOffset(last)];
     position += chunk.length;
     if (begin > 0) yield chunk.subarray(0, begin);
-    for (const slice of inSlices(chunk.subarray(begin, end))) {
+    for (const slice of splitIntoSlices(chunk.subarray(begin, end))) {
       decoder.write(slice);
-      yield* stored.splice(0);
+      yield* storedChunks.splice(0);
     }
     if (end < chunk.length) yield chunk.subarray(end);
   }

@@ -1,6 +1,6 @@
 import { BackupError, toBackupError } from '../errors';
 import type { ArchiveFormat, ArchiveSummary, StreamConfig } from '../model';
-import { truncated } from './bytes/failure';
+import { archiveTruncatedError } from './bytes/archiveErrors';
 import type { MessageObserver } from './bytes/messageObserver';
 import { NatsArchiveReader, natsArchiveMagic } from './v2/natsArchive';
 import { S2Decoder } from './s2/s2Stream';
@@ -64,8 +64,8 @@ interface ContentReader {
 
 class Verifier implements ArchiveVerifier {
   private readonly s2 = new S2Decoder((bytes) => this.handleDecoded(bytes));
-  private readonly beginning = Buffer.alloc(natsArchiveMagic.length);
-  private beginningBytes = 0;
+  private readonly magicBuffer = Buffer.alloc(natsArchiveMagic.length);
+  private magicBytesRead = 0;
   private reader: ContentReader | undefined;
   private failure: BackupError | undefined;
 
@@ -85,17 +85,17 @@ class Verifier implements ArchiveVerifier {
   }
 
   write(bytes: Uint8Array): void {
-    this.guard(() => this.s2.write(bytes));
+    this.runAndRecordFailure(() => this.s2.write(bytes));
   }
 
   writeChunk(bytes: Uint8Array, position: number): number {
-    return this.guard(() => this.s2.writeChunk(bytes, position));
+    return this.runAndRecordFailure(() => this.s2.writeChunk(bytes, position));
   }
 
   end(): ArchiveSummary {
-    return this.guard(() => {
+    return this.runAndRecordFailure(() => {
       this.s2.end();
-      if (this.reader === undefined) throw truncated('it is empty');
+      if (this.reader === undefined) throw archiveTruncatedError('it is empty');
       const summary = this.reader.end();
       return { ...summary, archiveBytes: this.archiveBytes, uncompressedBytes: this.uncompressedBytes };
     });
@@ -105,22 +105,22 @@ class Verifier implements ArchiveVerifier {
     this.options.observer?.chunk(this.s2.chunkStart.compressed, this.s2.chunkStart.plain);
     let start = 0;
     if (this.reader === undefined) {
-      start = Math.min(bytes.length, this.beginning.length - this.beginningBytes);
-      this.beginning.set(bytes.subarray(0, start), this.beginningBytes);
-      this.beginningBytes += start;
-      if (this.beginningBytes < this.beginning.length) return;
-      this.reader = this.readerFor(this.beginning.toString('latin1'));
-      this.reader.write(this.beginning);
+      start = Math.min(bytes.length, this.magicBuffer.length - this.magicBytesRead);
+      this.magicBuffer.set(bytes.subarray(0, start), this.magicBytesRead);
+      this.magicBytesRead += start;
+      if (this.magicBytesRead < this.magicBuffer.length) return;
+      this.reader = this.createContentReader(this.magicBuffer.toString('latin1'));
+      this.reader.write(this.magicBuffer);
     }
     if (start < bytes.length) this.reader.write(bytes.subarray(start));
   }
 
-  private readerFor(beginning: string): ContentReader {
+  private createContentReader(beginning: string): ContentReader {
     if (beginning === natsArchiveMagic) return new NatsArchiveReader(this.options.sent, this.options.observer);
     return new TarArchiveReader(this.options, this.s2);
   }
 
-  private guard<T>(work: () => T): T {
+  private runAndRecordFailure<T>(work: () => T): T {
     if (this.failure !== undefined) throw this.failure;
     try {
       return work();
@@ -139,8 +139,8 @@ class Verifier implements ArchiveVerifier {
       archiveMismatch: 'belongs to a different stream',
       limitExceeded: 'exceeds a limit',
     }[error.code as string];
-    const where = `chunk ${this.s2.chunks}, byte ${this.s2.compressedBytes} of the archive`;
-    const text = `${archiveLabel} ${fault ?? 'is damaged'}: ${error.message} (${where}). Use another backup, or create a new one.`;
+    const location = `chunk ${this.s2.chunkCount}, byte ${this.s2.compressedBytes} of the archive`;
+    const text = `${archiveLabel} ${fault ?? 'is damaged'}: ${error.message} (${location}). Use another backup, or create a new one.`;
     return new BackupError(error.code, text, { cause: error });
   }
 }

@@ -1,12 +1,12 @@
 import type { ArchiveFormat, ConsumerConfig } from '../model';
-import { inactiveSubject } from '../util/inactiveSubject';
-import { inSlices, S2Decoder } from './s2/s2Stream';
-import { S2Writer, s2Header, smallS2Chunk } from './s2/writeS2';
-import { RenamedTar, type StreamChanges } from './v1/renamedTar';
-import { RedirectedConsumers } from './v2/redirectedConsumers';
+import { inactiveDeliverSubjectOf } from '../util/inactiveDeliverSubject';
+import { splitIntoSlices, S2Decoder } from './s2/s2Stream';
+import { S2Writer, s2Header, encodeSmallestS2Chunk } from './s2/writeS2';
+import { TarRewriter, type StreamChanges } from './v1/tarRewriter';
+import { ConsumerRedirector } from './v2/consumerRedirector';
 
 type Chunks = AsyncGenerator<Uint8Array, void, undefined>;
-type Write = (bytes: Uint8Array) => void;
+type WriteBytes = (bytes: Uint8Array) => void;
 
 /** Converts the uncompressed content of an archive while it streams through. */
 interface Converter {
@@ -22,11 +22,11 @@ interface Converter {
  */
 export async function* renameArchive(chunks: AsyncIterable<Uint8Array>, name: string): Chunks {
   yield s2Header;
-  yield* convert(chunks, (write) => new RenamedTar(name, write), smallS2Chunk);
+  yield* convertArchive(chunks, (write) => new TarRewriter(name, write), encodeSmallestS2Chunk);
 }
 
 /**
- * Returns a verified archive for the stream `name`, with every push consumer redirected to its {@link inactiveSubject}. A
+ * Returns a verified archive for the stream `name`, with every push consumer redirected to its {@link inactiveDeliverSubjectOf}. A
  * consumer starts to deliver before the restore's reply arrives, so an update after the restore would be too late.
  *
  * @throws as {@link renameArchive}
@@ -36,11 +36,11 @@ export async function* redirectArchiveConsumers(
   name: string,
   format: ArchiveFormat,
 ): Chunks {
-  const redirect = (config: ConsumerConfig) => inactiveSubject(name, config);
-  const create = (write: Write) =>
-    format === 'v1' ? new RenamedTar(name, write, undefined, redirect) : new RedirectedConsumers(redirect, write);
+  const redirect = (config: ConsumerConfig) => inactiveDeliverSubjectOf(name, config);
+  const create = (write: WriteBytes) =>
+    format === 'v1' ? new TarRewriter(name, write, undefined, redirect) : new ConsumerRedirector(redirect, write);
   yield s2Header;
-  yield* convert(chunks, create, smallS2Chunk);
+  yield* convertArchive(chunks, create, encodeSmallestS2Chunk);
 }
 
 /**
@@ -49,28 +49,28 @@ export async function* redirectArchiveConsumers(
  *
  * @throws The same errors as {@link renameArchive}.
  */
-export function tarForStore(chunks: AsyncIterable<Uint8Array>, changes: StreamChanges): Chunks {
-  const create = (write: Write) => new RenamedTar(changes.config.name, write, changes);
-  return convert(chunks, create, (slice) => slice.slice());
+export function convertToStoreTar(chunks: AsyncIterable<Uint8Array>, changes: StreamChanges): Chunks {
+  const create = (write: WriteBytes) => new TarRewriter(changes.config.name, write, changes);
+  return convertArchive(chunks, create, (slice) => slice.slice());
 }
 
-async function* convert(
+async function* convertArchive(
   chunks: AsyncIterable<Uint8Array>,
-  createConverter: (write: Write) => Converter,
+  createConverter: (write: WriteBytes) => Converter,
   toChunk: (slice: Uint8Array) => Uint8Array,
 ): Chunks {
   const writer = new S2Writer(toChunk);
-  const ready: Uint8Array[] = [];
-  const converter = createConverter((bytes) => void ready.push(...writer.write(bytes)));
+  const readyChunks: Uint8Array[] = [];
+  const converter = createConverter((bytes) => void readyChunks.push(...writer.write(bytes)));
   const decoder = new S2Decoder((plain) => converter.take(plain));
   for await (const chunk of chunks) {
-    for (const slice of inSlices(chunk)) {
+    for (const slice of splitIntoSlices(chunk)) {
       decoder.write(slice);
-      yield* ready.splice(0);
+      yield* readyChunks.splice(0);
     }
   }
   decoder.end();
   converter.finish();
-  yield* ready.splice(0);
+  yield* readyChunks.splice(0);
   yield* writer.end();
 }

@@ -2,7 +2,7 @@ import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
 import { groupBy } from '../util/groupBy';
 import { mapYielding, EventLoopYielder } from '../util/eventLoopYielder';
 import type { HistoryLog } from './historyLog';
-import { rangeOf, toVerifiedBackup, type CatalogSet, type RestorePoint } from './restorePoint';
+import { messageRangeOf, toVerifiedBackup, type CatalogSet, type RestorePoint } from './restorePoint';
 import { buildHistory, type StreamHistory } from './streamHistory';
 
 /** Tolerance for timestamps in the future, because machines that share a backup location have different clocks. */
@@ -35,21 +35,21 @@ export class Catalog {
       await yielder.yieldIfDue();
       groupBy(set.points, ({ stream }) => stream, points);
     }
-    const past = log.observations.filter(({ time }) => time <= now + clockSkewMs);
-    const observations = groupBy(past, ({ stream }) => stream);
+    const pastObservations = log.observations.filter(({ time }) => time <= now + clockSkewMs);
+    const observations = groupBy(pastObservations, ({ stream }) => stream);
     const acceptances = groupBy(log.acceptances, ({ stream }) => stream);
-    await mapYielding(points, ([stream, ofStream]) => {
+    await mapYielding(points, ([stream, streamPoints]) => {
       const events = { observations: observations.get(stream) ?? [], acceptances: acceptances.get(stream) ?? [] };
       catalog.histories.set(
         stream,
-        buildHistory(stream, ofStream, events, (point) => catalog.isGood(point)),
+        buildHistory(stream, streamPoints, events, (point) => catalog.isGood(point)),
       );
     });
     return catalog;
   }
 
   /** Returns the catalog as it would be after deleting the sets in these directories. */
-  async without(directories: ReadonlySet<string>): Promise<Catalog> {
+  async withoutSets(directories: ReadonlySet<string>): Promise<Catalog> {
     return await Catalog.build({
       ...this.input,
       sets: this.input.sets.filter((set) => !directories.has(set.directory)),
@@ -67,7 +67,7 @@ export class Catalog {
   /**
    * Returns the latest good backup of the whole account. A backup with messages also counts as a configuration backup.
    */
-  lastAccountBackup(content: 'messages' | 'configuration'): CatalogSet | undefined {
+  findLastAccountBackup(content: 'messages' | 'configuration'): CatalogSet | undefined {
     return this.input.sets
       .filter(({ account }) => account === 'messages' || account === content)
       .toSorted((a, b) => b.started - a.started)
@@ -75,7 +75,7 @@ export class Catalog {
   }
 
   /** Returns the restore point that recovers each stream, by stream name. */
-  async backups(): Promise<Map<string, VerifiedBackup>> {
+  async selectRecoveryBackups(): Promise<Map<string, VerifiedBackup>> {
     const backups = new Map<string, VerifiedBackup>();
     await mapYielding(this.histories, ([stream, history]) => {
       const backup = selectBackup(history);
@@ -84,9 +84,9 @@ export class Catalog {
     return backups;
   }
 
-  /** Returns the sets that {@link backups} and {@link lastAccountBackup} refer to. */
-  referencedSets(): Set<CatalogSet> {
-    const sets = new Set([this.lastAccountBackup('messages'), this.lastAccountBackup('configuration')]);
+  /** Returns the sets that {@link selectRecoveryBackups} and {@link findLastAccountBackup} refer to. */
+  findReferencedSets(): Set<CatalogSet> {
+    const sets = new Set([this.findLastAccountBackup('messages'), this.findLastAccountBackup('configuration')]);
     for (const { latest, onlyCopy, resets } of this.histories.values()) {
       sets.add(latest?.set).add(onlyCopy?.set);
       for (const { before } of resets) sets.add(before?.set);
@@ -96,12 +96,12 @@ export class Catalog {
 }
 
 function selectBackup({ latest, onlyCopy, resets, baseline }: StreamHistory): VerifiedBackup | undefined {
-  const open = resets.filter(({ before }) => before !== undefined);
-  const [first] = open;
-  const lastState = baseline && { baseline: rangeOf(baseline) };
+  const recoverableResets = resets.filter(({ before }) => before !== undefined);
+  const [first] = recoverableResets;
+  const lastState = baseline && { baseline: messageRangeOf(baseline) };
   if (first?.before !== undefined) {
     const reset: StreamReset = {
-      ...{ seenAt: new Date(first.seenAt).toISOString(), reason: first.reason, count: open.length },
+      ...{ seenAt: new Date(first.seenAt).toISOString(), reason: first.reason, count: recoverableResets.length },
       ...(latest && { latest: toVerifiedBackup(latest) }),
     };
     return { ...toVerifiedBackup(first.before), reset, ...lastState };

@@ -1,11 +1,11 @@
 import { dirname, join } from 'node:path';
 import { manifestName } from '../backupSet/layout/layout';
 import { contextFolderName } from '../backupSet/layout/names';
-import { changesOfSet, type SetChanges } from '../backupSet/manifest/changesOfSet';
+import { detectSetChanges, type SetChanges } from '../backupSet/manifest/detectSetChanges';
 import { readManifest } from '../backupSet/manifest/manifestFile';
 import { findBackups } from '../backupSet/read/findBackups';
 import type { SetSummaryCache } from '../backupSet/read/setSummaryCache';
-import { fileStamp } from '../disk/fileStamp';
+import { readFileFingerprint } from '../disk/readFileFingerprint';
 import { throwIfAborted } from '../util/abort';
 import { Catalog } from './catalog';
 import { readHistory, type HistoryLog } from './historyLog';
@@ -13,7 +13,7 @@ import { readCatalogSet } from './readCatalogSet';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 import { assessSet } from './setHealth';
 import { VerificationLog } from './verificationLog';
-import { summarize, type SetSummary } from '../backupSet/manifest/summarize';
+import { summarizeManifest, type SetSummary } from '../backupSet/manifest/summarizeManifest';
 import { stringifyJson } from '../util/json/losslessJson';
 
 export interface CatalogOptions {
@@ -49,7 +49,11 @@ export class CatalogReader {
 
   /** Reads one catalog of a context from the sets in and below `folders`. @throws BackupError `cancelled` */
   async read(folders: readonly string[], context: string, options: CatalogOptions = {}): Promise<Catalog> {
-    return await this.readSets((await this.find(folders, options.signal)).get(context) ?? [], context, options);
+    return await this.readSets(
+      (await this.findSetsByContext(folders, options.signal)).get(context) ?? [],
+      context,
+      options,
+    );
   }
 
   /**
@@ -58,7 +62,7 @@ export class CatalogReader {
    * @param skipsLinks Whether to omit sets whose own folder is a symbolic link.
    * @throws BackupError `cancelled`
    */
-  async find(
+  async findSetsByContext(
     folders: readonly string[],
     signal?: AbortSignal,
     { skipsLinks = false } = {},
@@ -86,40 +90,40 @@ export class CatalogReader {
       if (set?.context === context) sets.push(set);
     }
     const damaged = new Set<RestorePoint>();
-    const input = { context, sets, log: await readLogs(sets, context), damaged, now };
+    const input = { context, sets, log: await readHistoryLogs(sets, context), damaged, now };
     const unchecked = new Set(sets);
     // Checking a set can reveal damage, which makes the catalog refer to an older set that must be checked in turn.
     for (;;) {
       const catalog = await Catalog.build(input);
-      const known = damaged.size;
-      for (const set of checksAllSets ? sets : catalog.referencedSets()) {
+      const previousDamagedCount = damaged.size;
+      for (const set of checksAllSets ? sets : catalog.findReferencedSets()) {
         throwIfAborted(signal, 'The search for backups');
-        if (unchecked.delete(set)) for (const point of await this.findDamaged(set)) damaged.add(point);
+        if (unchecked.delete(set)) for (const point of await this.findDamagedPoints(set)) damaged.add(point);
       }
-      if (damaged.size === known) return catalog;
+      if (damaged.size === previousDamagedCount) return catalog;
     }
   }
 
   /** Releases the cached data of all sets except those in these directories. */
-  keepOnly(directories: ReadonlySet<string>): void {
+  pruneCache(directories: ReadonlySet<string>): void {
     for (const directory of this.cache.keys()) if (!directories.has(directory)) this.cache.delete(directory);
   }
 
   private async readSet(directory: string): CachedSet['content'] {
-    const stamp = await fileStamp(join(directory, manifestName));
+    const stamp = await readFileFingerprint(join(directory, manifestName));
     const cached = this.cache.get(directory);
     if (cached?.stamp === stamp) return await cached.content;
     const content = readManifest(directory).then(async (manifest) => {
-      return { set: await readCatalogSet(directory, manifest), summary: summarize(manifest) };
+      return { set: await readCatalogSet(directory, manifest), summary: summarizeManifest(manifest) };
     });
     this.cache.set(directory, { stamp, content });
     content.catch(() => this.cache.delete(directory));
     return await content;
   }
 
-  private async findDamaged({ directory, points }: CatalogSet): Promise<RestorePoint[]> {
+  private async findDamagedPoints({ directory, points }: CatalogSet): Promise<RestorePoint[]> {
     const cached = this.cache.get(directory);
-    const changes = await changesOfSet(directory, cached?.changes).catch(() => undefined);
+    const changes = await detectSetChanges(directory, cached?.changes).catch(() => undefined);
     if (changes === undefined) return points;
     if (cached !== undefined) cached.changes = changes;
     const { damage } = assessSet(directory, changes, await this.verifications.read(directory, 'failures'));
@@ -130,7 +134,7 @@ export class CatalogReader {
   }
 }
 
-async function readLogs(sets: readonly CatalogSet[], context: string): Promise<HistoryLog> {
+async function readHistoryLogs(sets: readonly CatalogSet[], context: string): Promise<HistoryLog> {
   const folders = new Set(sets.map(({ directory }) => dirname(directory)));
   const logs = await Promise.all([...folders].map((folder) => readHistory(folder, context)));
   return {

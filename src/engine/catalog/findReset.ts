@@ -23,9 +23,9 @@ export function findReset(stream: string, older: StreamSample, newer: StreamSamp
     return `it starts at sequence ${newer.firstSeq}, but it started at ${older.firstSeq}`;
   }
   if (!hasLostNearlyAll(older, newer) || isExplainedByLimits(stream, older, newer, time)) return undefined;
-  const left = countSurvivors(older, newer);
+  const survivorCount = countSurvivors(older, newer);
   const previousCount = countOf(older.messages, 'message');
-  return `it has ${left === 0 ? 'none' : `at most ${left}`} of the ${previousCount} that it had, and no limit explains that`;
+  return `it has ${survivorCount === 0 ? 'none' : `at most ${survivorCount}`} of the ${previousCount} that it had, and no limit explains that`;
 }
 
 /**
@@ -42,12 +42,13 @@ export function findRewind(older: MessageRange, newer: MessageRange): string | u
   if (!isKnownTime(firstTime)) return undefined;
   const { lastTime, lastTimeSeq = older.lastSeq } = older;
   const isAfterLast = lastTime !== undefined && BigInt(firstSeq) <= BigInt(lastTimeSeq) && isLater(firstTime, lastTime);
-  const isOtherFirst = firstSeq === older.firstSeq && older.firstTime !== undefined && older.firstTime !== firstTime;
+  const hasDifferentFirstMessage =
+    firstSeq === older.firstSeq && older.firstTime !== undefined && older.firstTime !== firstTime;
   const isBeforeFirst =
     BigInt(firstSeq) > BigInt(older.firstSeq) &&
     Date.parse(firstTime) + clockSkewMs < Date.parse(older.firstTime ?? '');
   if (isBeforeFirst) return `its message ${firstSeq} is older than its message ${older.firstSeq} was`;
-  return isAfterLast || isOtherFirst ? `sequence ${firstSeq} is now a different message` : undefined;
+  return isAfterLast || hasDifferentFirstMessage ? `sequence ${firstSeq} is now a different message` : undefined;
 }
 
 /**
@@ -55,7 +56,11 @@ export function findRewind(older: MessageRange, newer: MessageRange): string | u
  *
  * @param previous The state before `newer`. A stream that was rewound and then grew has different messages.
  */
-export function isRestored(lost: MessageRange, newer: MessageRange, previous: MessageRange | undefined): boolean {
+export function areMessagesRestored(
+  lost: MessageRange,
+  newer: MessageRange,
+  previous: MessageRange | undefined,
+): boolean {
   const { firstTime } = newer;
   const hasOldMessage = isKnownTime(firstTime) && lost.lastTime !== undefined && !isLater(firstTime, lost.lastTime);
   if (!hasOldMessage || findRewind(lost, newer) !== undefined || hasLostNearlyAll(lost, newer)) return false;
@@ -76,7 +81,7 @@ function isExplainedByLimits(stream: string, older: StreamSample, newer: StreamS
   const { config } = newer;
   const isAtLimit = (field: string, value: number) =>
     numberOf(config[field]) > 0 && 2 * value >= numberOf(config[field]);
-  if (haveExpired(older, newer, time)) return true;
+  if (haveMessagesExpired(older, newer, time)) return true;
   if (config['allow_msg_ttl'] === true && countSurvivors(older, newer) >= older.withoutTtl * maxSurvivingShare)
     return true;
   if (newer.messages === 0) return false;
@@ -86,11 +91,11 @@ function isExplainedByLimits(stream: string, older: StreamSample, newer: StreamS
   if (allowsRollups && !/^(KV|OBJ)_/.test(stream)) return true;
   if (!allowsRollups && numberOf(config['max_msgs_per_subject']) <= 0) return false;
   // Overwriting replaces the messages of a subject, but keeps the subject.
-  const count = older.subjects > 0 && newer.subjects > 0 ? 'subjects' : 'messages';
-  return newer[count] > older[count] * maxSurvivingShare;
+  const countField = older.subjects > 0 && newer.subjects > 0 ? 'subjects' : 'messages';
+  return newer[countField] > older[countField] * maxSurvivingShare;
 }
 
-function haveExpired(older: StreamSample, newer: StreamSample, time: number): boolean {
+function haveMessagesExpired(older: StreamSample, newer: StreamSample, time: number): boolean {
   const maxAgeMs = numberOf(newer.config['max_age']) / 1e6;
   if (maxAgeMs <= 0) return false;
   const oldestLost = countSurvivors(older, newer) === 0 ? older.lastTime : older.firstTime;

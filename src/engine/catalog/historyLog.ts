@@ -6,7 +6,7 @@ import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import { catalogPath, writeCatalogFile } from './catalogFolder';
 
 /** The state of a stream between two backups, recorded before or after an operation. */
-export interface Observation {
+export interface StreamObservation {
   stream: string;
   /** Time of the observation, in milliseconds since the Unix epoch. */
   time: number;
@@ -17,7 +17,7 @@ export interface Observation {
 }
 
 /** The acceptance of a reset, identified by the period in which the lost restore points were taken. */
-export interface Acceptance {
+export interface ResetAcceptance {
   stream: string;
   /** Start of the period, in milliseconds since the Unix epoch. */
   from: number;
@@ -30,8 +30,8 @@ export interface Acceptance {
  * additional sets are pruned.
  */
 export interface HistoryLog {
-  observations: Observation[];
-  acceptances: Acceptance[];
+  observations: StreamObservation[];
+  acceptances: ResetAcceptance[];
 }
 
 const folderName = 'history';
@@ -52,7 +52,7 @@ export async function appendToHistory(contextFolder: string, context: string, lo
 
 /** Reads the log of a context's folder, skipping files that cannot be read. */
 export async function readHistory(contextFolder: string, context: string): Promise<HistoryLog> {
-  const files = await readFiles(contextFolder, context);
+  const files = await readHistoryFiles(contextFolder, context);
   return {
     observations: files.flatMap(({ observations }) => observations),
     acceptances: files.flatMap(({ acceptances }) => acceptances),
@@ -61,14 +61,14 @@ export async function readHistory(contextFolder: string, context: string): Promi
 
 /** Deletes the files that concern only the time before `oldest`, in milliseconds since 1970. Never throws. */
 export async function trimHistory(contextFolder: string, context: string, oldest: number): Promise<void> {
-  for (const { path, observations, acceptances } of await readFiles(contextFolder, context)) {
+  for (const { path, observations, acceptances } of await readHistoryFiles(contextFolder, context)) {
     const isNeeded =
       observations.some(({ time }) => time >= oldest) || acceptances.some(({ through }) => through >= oldest);
     if (!isNeeded) await rm(path, { force: true }).catch(() => undefined);
   }
 }
 
-async function readFiles(contextFolder: string, context: string): Promise<(HistoryLog & { path: string })[]> {
+async function readHistoryFiles(contextFolder: string, context: string): Promise<(HistoryLog & { path: string })[]> {
   const names = await readdir(catalogPath(contextFolder, folderName)).catch(() => []);
   const files = [];
   for (const name of names.filter((each) => each.endsWith('.json')).sort()) {
@@ -82,11 +82,11 @@ async function readFiles(contextFolder: string, context: string): Promise<(Histo
   return files;
 }
 
-function toObservation({ stream, time, sample, isConfirmed }: JsonObject): Observation {
+function toObservation({ stream, time, sample, isConfirmed }: JsonObject): StreamObservation {
   const observation = { stream: textOf(stream), time: numberOf(time), isConfirmed: isConfirmed === true };
   return sample === undefined ? observation : { ...observation, sample: objectOf(sample) };
 }
 
-function toAcceptance({ stream, from, through }: JsonObject): Acceptance {
+function toAcceptance({ stream, from, through }: JsonObject): ResetAcceptance {
   return { stream: textOf(stream), from: numberOf(from), through: numberOf(through) };
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { contextFolderName } from '../backupSet/layout/names';
 import type { StreamInfo } from '../model';
-import { appendToHistory, type Observation } from './historyLog';
+import { appendToHistory, type StreamObservation } from './historyLog';
 import { encodeLiveSample } from './streamSample';
 
 /**
@@ -11,7 +11,11 @@ import { encodeLiveSample } from './streamSample';
  * @param before Undefined if no server responded for the stream.
  * @param after Undefined if the stream was deleted.
  */
-export function confirmedChange(stream: string, before: StreamInfo | undefined, after?: StreamInfo): Observation[] {
+export function createChangeObservations(
+  stream: string,
+  before: StreamInfo | undefined,
+  after?: StreamInfo,
+): StreamObservation[] {
   const time = Date.now();
   return [
     ...(before === undefined ? [] : [{ stream, time, sample: encodeLiveSample(before), isConfirmed: false }]),
@@ -23,7 +27,7 @@ export function confirmedChange(stream: string, before: StreamInfo | undefined, 
 export async function recordObservations(
   locations: readonly string[],
   context: string,
-  observations: Observation[],
+  observations: StreamObservation[],
 ): Promise<void> {
   for (const location of new Set(locations)) {
     await appendToHistory(join(location, contextFolderName(context)), context, { observations }).catch(() => undefined);

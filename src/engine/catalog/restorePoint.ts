@@ -45,16 +45,16 @@ export interface RestorePoint {
 }
 
 /** A restore point that has messages. */
-export type DataPoint = RestorePoint & { sample: StreamSample };
+export type DataRestorePoint = RestorePoint & { sample: StreamSample };
 
-export function isDataPoint(point: RestorePoint): point is DataPoint {
+export function isDataRestorePoint(point: RestorePoint): point is DataRestorePoint {
   return point.sample !== undefined;
 }
 
 /** Converts a restore point to the form that Recovery reports. */
-export function toVerifiedBackup({ set, takenAt, sample, consumers }: DataPoint): VerifiedBackup {
+export function toVerifiedBackup({ set, takenAt, sample, consumers }: DataRestorePoint): VerifiedBackup {
   return {
-    ...{ directory: set.directory, takenAt, ...rangeOf(sample) },
+    ...{ directory: set.directory, takenAt, ...messageRangeOf(sample) },
     replicas: numberOf(sample.config['num_replicas']) || 1,
     ...(consumers === undefined && { withoutConsumers: true }),
     ...(set.safety !== undefined && { safety: set.safety }),
@@ -62,6 +62,6 @@ export function toVerifiedBackup({ set, takenAt, sample, consumers }: DataPoint)
 }
 
 /** Returns the part of a sample that results expose. */
-export function rangeOf({ bytes, subjects, withoutTtl, config, ...range }: StreamSample): MessageRange {
+export function messageRangeOf({ bytes, subjects, withoutTtl, config, ...range }: StreamSample): MessageRange {
   return range;
 }

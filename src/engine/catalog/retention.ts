@@ -5,13 +5,13 @@ import { joinNames } from '../util/joinNames';
 import { mapYielding } from '../util/eventLoopYielder';
 import type { Catalog } from './catalog';
 import { findReset } from './findReset';
-import { isDataPoint, type CatalogSet, type RestorePoint } from './restorePoint';
+import { isDataRestorePoint, type CatalogSet, type RestorePoint } from './restorePoint';
 import { RetentionSlots, type RetentionRule, type SlotReason } from './retentionSlots';
 import type { StreamHistory } from './streamHistory';
 
 const minSafetyAgeMs = 30 * 24 * 60 * 60 * 1000;
 
-type Reason =
+type KeepReason =
   | 'newestPartial'
   | SlotReason
   | 'beforeReset'
@@ -22,7 +22,7 @@ type Reason =
   | 'neededSafety';
 
 /** The explanation for keeping a set. If several apply, the first is reported. */
-const explanations: Readonly<Record<Reason, (streams: string, rule: RetentionRule) => string>> = {
+const explanations: Readonly<Record<KeepReason, (streams: string, rule: RetentionRule) => string>> = {
   beforeReset: (streams) => `The last good backup of ${streams} before a reset that is still open.`,
   newest: (streams) => `The newest verified backup of ${streams}.`,
   newestPartial: (streams) => `The newest backup of ${streams} that lacks messages or consumers.`,
@@ -37,16 +37,16 @@ const explanations: Readonly<Record<Reason, (streams: string, rule: RetentionRul
   neededSafety: (streams) => `A safety backup of ${streams} that no later good backup replaces.`,
 };
 
-export interface Decision {
+export interface RetentionDecision {
   isKept: boolean;
   /** One sentence that explains the decision. */
   why: string;
 }
 
 export interface RetentionPlan {
-  decisions: Map<CatalogSet, Decision>;
+  decisions: Map<CatalogSet, RetentionDecision>;
   /** The restore points that are kept on the assumption that they are good. */
-  relied: Set<RestorePoint>;
+  assumedGoodPoints: Set<RestorePoint>;
 }
 
 /**
@@ -55,29 +55,36 @@ export interface RetentionPlan {
  * @param catalog Must have been read with `checksAllSets`.
  */
 export async function applyRetention(catalog: Catalog, rule: RetentionRule): Promise<RetentionPlan> {
-  const reasons = new Map<RestorePoint, Reason>();
+  const reasons = new Map<RestorePoint, KeepReason>();
   await mapYielding(catalog.histories.values(), (history) => {
-    const keep = (point: RestorePoint | undefined, reason: Reason | undefined) => {
+    const keep = (point: RestorePoint | undefined, reason: KeepReason | undefined) => {
       if (point !== undefined && reason !== undefined) reasons.set(point, reason);
     };
-    for (const group of groupsOf(history)) {
+    for (const group of groupCompetingPoints(history)) {
       const slots = new RetentionSlots(rule);
       for (const point of group.toReversed()) {
-        const reason = catalog.isGood(point) ? slots.take(point) : slots.isCovered(point) ? undefined : 'unverified';
+        const reason = catalog.isGood(point)
+          ? slots.assignSlot(point)
+          : slots.isCovered(point)
+            ? undefined
+            : 'unverified';
         const isPartial = point.sample === undefined || point.consumers === undefined || !point.isComplete;
         keep(point, reason === 'newest' && isPartial ? 'newestPartial' : reason);
       }
     }
     for (const point of history.points)
-      if (point.set.safety !== undefined) keep(point, evaluateSafety(point, history, catalog));
+      if (point.set.safety !== undefined) keep(point, evaluateSafetyBackup(point, history, catalog));
     for (const { after } of history.resets) if (after !== undefined && !reasons.has(after)) keep(after, 'afterReset');
     keep(history.latest, 'newest');
     for (const { before } of history.resets) keep(before, 'beforeReset');
   });
-  const decisions = await mapYielding(catalog.input.sets, (set) => [set, decide(set, reasons, catalog, rule)] as const);
+  const decisions = await mapYielding(
+    catalog.input.sets,
+    (set) => [set, decideRetention(set, reasons, catalog, rule)] as const,
+  );
   return {
     decisions: new Map(decisions),
-    relied: new Set([...reasons.keys()].filter((point) => catalog.isGood(point))),
+    assumedGoodPoints: new Set([...reasons.keys()].filter((point) => catalog.isGood(point))),
   };
 }
 
@@ -85,13 +92,13 @@ export async function applyRetention(catalog: Catalog, rule: RetentionRule): Pro
  * Returns the groups of restore points that compete for the same retention slots. Points on different sides of an open
  * reset never supersede each other.
  */
-function groupsOf({ points, resets }: StreamHistory): RestorePoint[][] {
+function groupCompetingPoints({ points, resets }: StreamHistory): RestorePoint[][] {
   const lost = new Set<RestorePoint>(resets.flatMap((reset) => reset.lost));
   const others = points.filter((point) => point.set.safety === undefined && !lost.has(point));
   return [others, ...resets.map((reset) => reset.lost)];
 }
 
-function evaluateSafety(point: RestorePoint, history: StreamHistory, catalog: Catalog): Reason | undefined {
+function evaluateSafetyBackup(point: RestorePoint, history: StreamHistory, catalog: Catalog): KeepReason | undefined {
   const { latest, onlyCopy, resets } = history;
   if (point === onlyCopy) return 'onlyCopy';
   if (catalog.input.now - point.time < minSafetyAgeMs) return 'recentSafety';
@@ -107,7 +114,7 @@ function evaluateSafety(point: RestorePoint, history: StreamHistory, catalog: Ca
  */
 function isLostUnnoticed({ set, stream, sample, time }: RestorePoint, { points }: StreamHistory): boolean {
   if (set.safety === 'replace' || set.safety === 'delete' || set.safety === 'purge') return false;
-  const first = points.filter(isDataPoint).find((point) => point.set.safety === undefined);
+  const first = points.filter(isDataRestorePoint).find((point) => point.set.safety === undefined);
   return (
     sample !== undefined &&
     first !== undefined &&
@@ -116,15 +123,15 @@ function isLostUnnoticed({ set, stream, sample, time }: RestorePoint, { points }
   );
 }
 
-function decide(
+function decideRetention(
   set: CatalogSet,
-  reasons: ReadonlyMap<RestorePoint, Reason>,
+  reasons: ReadonlyMap<RestorePoint, KeepReason>,
   catalog: Catalog,
   rule: RetentionRule,
-): Decision {
+): RetentionDecision {
   if (catalog.isFuture(set))
     return { isKept: true, why: 'Its date is in the future, so it is kept and replaces no other.' };
-  for (const reason of Object.keys(explanations) as Reason[]) {
+  for (const reason of Object.keys(explanations) as KeepReason[]) {
     const names = set.points.filter((point) => reasons.get(point) === reason).map(({ stream }) => stream);
     const streams = names.length <= 3 ? joinNames(names) : countOf(names.length, 'stream');
     if (names.length > 0) return { isKept: true, why: explanations[reason](streams, rule) };

@@ -36,46 +36,46 @@ interface UsedSlots {
  * content, but never those of a combination that has something it lacks.
  */
 export class RetentionSlots {
-  private readonly byContent = new Map<number, UsedSlots>();
+  private readonly slotsByContent = new Map<number, UsedSlots>();
 
   constructor(private readonly rule: RetentionRule) {}
 
   /** Returns the reason to keep the next older good point, or undefined if the rule has no slot for it. */
-  take(point: RestorePoint): SlotReason | undefined {
-    const content = contentOf(point);
-    for (let lesser = 0; lesser < content; lesser += 1) {
-      if ((lesser & content) === lesser) this.takeFor(lesser, point.set.started);
+  assignSlot(point: RestorePoint): SlotReason | undefined {
+    const content = contentFlagsOf(point);
+    for (let subset = 0; subset < content; subset += 1) {
+      if ((subset & content) === subset) this.assignSlotForContent(subset, point.set.started);
     }
-    return this.takeFor(content, point.set.started);
+    return this.assignSlotForContent(content, point.set.started);
   }
 
   /** Whether a newer good point has all the kinds of content that this one has. */
   isCovered(point: RestorePoint): boolean {
-    return this.byContent.has(contentOf(point));
+    return this.slotsByContent.has(contentFlagsOf(point));
   }
 
-  private takeFor(content: number, started: number): SlotReason | undefined {
-    const taken: UsedSlots = this.byContent.get(content) ?? {
+  private assignSlotForContent(content: number, started: number): SlotReason | undefined {
+    const usedSlots: UsedSlots = this.slotsByContent.get(content) ?? {
       reasons: new Map(),
       periods: { daily: new Set(), weekly: new Set(), monthly: new Set() },
     };
-    this.byContent.set(content, taken);
-    if (taken.reasons.has(started)) return taken.reasons.get(started);
+    this.slotsByContent.set(content, usedSlots);
+    if (usedSlots.reasons.has(started)) return usedSlots.reasons.get(started);
     let reason: SlotReason | undefined;
     for (const name of Object.keys(periods) as Period[]) {
-      const [used, period] = [taken.periods[name], periods[name](started)];
+      const [used, period] = [usedSlots.periods[name], periods[name](started)];
       if (used.has(period) || used.size >= (this.rule[name] ?? 0)) continue;
       used.add(period);
       reason = name;
     }
-    if (taken.reasons.size < (this.rule.keepLast ?? 0)) reason = 'keepLast';
-    if (taken.reasons.size === 0) reason = 'newest';
-    taken.reasons.set(started, reason);
+    if (usedSlots.reasons.size < (this.rule.keepLast ?? 0)) reason = 'keepLast';
+    if (usedSlots.reasons.size === 0) reason = 'newest';
+    usedSlots.reasons.set(started, reason);
     return reason;
   }
 }
 
 /** Returns the kinds of content of a point as a bit set: messages, consumers and completeness. */
-function contentOf({ sample, consumers, isComplete }: RestorePoint): number {
+function contentFlagsOf({ sample, consumers, isComplete }: RestorePoint): number {
   return (sample === undefined ? 0 : 1) | (consumers === undefined ? 0 : 2) | (isComplete ? 4 : 0);
 }

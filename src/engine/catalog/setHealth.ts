@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { SetChanges } from '../backupSet/manifest/changesOfSet';
+import type { SetChanges } from '../backupSet/manifest/detectSetChanges';
 import type { Verification } from './verificationLog';
 
 /** Health of a set's files, derived from their sizes and times and from stored verification results. */

@@ -1,16 +1,16 @@
-import { findReset, isRestored } from './findReset';
-import type { Acceptance, Observation } from './historyLog';
-import { isDataPoint, type DataPoint, type RestorePoint } from './restorePoint';
+import { findReset, areMessagesRestored } from './findReset';
+import type { ResetAcceptance, StreamObservation } from './historyLog';
+import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from './restorePoint';
 import { decodeSample, type StreamSample } from './streamSample';
 
 /** A break in a stream's history that is neither repaired nor accepted. */
 export interface Reset {
   /** The restore points whose messages the stream lost, oldest first. */
-  lost: DataPoint[];
+  lost: DataRestorePoint[];
   /** The last good restore point in `lost` that has messages. Undefined if there is none. */
-  before: DataPoint | undefined;
+  before: DataRestorePoint | undefined;
   /** The restore point that revealed the reset. Undefined if an operation did. */
-  after: DataPoint | undefined;
+  after: DataRestorePoint | undefined;
   /** When the reset was first seen, in milliseconds since 1970. */
   seenAt: number;
   /** Clause that explains why this is a reset. */
@@ -21,9 +21,9 @@ export interface StreamHistory {
   /** All restore points that are not dated in the future, including safety backups, oldest first. */
   points: RestorePoint[];
   /** The latest good restore point of the stream as it exists now. Never a safety backup. */
-  latest: DataPoint | undefined;
+  latest: DataRestorePoint | undefined;
   /** The newest good safety backup, if the stream has no other good restore point. */
-  onlyCopy: DataPoint | undefined;
+  onlyCopy: DataRestorePoint | undefined;
   /** Open resets, oldest first. */
   resets: Reset[];
   /** The stream's last known state, if that is not the state in {@link latest}. */
@@ -32,17 +32,17 @@ export interface StreamHistory {
 
 /** A run of restore points in which each continues the previous one. */
 interface Lineage {
-  points: DataPoint[];
+  points: DataRestorePoint[];
   /** The state that the next step must continue. */
   tip?: StreamSample;
 }
 
 type EndedLineage = Lineage & Pick<Reset, 'after' | 'seenAt' | 'reason'>;
 
-interface Step {
+interface HistoryStep {
   time: number;
   sample: StreamSample;
-  point?: DataPoint;
+  point?: DataRestorePoint;
   isConfirmed?: boolean;
   isMissing?: boolean;
 }
@@ -51,31 +51,37 @@ interface Step {
 export function buildHistory(
   stream: string,
   all: readonly RestorePoint[],
-  log: { observations: readonly Observation[]; acceptances: readonly Acceptance[] },
+  log: { observations: readonly StreamObservation[]; acceptances: readonly ResetAcceptance[] },
   isGood: (point: RestorePoint) => boolean,
 ): StreamHistory {
   const points = all.toSorted((a, b) => a.time - b.time);
-  const withData = points.filter(isDataPoint);
-  const regular = withData.filter(({ set }) => set.safety === undefined);
-  const isUsable = (point: DataPoint) => point.isComplete && isGood(point);
-  const findBefore = ({ points: lost }: Lineage) => {
+  const withData = points.filter(isDataRestorePoint);
+  const regularPoints = withData.filter(({ set }) => set.safety === undefined);
+  const isUsable = (point: DataRestorePoint) => point.isComplete && isGood(point);
+  const findLastGoodPoint = ({ points: lost }: Lineage) => {
     const candidates = lost.filter((point) => point.sample.messages > 0 && isGood(point));
-    return selectLatest(candidates.filter(isUsable)) ?? candidates.at(-1);
+    return selectLatestPoint(candidates.filter(isUsable)) ?? candidates.at(-1);
   };
-  const { current, ended } = splitAtResets(stream, mergeSteps(regular, log.observations), findBefore);
+  const { current, ended } = splitAtResets(
+    stream,
+    mergeHistorySteps(regularPoints, log.observations),
+    findLastGoodPoint,
+  );
   const resets = ended
     .filter((lineage) => !isAccepted(lineage, log.acceptances))
     .map((each) => ({
       lost: each.points,
-      before: findBefore(each),
+      before: findLastGoodPoint(each),
       after: each.after,
       seenAt: each.seenAt,
       reason: each.reason,
     }));
   const lost = new Set(resets.flatMap((reset) => reset.lost));
   const latest =
-    selectLatest(current.points.filter(isUsable)) ??
-    (resets.length > 0 ? undefined : selectLatest(regular.filter((point) => !lost.has(point) && isUsable(point))));
+    selectLatestPoint(current.points.filter(isUsable)) ??
+    (resets.length > 0
+      ? undefined
+      : selectLatestPoint(regularPoints.filter((point) => !lost.has(point) && isUsable(point))));
   const hasCopy = latest !== undefined || resets.some(({ before }) => before !== undefined);
   const onlyCopy = hasCopy
     ? undefined
@@ -83,8 +89,11 @@ export function buildHistory(
   return { points, latest, onlyCopy, resets, baseline: current.tip === latest?.sample ? undefined : current.tip };
 }
 
-function mergeSteps(points: readonly DataPoint[], observations: readonly Observation[]): Step[] {
-  const steps: Step[] = points.map((point) => ({ time: point.time, sample: point.sample, point }));
+function mergeHistorySteps(
+  points: readonly DataRestorePoint[],
+  observations: readonly StreamObservation[],
+): HistoryStep[] {
+  const steps: HistoryStep[] = points.map((point) => ({ time: point.time, sample: point.sample, point }));
   for (const { time, sample, isConfirmed } of observations) {
     steps.push({ time, sample: decodeSample(sample ?? {}), isConfirmed, isMissing: sample === undefined });
   }
@@ -93,20 +102,20 @@ function mergeSteps(points: readonly DataPoint[], observations: readonly Observa
 
 function splitAtResets(
   stream: string,
-  steps: readonly Step[],
-  findBefore: (lineage: Lineage) => DataPoint | undefined,
+  steps: readonly HistoryStep[],
+  findLastGoodPoint: (lineage: Lineage) => DataRestorePoint | undefined,
 ): { current: Lineage; ended: EndedLineage[] } {
   let current: Lineage = { points: [] };
-  const ended: { lineage: EndedLineage; before: DataPoint | undefined }[] = [];
+  const ended: { lineage: EndedLineage; before: DataRestorePoint | undefined }[] = [];
   for (const { time, sample, point, isConfirmed, isMissing } of steps) {
     const loss = isConfirmed || current.tip === undefined ? undefined : findReset(stream, current.tip, sample, time);
     const index = ended.findLastIndex(
-      ({ before }) => before !== undefined && isRestored(before.sample, sample, current.tip),
+      ({ before }) => before !== undefined && areMessagesRestored(before.sample, sample, current.tip),
     );
     const restored = index < 0 ? undefined : ended.splice(index, 1)[0]?.lineage;
     if (loss !== undefined && current.points.length > 0) {
       const reason = isMissing ? 'it no longer exists' : loss;
-      ended.push({ lineage: { ...current, after: point, seenAt: time, reason }, before: findBefore(current) });
+      ended.push({ lineage: { ...current, after: point, seenAt: time, reason }, before: findLastGoodPoint(current) });
     }
     if (restored !== undefined || loss !== undefined) current = { points: restored?.points ?? [] };
     current.tip = sample;
@@ -115,13 +124,13 @@ function splitAtResets(
   return { current, ended: ended.map(({ lineage }) => lineage) };
 }
 
-function isAccepted({ points }: Lineage, acceptances: readonly Acceptance[]): boolean {
+function isAccepted({ points }: Lineage, acceptances: readonly ResetAcceptance[]): boolean {
   const time = points.at(-1)?.time ?? NaN;
   return acceptances.some(({ from, through }) => from <= time && time <= through);
 }
 
 /** Returns the newest point, unless it lacks the consumers of an older point that ends at the same message. */
-function selectLatest(points: readonly DataPoint[]): DataPoint | undefined {
+function selectLatestPoint(points: readonly DataRestorePoint[]): DataRestorePoint | undefined {
   const newest = points.at(-1);
   if (newest === undefined || newest.consumers !== undefined) return newest;
   return (

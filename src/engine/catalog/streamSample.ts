@@ -29,10 +29,10 @@ export function encodeSample(config: JsonObject, state: JsonObject): JsonObject 
 /** Returns the stored form of a sample of an archive, which can end later than the state that the server announced. */
 export function encodeArchiveSample(config: JsonObject, state: JsonObject, archive: ArchiveSummary): JsonObject {
   const { messages, lastSeq, expiring = 0 } = archive;
-  const hasLater = lastSeq > sequenceOf(state['last_seq']);
+  const hasLaterMessages = lastSeq > sequenceOf(state['last_seq']);
   return {
     ...encodeSample(config, state),
-    ...(hasLater && { archive_last_seq: lastSeq }),
+    ...(hasLaterMessages && { archive_last_seq: lastSeq }),
     ...(config['allow_msg_ttl'] === true && { without_ttl: Math.max(0, messages - expiring) }),
   };
 }
@@ -51,10 +51,10 @@ export function encodeLiveSample({ config, state }: StreamInfo): JsonObject {
  *   reads the stream, so the archive can start and end later.
  */
 export function decodeSample(stored: JsonObject, archived?: HeldMessages & { bytes: number }): StreamSample {
-  const [timedFirst, timedLast] = [sequenceOf(stored['first_seq']), sequenceOf(stored['last_seq'])];
-  const firstSeq = max(timedFirst, BigInt(archived?.firstSeq ?? 0));
-  const lastSeq = max(timedLast, BigInt(archived?.lastSeq ?? sequenceOf(stored['archive_last_seq'])));
-  const hasFirstTime = numberOf(stored['messages']) > 0 && firstSeq === timedFirst;
+  const [announcedFirstSeq, announcedLastSeq] = [sequenceOf(stored['first_seq']), sequenceOf(stored['last_seq'])];
+  const firstSeq = max(announcedFirstSeq, BigInt(archived?.firstSeq ?? 0));
+  const lastSeq = max(announcedLastSeq, BigInt(archived?.lastSeq ?? sequenceOf(stored['archive_last_seq'])));
+  const hasFirstTime = numberOf(stored['messages']) > 0 && firstSeq === announcedFirstSeq;
   const [firstTime, lastTime] = [textOf(stored['first_ts']), textOf(stored['last_ts'])];
   return {
     messages: archived?.messages ?? numberOf(stored['messages']),
@@ -62,7 +62,10 @@ export function decodeSample(stored: JsonObject, archived?: HeldMessages & { byt
     firstSeq: String(firstSeq),
     lastSeq: String(lastSeq),
     ...(hasFirstTime && isKnownTime(firstTime) && { firstTime }),
-    ...(isKnownTime(lastTime) && { lastTime, ...(timedLast < lastSeq && { lastTimeSeq: String(timedLast) }) }),
+    ...(isKnownTime(lastTime) && {
+      lastTime,
+      ...(announcedLastSeq < lastSeq && { lastTimeSeq: String(announcedLastSeq) }),
+    }),
     subjects: numberOf(stored['num_subjects']),
     withoutTtl: numberOf(stored['without_ttl']),
     config: stored,

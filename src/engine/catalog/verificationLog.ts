@@ -8,14 +8,14 @@ import { inParallel } from '../util/inParallel';
 import { catalogPath, writeCatalogFile } from './catalogFolder';
 
 /** The outcome of reading one file of a set. */
-export interface FileResult {
+export interface FileVerificationResult {
   /** Path relative to the set, with forward slashes. */
   file: string;
   /** Description of the damage. Undefined if the file is intact. */
   problem?: string;
 }
 
-export interface Verification extends FileResult {
+export interface Verification extends FileVerificationResult {
   /** Time of the verification, in milliseconds since 1970. */
   time: number;
   /** Modification time of the file when it was verified, in milliseconds since the Unix epoch. */
@@ -24,14 +24,14 @@ export interface Verification extends FileResult {
   isOutdated: boolean;
 }
 
-type Stored = Omit<Verification, 'isOutdated'>;
+type StoredVerification = Omit<Verification, 'isOutdated'>;
 
 const folderName = 'verifications';
 const maxFileBytes = 64 * 1024 * 1024;
 const maxConcurrentStats = 16;
 
 /** Whether an error means that a file is damaged, rather than that this process could not read it. */
-export function isDamage(code: ErrorCode): boolean {
+export function isDamageCode(code: ErrorCode): boolean {
   return code === 'archiveDamaged' || code === 'archiveTruncated' || code === 'archiveMismatch';
 }
 
@@ -40,28 +40,28 @@ export function isDamage(code: ErrorCode): boolean {
  * this object.
  */
 export class VerificationLog {
-  private readonly unsaved = new Map<string, Stored[]>();
+  private readonly unsaved = new Map<string, StoredVerification[]>();
   private lastWrite = Promise.resolve();
 
   /** Returns the latest result for each file of a set that was read after the backup. */
   async read(set: string, only: 'failures' | 'all' = 'all'): Promise<Verification[]> {
     const stored = (await this.load(set)).filter(({ problem }) => only === 'all' || problem !== undefined);
     return await inParallel(stored, maxConcurrentStats, async (each) => {
-      return { ...each, isOutdated: (await modifiedTime(set, each.file)) !== each.modified };
+      return { ...each, isOutdated: (await readModifiedTime(set, each.file)) !== each.modified };
     });
   }
 
   /** Adds results, replacing earlier ones for the same files. @param isComplete Whether they replace all earlier ones. */
-  async record(set: string, results: readonly FileResult[], isComplete = false): Promise<void> {
+  async record(set: string, results: readonly FileVerificationResult[], isComplete = false): Promise<void> {
     if (results.length === 0) return;
     // Each write starts from the previous one, so concurrent calls must not overlap.
     await (this.lastWrite = this.lastWrite.then(() => this.write(set, results, isComplete)));
   }
 
-  private async write(set: string, results: readonly FileResult[], isComplete: boolean): Promise<void> {
+  private async write(set: string, results: readonly FileVerificationResult[], isComplete: boolean): Promise<void> {
     const time = Date.now();
     const added = await inParallel(results, maxConcurrentStats, async (result) => {
-      return { ...result, time, modified: await modifiedTime(set, result.file) };
+      return { ...result, time, modified: await readModifiedTime(set, result.file) };
     });
     const earlier = isComplete ? [] : await this.load(set);
     const files = [...new Map([...earlier, ...added].map((each) => [each.file, each])).values()];
@@ -74,7 +74,7 @@ export class VerificationLog {
 
   /** Moves the results of a set that was renamed. */
   async move(from: string, to: string): Promise<void> {
-    await rename(pathOf(from), pathOf(to)).catch(() => undefined);
+    await rename(verificationFilePathOf(from), verificationFilePathOf(to)).catch(() => undefined);
   }
 
   /** Deletes the results of the sets that no longer exist in a context's folder. */
@@ -82,30 +82,30 @@ export class VerificationLog {
     for (const name of await readdir(catalogPath(contextFolder, folderName)).catch(() => [])) {
       const set = join(contextFolder, basename(name, '.json'));
       const isDeleted = (await ifExists(stat(set)).catch(() => true)) === undefined;
-      if (isDeleted) await rm(pathOf(set), { force: true }).catch(() => undefined);
+      if (isDeleted) await rm(verificationFilePathOf(set), { force: true }).catch(() => undefined);
     }
   }
 
-  private async load(set: string): Promise<Stored[]> {
+  private async load(set: string): Promise<StoredVerification[]> {
     const unsaved = this.unsaved.get(set);
     if (unsaved !== undefined) return unsaved;
-    const json = await readJsonObject(pathOf(set), maxFileBytes).catch(() => undefined);
-    return listOf(json?.['files']).map(objectOf).map(toStored);
+    const json = await readJsonObject(verificationFilePathOf(set), maxFileBytes).catch(() => undefined);
+    return listOf(json?.['files']).map(objectOf).map(toStoredVerification);
   }
 }
 
-function pathOf(set: string): string {
+function verificationFilePathOf(set: string): string {
   return catalogPath(dirname(set), folderName, `${basename(set)}.json`);
 }
 
-async function modifiedTime(set: string, file: string): Promise<number> {
+async function readModifiedTime(set: string, file: string): Promise<number> {
   return await stat(join(set, file)).then(
     ({ mtimeMs }) => Math.floor(mtimeMs),
     () => 0,
   );
 }
 
-function toStored({ file, problem, time, modified }: JsonObject): Stored {
+function toStoredVerification({ file, problem, time, modified }: JsonObject): StoredVerification {
   const stored = { file: textOf(file), time: numberOf(time), modified: numberOf(modified) };
   return problem === undefined ? stored : { ...stored, problem: textOf(problem) };
 }

@@ -1,5 +1,5 @@
 import { BackupError } from '../errors';
-import { tokenProblem } from '../util/token';
+import { findTokenProblem } from '../util/token';
 import type { ContextFile } from './contextFile';
 import { parseServerAddresses } from './serverAddresses';
 import { containsKey } from '../redact';
@@ -11,7 +11,11 @@ import { containsKey } from '../redact';
  */
 export function checkContextFile(file: ContextFile, context: string): void {
   parseServerAddresses(file.url ?? '', context);
-  const problem = misplacedKeyProblem(file) ?? credentialsProblem(file) ?? tlsProblem(file) ?? subjectProblem(file);
+  const problem =
+    findMisplacedKeyProblem(file) ??
+    findCredentialsProblem(file) ??
+    findTlsProblem(file) ??
+    findSubjectFieldProblem(file);
   if (problem === undefined) return;
   throw new BackupError('invalidContext', `Context "${context}": ${problem}. Edit the context.`, { context });
 }
@@ -20,7 +24,7 @@ export function checkContextFile(file: ContextFile, context: string): void {
  * Checks that at most one kind of credentials is set. The NATS CLI does not save a context with several, and uses the
  * first one when it connects.
  */
-function credentialsProblem(file: ContextFile): string | undefined {
+function findCredentialsProblem(file: ContextFile): string | undefined {
   const kinds = (['user', 'creds', 'nkey', 'nsc', 'user_jwt'] as const).filter((field) => file[field]);
   if (kinds.length > 1) return `only one of ${kinds.map((kind) => `"${kind}"`).join(' and ')} can be used`;
   if (file.user_seed && !file.user_jwt) return '"user_seed" requires "user_jwt"';
@@ -32,7 +36,7 @@ function credentialsProblem(file: ContextFile): string | undefined {
  * Detects a key that was pasted into a path or name field. Such a key would be used as a file path, sent as part of a
  * subject, or passed to a program.
  */
-export function misplacedKeyProblem(file: ContextFile): string | undefined {
+export function findMisplacedKeyProblem(file: ContextFile): string | undefined {
   for (const field of ['creds', 'nkey', 'cert', 'key', 'ca'] as const) {
     if (!containsKey(file[field] ?? '') || /^data:/i.test(file[field] ?? '')) continue;
     return `"${field}" contains a key instead of a file path; save the key in a file that only you can read`;
@@ -44,7 +48,7 @@ export function misplacedKeyProblem(file: ContextFile): string | undefined {
 }
 
 /** Validates the TLS fields. Used by {@link checkContextFile} and also before connecting. */
-export function tlsProblem(file: ContextFile): string | undefined {
+export function findTlsProblem(file: ContextFile): string | undefined {
   if (file.cert && !file.key) return '"cert" requires "key"';
   if (file.key && !file.cert) return '"key" requires "cert"';
   for (const field of ['cert', 'key', 'ca'] as const) {
@@ -55,7 +59,7 @@ export function tlsProblem(file: ContextFile): string | undefined {
 }
 
 /** Validates the fields that become part of a subject. */
-export function subjectProblem(file: ContextFile): string | undefined {
+export function findSubjectFieldProblem(file: ContextFile): string | undefined {
   const { jetstream_domain: domain, jetstream_api_prefix: prefix, inbox_prefix: inbox } = file;
   const { jetstream_event_prefix: events } = file;
   if (domain && prefix) return '"jetstream_domain" and "jetstream_api_prefix" cannot be used together';
@@ -75,5 +79,5 @@ export function subjectProblem(file: ContextFile): string | undefined {
  */
 function isSubjectPart(text: string, allowDots: boolean): boolean {
   const tokens = text.replace(/\.$/, '').split('.');
-  return (allowDots || tokens.length === 1) && tokens.every((token) => tokenProblem(token) === undefined);
+  return (allowDots || tokens.length === 1) && tokens.every((token) => findTokenProblem(token) === undefined);
 }

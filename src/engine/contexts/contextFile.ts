@@ -85,21 +85,21 @@ const knownFields = new Set(['name', ...Object.keys(emptyContextFile)]);
  * @throws BackupError `invalidContext` unless the text is a JSON object whose known fields have the correct types.
  */
 export function parseContextFile(text: string, context: string): ContextFile {
-  const damaged = (reason: string) =>
+  const invalidFileError = (reason: string) =>
     new BackupError('invalidContext', `The file for context "${context}" ${reason}.`, { context });
   let value: JsonValue;
   try {
     value = parseJson(text);
   } catch (error) {
-    throw damaged(
-      error instanceof RepeatedNameError ? describeDuplicate(error) : `is not valid JSON${positionOf(error)}`,
+    throw invalidFileError(
+      error instanceof RepeatedNameError ? describeDuplicate(error) : `is not valid JSON${formatErrorPosition(error)}`,
     );
   }
   if (value === null || typeof value !== 'object' || Array.isArray(value))
-    throw damaged('does not contain a JSON object');
+    throw invalidFileError('does not contain a JSON object');
   for (const [field, content] of Object.entries(value)) {
-    const wrong = fieldProblem(field, content);
-    if (wrong !== undefined) throw damaged(wrong);
+    const problem = findFieldProblem(field, content);
+    if (problem !== undefined) throw invalidFileError(problem);
   }
   return value;
 }
@@ -116,7 +116,7 @@ export function serializeContextFile(file: ContextFile): string {
   );
 }
 
-function fieldProblem(field: string, content: JsonValue | undefined): string | undefined {
+function findFieldProblem(field: string, content: JsonValue | undefined): string | undefined {
   if (!knownFields.has(field)) {
     // The NATS CLI matches field names case-insensitively. Ignoring "URL" would mean connecting to a different server.
     const intended = foldName(field);
@@ -127,8 +127,8 @@ function fieldProblem(field: string, content: JsonValue | undefined): string | u
   if (field === 'tls_first')
     return typeof content === 'boolean' ? undefined : 'has a field "tls_first" that must be true or false';
   if (field === 'windows_ca_certs_match') {
-    const strings = Array.isArray(content) && content.every((each) => typeof each === 'string');
-    return strings ? undefined : 'has a field "windows_ca_certs_match" that must be an array of strings';
+    const isStringArray = Array.isArray(content) && content.every((each) => typeof each === 'string');
+    return isStringArray ? undefined : 'has a field "windows_ca_certs_match" that must be an array of strings';
   }
   return typeof content === 'string' ? undefined : `has a field "${field}" that must be a string`;
 }
@@ -142,7 +142,7 @@ function describeDuplicate({ names, what, line }: RepeatedNameError): string {
 /**
  * Extracts only the position from a parser error. The message itself can quote the text there, which may be a password.
  */
-function positionOf(error: unknown): string {
+function formatErrorPosition(error: unknown): string {
   const position = /position (\d+)/.exec(messageOf(error))?.[1];
   return position === undefined ? '' : ` (position ${position})`;
 }

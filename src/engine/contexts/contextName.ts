@@ -4,7 +4,7 @@ import { BackupError } from '../errors';
  * Returns why a context name is invalid, as text that follows the name, or undefined if it is valid. Applies the rules
  * of the NATS CLI and of the file system on `platform`.
  */
-export function contextNameProblem(name: string, platform: NodeJS.Platform = process.platform): string | undefined {
+export function findContextNameProblem(name: string, platform: NodeJS.Platform = process.platform): string | undefined {
   if (name === '') return 'is empty';
   if (name.includes('..')) return 'contains ".."';
   if (/[/\\]/.test(name)) return 'contains a slash';
@@ -21,7 +21,7 @@ function isInvalidOnWindows(name: string): boolean {
 
 /** @throws BackupError `invalidOption` */
 export function checkContextName(name: string): void {
-  const problem = contextNameProblem(name);
+  const problem = findContextNameProblem(name);
   if (problem === undefined) return;
   const message = `The context name ${JSON.stringify(name)} ${problem}. Choose another name.`;
   throw new BackupError('invalidOption', message, { option: 'name' });

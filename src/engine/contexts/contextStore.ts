@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { withFileErrors } from '../disk/fileError';
 import { createPrivateFolder } from '../disk/privateFile';
 import { ifExists } from '../disk/readJson';
-import { renameWhenFree } from '../disk/renameWhenFree';
+import { renameWithRetry } from '../disk/renameWithRetry';
 import { replaceFile } from '../disk/replaceFile';
 import { BackupError, isBackupError } from '../errors';
-import { checkContextName, contextNameProblem } from './contextName';
+import { checkContextName, findContextNameProblem } from './contextName';
 import { checkContextFile } from './checkContextFile';
 import { configRoot } from './configRoot';
 import { maxContextFileBytes, parseContextFile, serializeContextFile, type ContextFile } from './contextFile';
-import { rememberSecretsOf } from './rememberSecretsOf';
+import { registerContextSecrets } from './registerContextSecrets';
 
 /** A context on disk, with its contents or the error that prevented reading it. */
 export type ContextEntry =
@@ -44,11 +44,11 @@ export class ContextStore {
    * @throws BackupError `fileAccess`
    */
   async list(): Promise<ContextEntry[]> {
-    const names = (await this.fileNames())
+    const names = (await this.listFileNames())
       .filter((file) => file.endsWith('.json'))
       .map((file) => file.slice(0, -'.json'.length))
-      .filter((name) => contextNameProblem(name) === undefined);
-    const entries = await Promise.all(names.sort().map((name) => this.entry(name)));
+      .filter((name) => findContextNameProblem(name) === undefined);
+    const entries = await Promise.all(names.sort().map((name) => this.readEntry(name)));
     return entries.filter((entry) => entry !== undefined);
   }
 
@@ -56,7 +56,7 @@ export class ContextStore {
   async read(name: string): Promise<ContextFile> {
     checkContextName(name);
     const text = await this.readText(name);
-    if (text === undefined || text === '') throw this.notFound(name);
+    if (text === undefined || text === '') throw this.notFoundError(name);
     return parseAndRegisterSecrets(text, name);
   }
 
@@ -70,7 +70,7 @@ export class ContextStore {
   async save(name: string, file: ContextFile, options: { mustBeNew?: boolean } = {}): Promise<void> {
     checkContextName(name);
     checkContextFile(file, name);
-    if (options.mustBeNew && (await this.exists(name))) throw nameTaken(name);
+    if (options.mustBeNew && (await this.exists(name))) throw nameTakenError(name);
     await createPrivateFolder(this.folder);
     await replaceFile(this.path(name), serializeContextFile(file));
   }
@@ -83,7 +83,7 @@ export class ContextStore {
   async remove(name: string): Promise<void> {
     checkContextName(name);
     await this.removeFile(name);
-    if ((await this.selected()) === name) await this.select(undefined);
+    if ((await this.readSelectedName()) === name) await this.select(undefined);
   }
 
   /** @throws BackupError `contextNotFound`; `invalidOption` if the new name is already in use; `fileAccess` */
@@ -91,20 +91,20 @@ export class ContextStore {
     checkContextName(name);
     checkContextName(newName);
     if (name === newName) return;
-    if (!(await this.exists(name))) throw this.notFound(name);
-    if (await this.exists(newName)) throw nameTaken(newName);
+    if (!(await this.exists(name))) throw this.notFoundError(name);
+    if (await this.exists(newName)) throw nameTakenError(newName);
     const path = this.path(name);
-    await withFileErrors(`rename context "${name}"`, path, () => renameWhenFree(path, this.path(newName)));
-    if ((await this.selected()) === name) await this.select(newName);
+    await withFileErrors(`rename context "${name}"`, path, () => renameWithRetry(path, this.path(newName)));
+    if ((await this.readSelectedName()) === name) await this.select(newName);
   }
 
   /** Returns the name of the selected context, which may no longer exist. */
-  selected(): Promise<string | undefined> {
+  readSelectedName(): Promise<string | undefined> {
     return this.readSelection('context.txt');
   }
 
   /** Returns the name of the previously selected context. */
-  previous(): Promise<string | undefined> {
+  readPreviousName(): Promise<string | undefined> {
     return this.readSelection('previous-context.txt');
   }
 
@@ -114,16 +114,16 @@ export class ContextStore {
    * @throws BackupError `contextNotFound`, `fileAccess`
    */
   async select(name: string | undefined): Promise<void> {
-    if (name !== undefined && !(await this.exists(name))) throw this.notFound(name);
+    if (name !== undefined && !(await this.exists(name))) throw this.notFoundError(name);
     await createPrivateFolder(this.root);
-    const before = await this.selected();
-    if (before !== undefined) await replaceFile(join(this.root, 'previous-context.txt'), before);
+    const previousName = await this.readSelectedName();
+    if (previousName !== undefined) await replaceFile(join(this.root, 'previous-context.txt'), previousName);
     const selection = join(this.root, 'context.txt');
     if (name !== undefined) await replaceFile(selection, name);
     else await withFileErrors('clear the selected context', selection, () => rm(selection, { force: true }));
   }
 
-  private async entry(name: string): Promise<ContextEntry | undefined> {
+  private async readEntry(name: string): Promise<ContextEntry | undefined> {
     const path = this.path(name);
     try {
       const text = await this.readText(name);
@@ -156,7 +156,7 @@ export class ContextStore {
     return withFileErrors(`check for context "${name}"`, path, async () => (await ifExists(stat(path))) !== undefined);
   }
 
-  private async fileNames(): Promise<string[]> {
+  private async listFileNames(): Promise<string[]> {
     // Report a file in place of the folder as an error, because it also prevents saving contexts.
     const names = () => ifExists(readdir(this.folder), ['ENOENT']);
     return (await withFileErrors('list the contexts', this.folder, names)) ?? [];
@@ -169,12 +169,12 @@ export class ContextStore {
   }
 
   private async removeFile(name: string): Promise<void> {
-    if (!(await this.exists(name))) throw this.notFound(name);
+    if (!(await this.exists(name))) throw this.notFoundError(name);
     const path = this.path(name);
     await withFileErrors(`remove context "${name}"`, path, () => rm(path, { force: true }));
   }
 
-  private notFound(name: string): BackupError {
+  private notFoundError(name: string): BackupError {
     return new BackupError('contextNotFound', `Context "${name}" does not exist in ${this.folder}.`);
   }
 }
@@ -184,11 +184,11 @@ export class ContextStore {
  */
 function parseAndRegisterSecrets(text: string, name: string): ContextFile {
   const file = parseContextFile(text, name);
-  rememberSecretsOf(name, file);
+  registerContextSecrets(name, file);
   return file;
 }
 
-function nameTaken(name: string): BackupError {
+function nameTakenError(name: string): BackupError {
   const message = `Context "${name}" already exists. Edit it, or choose another name.`;
   return new BackupError('invalidOption', message, { option: 'name' });
 }

@@ -7,7 +7,7 @@ export type CredentialField = 'password' | 'token' | 'creds' | 'nkey' | 'user_jw
  * Returns the fields used to authenticate: the first kind of credentials that is set, in the NATS CLI's order of
  * precedence, plus the token if there is one.
  */
-export function credentialFields(file: ContextFile): CredentialField[] {
+export function selectCredentialFields(file: ContextFile): CredentialField[] {
   const token: CredentialField[] = file.token ? ['token'] : [];
   if (file.user) return [...token, 'password'];
   if (file.creds) return [...token, 'creds'];

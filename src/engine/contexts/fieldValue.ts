@@ -13,7 +13,7 @@ export interface ExpansionEnvironment {
 export const literalFields = ['password', 'token', 'user_jwt', 'user_seed'] as const;
 
 /** The source of a field's secret. */
-export type FieldValue =
+export type SecretSource =
   /** The value itself is the secret. */
   | { kind: 'literal'; text: string }
   /** A file path, optionally prefixed with `file://`. */
@@ -29,28 +29,28 @@ export type FieldValue =
   | { kind: 'unusable'; why: string };
 
 /** The supported reference forms other than files, for error messages. */
-const references = 'env://NAME, op://vault/item/field or nsc://operator/account/user';
+const supportedReferenceForms = 'env://NAME, op://vault/item/field or nsc://operator/account/user';
 
 /**
  * Classifies a field's value. Reading secrets, prompting for consent to run a program and redaction all use this
  * function, so that they always agree on whether a value is a password or a command.
  */
-export function classifyFieldValue(field: string, value: string, environment: ExpansionEnvironment): FieldValue {
+export function classifyFieldValue(field: string, value: string, environment: ExpansionEnvironment): SecretSource {
   // A value that is not a well-formed reference is the secret itself.
-  if (isLiteralField(field)) return reference(value) ?? { kind: 'literal', text: value };
+  if (isLiteralField(field)) return parseReference(value) ?? { kind: 'literal', text: value };
   const expanded = expandPath(value, environment);
-  const found = reference(expanded);
+  const found = parseReference(expanded);
   if (found !== undefined && found.kind !== 'file') return found;
   if (containsKey(expanded)) return { kind: 'unusable', why: 'it resolves to a key instead of a file path' };
   if (/^data:/i.test(expanded)) return { kind: 'unusable', why: 'it does not have the format data:;base64,…' };
   if (found === undefined && /^[a-z][a-z0-9+.-]+:\/\//i.test(expanded)) {
-    return { kind: 'unusable', why: `it must be a file path, ${references}` };
+    return { kind: 'unusable', why: `it must be a file path, ${supportedReferenceForms}` };
   }
   return { kind: 'file', path: value };
 }
 
 /** Parses the user in the `nsc` field, with or without the `nsc://` prefix. */
-export function parseNscUser(value: string): FieldValue {
+export function parseNscUser(value: string): SecretSource {
   const user = value.replace(/^nsc:\/\//i, '');
   if (/^[^/]+\/[^/]+\/[^/]+$/.test(user) && !containsKey(user)) return { kind: 'nsc', user };
   return { kind: 'unusable', why: 'it does not have the format operator/account/user' };
@@ -67,7 +67,7 @@ export function expandPath(path: string, { env, home }: ExpansionEnvironment): s
 /**
  * Parses the reference forms that the NATS CLI supports. A matching scheme is not enough: `op:hunter2` is a password.
  */
-function reference(value: string): FieldValue | undefined {
+function parseReference(value: string): SecretSource | undefined {
   const data = /^data:(?:[^,]*;)?\s*base64\s*(?:;[^,]*)?,([A-Za-z0-9+/]*={0,2})$/i.exec(value);
   if (data !== null) return { kind: 'data', base64: data[1] ?? '' };
   const [, scheme = '', rest = ''] = /^(file|env|op|nsc):\/\/(.*)$/is.exec(value) ?? [];

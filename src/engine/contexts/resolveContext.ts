@@ -1,9 +1,9 @@
 import { BackupError } from '../errors';
 import type { ConnectionSettings, Credentials, TlsSettings } from '../model';
 import { throwIfAborted } from '../util/abort';
-import { misplacedKeyProblem, subjectProblem, tlsProblem } from './checkContextFile';
+import { findMisplacedKeyProblem, findSubjectFieldProblem, findTlsProblem } from './checkContextFile';
 import type { ContextFile } from './contextFile';
-import { credentialFields, type CredentialField } from './credentialFields';
+import { selectCredentialFields, type CredentialField } from './credentialFields';
 import { parseNscUser } from './fieldValue';
 import { runNsc, type NscProfile } from './secretProgram';
 import { readSecret, readTextFile, type SecretOptions } from './secretReference';
@@ -36,16 +36,16 @@ export async function resolveContext(
   options: ResolveOptions = {},
 ): Promise<ConnectionSettings> {
   throwIfAborted(options.signal, `Reading context "${context}"`);
-  const secrets: SecretOptions = { ...options, env: options.env ?? process.env };
+  const secretOptions: SecretOptions = { ...options, env: options.env ?? process.env };
   rejectUnsupported(context, file);
-  const problem = misplacedKeyProblem(file) ?? tlsProblem(file) ?? subjectProblem(file);
-  if (problem !== undefined) throw invalid(context, problem);
-  const nsc = await lookUpNsc(context, file, secrets);
+  const problem = findMisplacedKeyProblem(file) ?? findTlsProblem(file) ?? findSubjectFieldProblem(file);
+  if (problem !== undefined) throw invalidContextError(context, problem);
+  const nsc = await lookUpNsc(context, file, secretOptions);
   const addresses = parseServerAddresses(file.url || (nsc?.service ?? []).join(','), context);
   rejectWebSocket(context, addresses);
-  const own = await readCredentials(context, { ...file, ...nscCreds(file, nsc) }, secrets);
-  const tls = await readTls(context, file, addresses, secrets);
-  const credentials = withUrlCredentials(context, own, addresses);
+  const fileCredentials = await readCredentials(context, { ...file, ...nscCredsOverride(file, nsc) }, secretOptions);
+  const tls = await readTls(context, file, addresses, secretOptions);
+  const credentials = withUrlCredentials(context, fileCredentials, addresses);
   return {
     context,
     servers: [...new Set(addresses.map(({ host, port }) => `${host}:${port}`))],
@@ -75,25 +75,29 @@ function rejectWebSocket(context: string, addresses: ServerAddress[]): void {
 }
 
 /** Runs `nsc` to get the credentials and, if `url` is empty, the servers. Does not run it if neither is needed. */
-async function lookUpNsc(context: string, file: ContextFile, secrets: SecretOptions): Promise<NscProfile | undefined> {
+async function lookUpNsc(
+  context: string,
+  file: ContextFile,
+  secretOptions: SecretOptions,
+): Promise<NscProfile | undefined> {
   if (!file.nsc || (file.url && (file.user || file.creds))) return undefined;
   const found = parseNscUser(file.nsc);
-  if (found.kind !== 'nsc') throw invalid(context, '"nsc" must have the format operator/account/user');
-  return runNsc(found.user, { context, field: 'nsc' }, secrets);
+  if (found.kind !== 'nsc') throw invalidContextError(context, '"nsc" must have the format operator/account/user');
+  return runNsc(found.user, { context, field: 'nsc' }, secretOptions);
 }
 
 /**
  * Returns the credentials from nsc as a file path, so that its output cannot trigger a program that the user did not
  * approve.
  */
-function nscCreds(file: ContextFile, nsc: NscProfile | undefined): ContextFile {
+function nscCredsOverride(file: ContextFile, nsc: NscProfile | undefined): ContextFile {
   return file.creds || nsc?.userCreds === undefined ? {} : { creds: `file://${nsc.userCreds}` };
 }
 
-async function readCredentials(context: string, file: ContextFile, secrets: SecretOptions): Promise<Credentials> {
+async function readCredentials(context: string, file: ContextFile, secretOptions: SecretOptions): Promise<Credentials> {
   const credentials: Credentials = file.user ? { user: file.user } : {};
-  for (const field of credentialFields(file)) {
-    const text = await readSecret(file[field] ?? '', { context, field }, secrets);
+  for (const field of selectCredentialFields(file)) {
+    const text = await readSecret(file[field] ?? '', { context, field }, secretOptions);
     Object.assign(credentials, parseCredentials(context, field, text));
   }
   return credentials;
@@ -108,19 +112,19 @@ function parseCredentials(context: string, field: CredentialField, text: string)
     case 'creds': {
       const user = parseUserCredentials(text);
       if (user === undefined)
-        throw invalid(context, '"creds" does not refer to a credentials file with a JWT and a seed');
+        throw invalidContextError(context, '"creds" does not refer to a credentials file with a JWT and a seed');
       return { ...user };
     }
     case 'nkey':
     case 'user_seed': {
       const seed = parseSeed(text);
       if (seed !== undefined) return { seed };
-      const wrong = field === 'nkey' ? 'does not refer to a file with an NKEY seed' : 'is not an NKEY seed';
-      throw invalid(context, `"${field}" ${wrong}`);
+      const problem = field === 'nkey' ? 'does not refer to a file with an NKEY seed' : 'is not an NKEY seed';
+      throw invalidContextError(context, `"${field}" ${problem}`);
     }
     case 'user_jwt': {
       const jwt = parseJwt(text);
-      if (jwt === undefined) throw invalid(context, '"user_jwt" is not a JWT');
+      if (jwt === undefined) throw invalidContextError(context, '"user_jwt" is not a JWT');
       return { jwt };
     }
   }
@@ -131,16 +135,19 @@ function parseCredentials(context: string, field: CredentialField, text: string)
  * Those clients apply them per address, but here all addresses share one set. Differing credentials are therefore
  * rejected, so that no server receives another server's secret.
  */
-function withUrlCredentials(context: string, own: Credentials, addresses: ServerAddress[]): Credentials {
-  const inUrl = addresses.map(({ user, password, token }) => JSON.stringify([user, password, token]));
-  if (new Set(inUrl).size > 1) {
-    throw invalid(context, '"url" must have the same credentials in all of its addresses or in none');
+function withUrlCredentials(context: string, fileCredentials: Credentials, addresses: ServerAddress[]): Credentials {
+  const urlCredentials = addresses.map(({ user, password, token }) => JSON.stringify([user, password, token]));
+  if (new Set(urlCredentials).size > 1) {
+    throw invalidContextError(context, '"url" must have the same credentials in all of its addresses or in none');
   }
   const { user, password, token } = addresses[0] ?? {};
-  const jwt = own.jwt === undefined ? {} : { jwt: own.jwt, ...(own.seed === undefined ? {} : { seed: own.seed }) };
+  const jwt =
+    fileCredentials.jwt === undefined
+      ? {}
+      : { jwt: fileCredentials.jwt, ...(fileCredentials.seed === undefined ? {} : { seed: fileCredentials.seed }) };
   if (token !== undefined) return { token, ...jwt };
   if (user !== undefined) return { user, password: password ?? '', ...jwt };
-  return own;
+  return fileCredentials;
 }
 
 /**
@@ -151,7 +158,7 @@ async function readTls(
   context: string,
   file: ContextFile,
   addresses: ServerAddress[],
-  secrets: SecretOptions,
+  secretOptions: SecretOptions,
 ): Promise<TlsSettings | undefined> {
   const hasTlsScheme = addresses.some(({ scheme }) => scheme === 'tls');
   if (!hasTlsScheme && !file.tls_first && !file.ca && !file.cert) return undefined;
@@ -159,12 +166,12 @@ async function readTls(
   for (const field of ['ca', 'cert', 'key'] as const) {
     const path = file[field];
     if (!path) continue;
-    const text = await readTextFile(path, { context, field }, secrets);
-    if (!text.includes('-----BEGIN ')) throw invalid(context, `"${field}" does not refer to a PEM file`);
+    const text = await readTextFile(path, { context, field }, secretOptions);
+    if (!text.includes('-----BEGIN ')) throw invalidContextError(context, `"${field}" does not refer to a PEM file`);
     tls[field] = text;
   }
   if (tls.key !== undefined && /-----BEGIN ENCRYPTED |Proc-Type: 4,ENCRYPTED/.test(tls.key)) {
-    throw invalid(context, '"key" refers to a passphrase-protected key, which is not supported');
+    throw invalidContextError(context, '"key" refers to a passphrase-protected key, which is not supported');
   }
   return tls;
 }
@@ -174,6 +181,6 @@ function apiPrefixOf(file: ContextFile): string {
   return file.jetstream_domain ? `$JS.${file.jetstream_domain.replace(/\.$/, '')}.API` : '$JS.API';
 }
 
-function invalid(context: string, reason: string): BackupError {
+function invalidContextError(context: string, reason: string): BackupError {
   return new BackupError('invalidContext', `Context "${context}": ${reason}. Edit the context.`, { context });
 }

@@ -29,13 +29,13 @@ export interface NscProfile {
 
 /** Reads a secret from 1Password; `reference` starts with `op://`. */
 export function runOp(reference: string, fieldRef: ContextFieldRef, options: ProgramOptions): Promise<string> {
-  return run('op', ['read', reference], fieldRef, options);
+  return runProgram('op', ['read', reference], fieldRef, options);
 }
 
 /** Gets a user's profile from nsc. `user` is `operator/account/user`. */
 export async function runNsc(user: string, fieldRef: ContextFieldRef, options: ProgramOptions): Promise<NscProfile> {
   const reference = `nsc://${user}`;
-  const output = await run('nsc', ['generate', 'profile', reference], fieldRef, options);
+  const output = await runProgram('nsc', ['generate', 'profile', reference], fieldRef, options);
   try {
     const { user_creds: creds, operator } = parseJson(output) as JsonObject;
     const service = (operator as JsonObject | undefined)?.['service'];
@@ -44,7 +44,12 @@ export async function runNsc(user: string, fieldRef: ContextFieldRef, options: P
       service: Array.isArray(service) ? service.filter((each) => typeof each === 'string') : [],
     };
   } catch {
-    throw failed(fieldRef, 'nsc', 'its output is not the expected JSON', `nsc generate profile ${reference}`);
+    throw programFailedError(
+      fieldRef,
+      'nsc',
+      'its output is not the expected JSON',
+      `nsc generate profile ${reference}`,
+    );
   }
 }
 
@@ -52,7 +57,12 @@ export async function runNsc(user: string, fieldRef: ContextFieldRef, options: P
  * Runs a program and returns its output. The output is a secret, so it must never appear anywhere else, including in
  * errors.
  */
-function run(program: string, args: string[], fieldRef: ContextFieldRef, options: ProgramOptions): Promise<string> {
+function runProgram(
+  program: string,
+  args: string[],
+  fieldRef: ContextFieldRef,
+  options: ProgramOptions,
+): Promise<string> {
   throwIfAborted(options.signal, `Running ${program}`);
   const commandLine = [program, ...args].join(' ');
   if (!options.allowPrograms) {
@@ -72,7 +82,7 @@ function run(program: string, args: string[], fieldRef: ContextFieldRef, options
     execFile(program, args, settings, (error, stdout) => {
       if (error === null) resolve(stdout);
       else if (options.signal?.aborted) reject(new BackupError('cancelled', `Running ${program} was canceled.`));
-      else reject(failed(fieldRef, program, reasonOf(error), commandLine));
+      else reject(programFailedError(fieldRef, program, describeExecFailure(error), commandLine));
     });
   });
 }
@@ -80,7 +90,7 @@ function run(program: string, args: string[], fieldRef: ContextFieldRef, options
 /**
  * Describes the failure without Node's error message, which quotes the program's output and could expose the secret.
  */
-function reasonOf({ code, killed, signal }: ExecFileException): string {
+function describeExecFailure({ code, killed, signal }: ExecFileException): string {
   if (code === 'ENOENT') return 'it was not found on the PATH';
   if (code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') return `it printed more than ${maxOutputBytes} bytes`;
   if (killed) return `it timed out after ${programTimeoutMs / 1000} s`;
@@ -88,7 +98,12 @@ function reasonOf({ code, killed, signal }: ExecFileException): string {
   return signal ? `it was terminated by ${signal}` : `it could not be started (${code ?? 'unknown cause'})`;
 }
 
-function failed(fieldRef: ContextFieldRef, program: string, reason: string, commandLine: string): BackupError {
+function programFailedError(
+  fieldRef: ContextFieldRef,
+  program: string,
+  reason: string,
+  commandLine: string,
+): BackupError {
   const message = `"${fieldRef.field}" in context "${fieldRef.context}" requires the program ${program}, but ${reason}.`;
   // Suggest running the command only if it is safe to paste. A shell would execute `$(…)` or `;` in a reference.
   const suggestion = /^[\w ./:?=@-]+$/.test(commandLine) ? `Run "${commandLine}"` : `Run ${program}`;

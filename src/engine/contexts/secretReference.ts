@@ -4,7 +4,7 @@ import { BackupError } from '../errors';
 import {
   expandPath,
   classifyFieldValue,
-  type FieldValue,
+  type SecretSource,
   type ExpansionEnvironment,
   type ContextFieldRef,
 } from './fieldValue';
@@ -25,36 +25,36 @@ const maxSecretFileBytes = 1024 * 1024;
  * @throws BackupError `invalidContext`; `notSupported` if a program must run but is not allowed; `cancelled`
  */
 export async function readSecret(value: string, fieldRef: ContextFieldRef, options: SecretOptions): Promise<string> {
-  const found = classifyFieldValue(fieldRef.field, value, options);
-  if (found.kind === 'literal') return found.text;
+  const secretSource = classifyFieldValue(fieldRef.field, value, options);
+  if (secretSource.kind === 'literal') return secretSource.text;
   // Strip the trailing newline that programs and editors add. It is not part of the secret.
-  return (await resolveReference(found, fieldRef, options)).replace(/[\r\n]+$/, '');
+  return (await resolveReference(secretSource, fieldRef, options)).replace(/[\r\n]+$/, '');
 }
 
 async function resolveReference(
-  found: Exclude<FieldValue, { kind: 'literal' }>,
+  secretSource: Exclude<SecretSource, { kind: 'literal' }>,
   fieldRef: ContextFieldRef,
   options: SecretOptions,
 ): Promise<string> {
-  switch (found.kind) {
+  switch (secretSource.kind) {
     case 'file':
-      return readTextFile(found.path, fieldRef, options);
+      return readTextFile(secretSource.path, fieldRef, options);
     case 'environment': {
-      const text = options.env[found.variable];
-      if (!text) throw unusable(fieldRef, 'the referenced environment variable is not set');
+      const text = options.env[secretSource.variable];
+      if (!text) throw unusableFieldError(fieldRef, 'the referenced environment variable is not set');
       return text;
     }
     case 'data':
-      return Buffer.from(found.base64, 'base64').toString('utf8');
+      return Buffer.from(secretSource.base64, 'base64').toString('utf8');
     case 'op':
-      return runOp(found.reference, fieldRef, options);
+      return runOp(secretSource.reference, fieldRef, options);
     case 'nsc': {
-      const { userCreds } = await runNsc(found.user, fieldRef, options);
-      if (userCreds === undefined) throw unusable(fieldRef, 'nsc returned no credentials file for this user');
+      const { userCreds } = await runNsc(secretSource.user, fieldRef, options);
+      if (userCreds === undefined) throw unusableFieldError(fieldRef, 'nsc returned no credentials file for this user');
       return readTextFile(userCreds, fieldRef, options);
     }
     case 'unusable':
-      throw unusable(fieldRef, found.why);
+      throw unusableFieldError(fieldRef, secretSource.why);
   }
 }
 
@@ -65,9 +65,9 @@ async function resolveReference(
  */
 export async function readTextFile(value: string, fieldRef: ContextFieldRef, options: SecretOptions): Promise<string> {
   const path = expandPath(expandPath(value, options).replace(/^file:\/\//i, ''), options);
-  if (path === '') throw unusable(fieldRef, 'its path is empty');
-  if (!isAbsolute(path)) throw unusable(fieldRef, 'it is not an absolute file path');
-  const fileError = (reason: string) => unusable(fieldRef, `the referenced file ${reason}`);
+  if (path === '') throw unusableFieldError(fieldRef, 'its path is empty');
+  if (!isAbsolute(path)) throw unusableFieldError(fieldRef, 'it is not an absolute file path');
+  const fileError = (reason: string) => unusableFieldError(fieldRef, `the referenced file ${reason}`);
   try {
     const info = await stat(path);
     if (!info.isFile()) throw fileError('is not a regular file');
@@ -86,7 +86,7 @@ function hasUnsetVariable(path: string, { env }: SecretOptions): boolean {
   return [...path.matchAll(/\$(?:\{(\w+)\}|(\w+))/g)].some((match) => !env[match[1] ?? match[2] ?? '']);
 }
 
-function unusable(fieldRef: ContextFieldRef, reason: string): BackupError {
+function unusableFieldError(fieldRef: ContextFieldRef, reason: string): BackupError {
   const message = `"${fieldRef.field}" in context "${fieldRef.context}" cannot be used: ${reason}.`;
   return new BackupError('invalidContext', message, { context: fieldRef.context });
 }

@@ -34,24 +34,24 @@ const addressPattern =
  * could be a secret.
  */
 export function parseServerAddresses(url: string, context: string): ServerAddress[] {
-  const parts = partsOf(url);
+  const parts = splitAddresses(url);
   return (parts.length === 0 ? [defaultUrl] : parts).map((part, index) => {
     const address = parseAddress(part);
     if (typeof address !== 'string') return address;
-    const which = parts.length === 1 ? 'an address' : `an address (number ${index + 1} of ${parts.length})`;
+    const addressLabel = parts.length === 1 ? 'an address' : `an address (number ${index + 1} of ${parts.length})`;
     const advice = part.includes('@') ? userInfoAdvice : 'Use the format nats://host:port or tls://host:port.';
-    const message = `"url" in context "${context}" contains ${which} that ${address}. ${advice}`;
+    const message = `"url" in context "${context}" contains ${addressLabel} that ${address}. ${advice}`;
     throw new BackupError('invalidContext', message, { context });
   });
 }
 
 /** Returns a context's `url` for display, without user names, passwords or tokens. */
-export function publicUrl(url: string): string {
-  const parts = partsOf(url);
+export function formatUrlForDisplay(url: string): string {
+  const parts = splitAddresses(url);
   // If only some addresses have user information, another "address" may be the start of a password that contains a
   // comma.
-  const mixed = new Set(parts.map((part) => part.includes('@'))).size > 1;
-  if (mixed || parts.some((part) => typeof parseAddress(part) === 'string')) return 'invalid addresses';
+  const hasMixedUserInfo = new Set(parts.map((part) => part.includes('@'))).size > 1;
+  if (hasMixedUserInfo || parts.some((part) => typeof parseAddress(part) === 'string')) return 'invalid addresses';
   return parts.map((part) => part.slice(part.lastIndexOf('@') + 1)).join(', ') || defaultUrl;
 }
 
@@ -70,7 +70,7 @@ export function extractUrlSecrets(url: string): string[] {
   });
 }
 
-function partsOf(url: string): string[] {
+function splitAddresses(url: string): string[] {
   return url
     .split(',')
     .map((part) => part.trim())
@@ -79,8 +79,8 @@ function partsOf(url: string): string[] {
 
 /** Returns the parsed address, or a string that describes the error. */
 function parseAddress(text: string): ServerAddress | string {
-  const [whole, schemeText = 'nats', userInfo, host = '', portText] = addressPattern.exec(text) ?? [];
-  if (whole === undefined) return 'cannot be parsed';
+  const [fullMatch, schemeText = 'nats', userInfo, host = '', portText] = addressPattern.exec(text) ?? [];
+  if (fullMatch === undefined) return 'cannot be parsed';
   // A key used as a host name would be sent to the DNS resolver.
   if (containsKey(host)) return 'has a key in place of the host name';
   const scheme = schemeText.toLowerCase();

@@ -5,12 +5,12 @@ export interface UserCredentials {
 }
 
 // Matches a block between two lines of dashes. As in the official clients, blocks are identified by their order.
-const block = /-{3,}[^\n]*-{3,}\r?\n\s*([\w\-.=]+)\s*\r?\n\s*-{3,}[^\n]*-{3,}/g;
+const blockPattern = /-{3,}[^\n]*-{3,}\r?\n\s*([\w\-.=]+)\s*\r?\n\s*-{3,}[^\n]*-{3,}/g;
 const seedPattern = /^S[AOUNCX][A-Z2-7]{56}$/;
 
 /** Parses a credentials file. Returns undefined if the text is not one. */
 export function parseUserCredentials(text: string): UserCredentials | undefined {
-  const [jwt, seed] = blocks(text);
+  const [jwt, seed] = extractBlocks(text);
   if (jwt === undefined || seed === undefined || !looksLikeJwt(jwt) || !seedPattern.test(seed)) return undefined;
   return { jwt, seed };
 }
@@ -25,12 +25,12 @@ export function parseSeed(text: string): string | undefined {
 
 /** Returns the user JWT in the text, either bare or in a block. Returns undefined if there is none. */
 export function parseJwt(text: string): string | undefined {
-  const jwt = blocks(text)[0] ?? text.trim();
+  const jwt = extractBlocks(text)[0] ?? text.trim();
   return looksLikeJwt(jwt) ? jwt : undefined;
 }
 
-function blocks(text: string): string[] {
-  return [...text.matchAll(block)].map((match) => match[1] ?? '');
+function extractBlocks(text: string): string[] {
+  return [...text.matchAll(blockPattern)].map((match) => match[1] ?? '');
 }
 
 function looksLikeJwt(text: string): boolean {

@@ -36,7 +36,7 @@ export interface ReadOptions {
 }
 
 /** @throws BackupError `fileAccess` */
-export async function fileIdentity(path: string): Promise<FileIdentity> {
+export async function readFileIdentity(path: string): Promise<FileIdentity> {
   return await withFileErrors('read the archive', path, async () =>
     identityOf(path, await stat(path, { bigint: true })),
   );
@@ -52,31 +52,31 @@ export async function* readChunks(path: string, options: ReadOptions = {}): Asyn
   const { chunkSize = 1024 * 1024, readAhead = 3, signal, inPlace = false } = options;
   const { allocate = (size) => Buffer.allocUnsafeSlow(size) } = options;
   const file = await withFileErrors('open the archive', path, () => open(path, 'r'));
-  const ahead: Promise<Buffer>[] = [];
-  const free: Buffer[] = [];
+  const pendingReads: Promise<Buffer>[] = [];
+  const freeBuffers: Buffer[] = [];
   try {
-    const identity = await identityOfOpen(path, file);
-    assertSame(path, identity, options.identity ?? identity, 'after it was checked');
+    const identity = await readOpenFileIdentity(path, file);
+    assertSameIdentity(path, identity, options.identity ?? identity, 'after it was checked');
     const { begin, end } = options.range ?? { begin: 0, end: identity.size };
     let offset = begin;
     do {
-      for (; ahead.length <= readAhead && offset < end; offset += chunkSize) {
+      for (; pendingReads.length <= readAhead && offset < end; offset += chunkSize) {
         const size = Math.min(chunkSize, end - offset);
-        const chunk = readFully(path, file, offset, free.pop()?.subarray(0, size) ?? allocate(size));
+        const chunk = readFully(path, file, offset, freeBuffers.pop()?.subarray(0, size) ?? allocate(size));
         // Prevent an unhandled rejection. The error surfaces when the chunk is awaited.
         chunk.catch(() => undefined);
-        ahead.push(chunk);
+        pendingReads.push(chunk);
       }
       throwIfAborted(signal, `Reading ${path}`);
-      const chunk = await ahead.shift();
+      const chunk = await pendingReads.shift();
       if (chunk === undefined) continue;
       yield chunk;
       // Only the last chunk can be short, so a reused buffer is always large enough.
-      if (inPlace) free.push(chunk);
-    } while (ahead.length > 0 || offset < end);
-    assertSame(path, await identityOfOpen(path, file), identity, 'while it was being read');
+      if (inPlace) freeBuffers.push(chunk);
+    } while (pendingReads.length > 0 || offset < end);
+    assertSameIdentity(path, await readOpenFileIdentity(path, file), identity, 'while it was being read');
   } finally {
-    await Promise.allSettled(ahead);
+    await Promise.allSettled(pendingReads);
     await file.close();
   }
 }
@@ -87,13 +87,13 @@ async function readFully(path: string, file: FileHandle, offset: number, chunk: 
     const { bytesRead } = await withFileErrors('read the archive', path, () =>
       file.read(chunk, filled, chunk.length - filled, offset + filled),
     );
-    if (bytesRead === 0) throw changed(path, 'while it was being read');
+    if (bytesRead === 0) throw fileChangedError(path, 'while it was being read');
     filled += bytesRead;
   }
   return chunk;
 }
 
-async function identityOfOpen(path: string, file: FileHandle): Promise<FileIdentity> {
+async function readOpenFileIdentity(path: string, file: FileHandle): Promise<FileIdentity> {
   return await withFileErrors('read the archive', path, async () =>
     identityOf(path, await file.stat({ bigint: true })),
   );
@@ -109,11 +109,11 @@ function identityOf(path: string, stats: BigIntStats): FileIdentity {
   };
 }
 
-function assertSame(path: string, now: FileIdentity, before: FileIdentity, when: string): void {
+function assertSameIdentity(path: string, now: FileIdentity, before: FileIdentity, when: string): void {
   const keys = ['size', 'modified', 'device', 'inode'] as const;
-  if (!keys.every((key) => now[key] === before[key])) throw changed(path, when);
+  if (!keys.every((key) => now[key] === before[key])) throw fileChangedError(path, when);
 }
 
-function changed(path: string, when: string): BackupError {
+function fileChangedError(path: string, when: string): BackupError {
   return new BackupError('archiveMismatch', `${path} changed ${when}. Verify it again before you restore it.`);
 }

@@ -1,43 +1,43 @@
 import { BackupError, isBackupError, messageOf, type ErrorCode } from '../errors';
 
-interface Reason {
+interface FileErrorReason {
   cause: string;
-  next: string;
+  advice: string;
   code?: ErrorCode;
 }
 
-const diskFull: Reason = {
+const diskFull: FileErrorReason = {
   code: 'diskFull',
   cause: 'the disk is full',
-  next: 'Free some space or choose another folder, then try again.',
+  advice: 'Free some space or choose another folder, then try again.',
 };
 
-const noPermission: Reason = {
+const noPermission: FileErrorReason = {
   cause: 'permission denied',
-  next: 'Give this user access to it or choose another folder.',
+  advice: 'Give this user access to it or choose another folder.',
 };
 
-const tooManyFiles: Reason = {
+const tooManyFiles: FileErrorReason = {
   cause: 'too many files are open',
-  next: 'Close other programs or raise the open file limit, then try again.',
+  advice: 'Close other programs or raise the open file limit, then try again.',
 };
 
-const reasons: Record<string, Reason> = {
+const reasonsByErrorCode: Record<string, FileErrorReason> = {
   ENOSPC: diskFull,
   EDQUOT: { ...diskFull, cause: "this user's disk quota is used up" },
   EACCES: noPermission,
   EPERM: noPermission,
-  EROFS: { cause: 'the file system is read-only', next: 'Choose another folder.' },
-  ENOENT: { cause: 'it does not exist', next: 'Check the path; it may have been moved or deleted.' },
-  ENOTDIR: { cause: 'a part of the path is a file, not a folder', next: 'Check the path.' },
-  EISDIR: { cause: 'it is a folder, not a file', next: 'Check the path.' },
-  ENAMETOOLONG: { cause: 'the path is too long', next: 'Choose a folder with a shorter path.' },
-  ELOOP: { cause: 'the path contains a symbolic link loop', next: 'Check the path.' },
-  EFBIG: { cause: 'the file is too large for the file system', next: 'Choose a folder on another disk.' },
+  EROFS: { cause: 'the file system is read-only', advice: 'Choose another folder.' },
+  ENOENT: { cause: 'it does not exist', advice: 'Check the path; it may have been moved or deleted.' },
+  ENOTDIR: { cause: 'a part of the path is a file, not a folder', advice: 'Check the path.' },
+  EISDIR: { cause: 'it is a folder, not a file', advice: 'Check the path.' },
+  ENAMETOOLONG: { cause: 'the path is too long', advice: 'Choose a folder with a shorter path.' },
+  ELOOP: { cause: 'the path contains a symbolic link loop', advice: 'Check the path.' },
+  EFBIG: { cause: 'the file is too large for the file system', advice: 'Choose a folder on another disk.' },
   EMFILE: tooManyFiles,
   ENFILE: tooManyFiles,
-  EBUSY: { cause: 'another program is using it', next: 'Close that program, then try again.' },
-  EIO: { cause: 'the disk reported an I/O error', next: 'Check the disk.' },
+  EBUSY: { cause: 'another program is using it', advice: 'Close that program, then try again.' },
+  EIO: { cause: 'the disk reported an I/O error', advice: 'Check the disk.' },
 };
 
 /**
@@ -47,11 +47,11 @@ const reasons: Record<string, Reason> = {
  */
 export function fileError(error: unknown, action: string, path: string): BackupError {
   if (isBackupError(error)) return error;
-  const reason = reasons[errorNumber(error) ?? ''];
+  const reason = reasonsByErrorCode[systemErrorCodeOf(error) ?? ''];
   if (reason === undefined) {
     return new BackupError('fileAccess', `Could not ${action} (${path}): ${messageOf(error)}.`, { cause: error });
   }
-  const { code = 'fileAccess', cause, next } = reason;
+  const { code = 'fileAccess', cause, advice: next } = reason;
   return new BackupError(code, `Could not ${action} (${path}): ${cause}. ${next}`, { cause: error });
 }
 
@@ -65,7 +65,7 @@ export async function withFileErrors<T>(action: string, path: string, body: () =
 }
 
 /** Returns the Node.js system error code, such as `ENOENT`, if the error has one. */
-export function errorNumber(error: unknown): string | undefined {
+export function systemErrorCodeOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined;
   return typeof error.code === 'string' ? error.code : undefined;
 }

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { errorNumber, fileError } from './fileError';
+import { systemErrorCodeOf, fileError } from './fileError';
 
 /**
  * Returns the disk space in bytes that is available to this user at `path`. If the path does not exist, uses its
@@ -8,13 +8,13 @@ import { errorNumber, fileError } from './fileError';
  *
  * @throws BackupError `fileAccess`
  */
-export async function freeBytes(path: string): Promise<number> {
+export async function readFreeDiskBytes(path: string): Promise<number> {
   for (let folder = path; ; folder = dirname(folder)) {
     try {
       const { bavail, bsize } = await statfs(folder);
       return bavail * bsize;
     } catch (error) {
-      if (errorNumber(error) !== 'ENOENT' || folder === dirname(folder)) {
+      if (systemErrorCodeOf(error) !== 'ENOENT' || folder === dirname(folder)) {
         throw fileError(error, 'determine free disk space', folder);
       }
     }

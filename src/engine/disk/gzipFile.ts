@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { withFileErrors } from './fileError';
-import { createNew, privateFileMode } from './privateFile';
+import { exclusiveCreateFlags, privateFileMode } from './privateFile';
 
 /**
  * Compresses the chunks into a new gzip file and flushes it to disk. The same input produces the same file.
@@ -11,7 +11,7 @@ import { createNew, privateFileMode } from './privateFile';
  */
 export async function writeGzipFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   await withFileErrors('write the file', path, async () => {
-    const file = await open(path, createNew, privateFileMode);
+    const file = await open(path, exclusiveCreateFlags, privateFileMode);
     try {
       await pipeline(chunks, createGzip(), async (compressed: AsyncIterable<Buffer>) => {
         for await (const bytes of compressed) await file.writeFile(bytes);

@@ -2,7 +2,7 @@ import { mkdir, rm, rmdir, stat, utimes } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfAborted } from '../util/abort';
-import { errorNumber, withFileErrors } from './fileError';
+import { systemErrorCodeOf, withFileErrors } from './fileError';
 import { claimFolder, isAbandoned } from './owner';
 import { createPrivateFolder, privateFolderMode } from './privateFile';
 import { ifExists } from './readJson';
@@ -41,7 +41,7 @@ export async function acquireLock(
   for (; !(await tryCreateFolder(folder)); hasWaited = true) {
     if (!hasWaited) onWait();
     await markWaiting(folder);
-    if (await isAbandoned(folder)) await removeAbandoned(folder);
+    if (await isAbandoned(folder)) await removeAbandonedLock(folder);
     else await delay(pollIntervalMs);
     throwIfAborted(signal, 'Waiting for a lock');
   }
@@ -81,7 +81,7 @@ async function tryCreateFolder(folder: string): Promise<boolean> {
       await mkdir(folder, { mode: privateFolderMode });
       return true;
     } catch (error) {
-      if (errorNumber(error) === 'EEXIST') return false;
+      if (systemErrorCodeOf(error) === 'EEXIST') return false;
       throw error;
     }
   });
@@ -91,18 +91,18 @@ async function tryCreateFolder(folder: string): Promise<boolean> {
  * Removes an abandoned lock. A second lock serializes removals, and the state is checked again under it. Otherwise one
  * process could remove the lock that another has just acquired.
  */
-async function removeAbandoned(folder: string): Promise<void> {
-  const removal = `${folder}.removal`;
-  if (!(await tryCreateFolder(removal))) {
-    const since = await ifExists(stat(removal));
-    if (since !== undefined && Date.now() - since.mtimeMs > removalTimeoutMs)
-      await rmdir(removal).catch(() => undefined);
+async function removeAbandonedLock(folder: string): Promise<void> {
+  const removalMarker = `${folder}.removal`;
+  if (!(await tryCreateFolder(removalMarker))) {
+    const removalMarkerStats = await ifExists(stat(removalMarker));
+    if (removalMarkerStats !== undefined && Date.now() - removalMarkerStats.mtimeMs > removalTimeoutMs)
+      await rmdir(removalMarker).catch(() => undefined);
     else await delay(pollIntervalMs);
     return;
   }
   try {
     if (await isAbandoned(folder)) await rm(folder, { recursive: true, force: true });
   } finally {
-    await rmdir(removal).catch(() => undefined);
+    await rmdir(removalMarker).catch(() => undefined);
   }
 }

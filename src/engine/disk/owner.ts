@@ -3,7 +3,7 @@ import { stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { stringifyJson } from '../util/json/losslessJson';
-import { errorNumber } from './fileError';
+import { systemErrorCodeOf } from './fileError';
 import { writePrivateFile } from './privateFile';
 import { ifExists, readJsonObject } from './readJson';
 
@@ -39,7 +39,7 @@ export interface Heartbeat {
 /** Marks the folder as owned by this process, and refreshes the heartbeat until it is stopped. */
 export async function claimFolder(folder: string, intervalMs = heartbeatIntervalMs): Promise<Heartbeat> {
   const path = join(folder, ownerFile);
-  const owner: Owner = { host: thisHost(), pid: process.pid };
+  const owner: Owner = { host: readHostIdentity(), pid: process.pid };
   await writePrivateFile(path, `${stringifyJson(owner, 2)}\n`);
   let pendingHeartbeat: Promise<void> | undefined;
   const beat = () => {
@@ -67,7 +67,7 @@ export async function claimFolder(folder: string, intervalMs = heartbeatInterval
  */
 export async function isAbandoned(folder: string): Promise<boolean> {
   const owner = await readOwner(folder);
-  if (owner !== undefined && owner.host === thisHost() && !isRunning(owner.pid)) return true;
+  if (owner !== undefined && owner.host === readHostIdentity() && !isProcessRunning(owner.pid)) return true;
   const lastHeartbeat = (await ifExists(stat(join(folder, ownerFile)))) ?? (await ifExists(stat(folder)));
   return lastHeartbeat !== undefined && Date.now() - lastHeartbeat.mtimeMs > heartbeatTimeoutMs;
 }
@@ -85,7 +85,7 @@ async function readOwner(folder: string): Promise<Owner | undefined> {
 }
 
 /** Returns the host name, plus the PID namespace if available, because containers can share a host name and a disk. */
-function thisHost(): string {
+function readHostIdentity(): string {
   try {
     return `${hostname()} ${readlinkSync('/proc/self/ns/pid')}`;
   } catch {
@@ -93,11 +93,11 @@ function thisHost(): string {
   }
 }
 
-function isRunning(pid: number): boolean {
+function isProcessRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return errorNumber(error) !== 'ESRCH';
+    return systemErrorCodeOf(error) !== 'ESRCH';
   }
 }

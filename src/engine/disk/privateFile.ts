@@ -3,7 +3,7 @@ import { closeSync, constants, fdatasyncSync, fsyncSync, openSync, writeSync } f
 import { lstat, mkdir, open, rmdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { BackupError } from '../errors';
-import { errorNumber, withFileErrors } from './fileError';
+import { systemErrorCodeOf, withFileErrors } from './fileError';
 import { ifExists } from './readJson';
 
 /** A file that was written. Its name is relative to a folder that the caller defines. */
@@ -20,7 +20,7 @@ export const privateFileMode = 0o600;
 export const privateFolderMode = 0o700;
 
 /** Flags that create a file for writing, and fail if the path exists, even as a symbolic link. */
-export const createNew = constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY;
+export const exclusiveCreateFlags = constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY;
 
 /** Creates an owner-only folder and any missing parents. Returns the topmost folder that was created. */
 export async function createPrivateFolder(path: string): Promise<string | undefined> {
@@ -64,7 +64,7 @@ export async function writePrivateFile(
   const hash = createHash('sha256');
   let size = 0;
   await withFileErrors('write the file', path, async () => {
-    const file = await open(path, createNew, privateFileMode);
+    const file = await open(path, exclusiveCreateFlags, privateFileMode);
     try {
       for await (const piece of typeof text === 'string' ? [text] : text) {
         const bytes = Buffer.from(piece);
@@ -86,7 +86,7 @@ export function writePrivateFileSync(
   shouldFlush = true,
 ): Omit<WrittenFile, 'name'> {
   const bytes = typeof content === 'string' ? Buffer.from(content) : content;
-  const file = openSync(path, createNew, privateFileMode);
+  const file = openSync(path, exclusiveCreateFlags, privateFileMode);
   try {
     writeAllSync(file, bytes);
     if (shouldFlush) fsyncSync(file);
@@ -98,7 +98,7 @@ export function writePrivateFileSync(
 
 /** Writes all bytes. On a nearly full disk, a single write can be partial without reporting an error. */
 export function writeAllSync(file: number, bytes: Uint8Array): void {
-  for (let done = 0; done < bytes.length;) done += writeSync(file, bytes, done);
+  for (let bytesWritten = 0; bytesWritten < bytes.length;) bytesWritten += writeSync(file, bytes, bytesWritten);
 }
 
 /** Error codes from Windows and from network file systems that neither support nor need flushing a folder. */
@@ -115,7 +115,7 @@ export async function flush(path: string, kind: 'file' | 'folder'): Promise<void
         await handle.close();
       }
     } catch (error) {
-      if (kind === 'file' || !folderFlushUnsupportedCodes.includes(errorNumber(error) ?? '')) throw error;
+      if (kind === 'file' || !folderFlushUnsupportedCodes.includes(systemErrorCodeOf(error) ?? '')) throw error;
     }
   });
 }

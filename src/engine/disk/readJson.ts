@@ -4,7 +4,7 @@ import { open, stat } from 'node:fs/promises';
 import { BackupError, messageOf } from '../errors';
 import type { JsonObject, JsonValue } from '../model';
 import { parseJsonInSlices } from '../util/json/jsonInSlices';
-import { errorNumber, withFileErrors } from './fileError';
+import { systemErrorCodeOf, withFileErrors } from './fileError';
 
 /**
  * Reads a file that contains a JSON object.
@@ -32,26 +32,26 @@ export async function parseJsonObject(bytes: Buffer, path: string): Promise<Json
 /**
  * Returns the result of a call such as `stat` or `readdir`, or undefined if the path does not exist.
  *
- * @param absent Error codes that mean the path does not exist. The default includes `ENOTDIR` (a parent is a file);
+ * @param notFoundCodes Error codes that mean the path does not exist. The default includes `ENOTDIR` (a parent is a file);
  * omit that code to treat it as an error.
  */
 export async function ifExists<T>(
   operation: Promise<T>,
-  absent: readonly string[] = ['ENOENT', 'ENOTDIR'],
+  notFoundCodes: readonly string[] = ['ENOENT', 'ENOTDIR'],
 ): Promise<T | undefined> {
   try {
     return await operation;
   } catch (error) {
-    if (absent.includes(errorNumber(error) ?? '')) return undefined;
+    if (notFoundCodes.includes(systemErrorCodeOf(error) ?? '')) return undefined;
     throw error;
   }
 }
 
 /** Returns the stats of a file, and throws if it is not a regular file. */
 export async function statRegularFile(path: string): Promise<Stats> {
-  const found = await stat(path);
-  if (!found.isFile()) throw new BackupError('fileAccess', `${path} is not a regular file.`);
-  return found;
+  const stats = await stat(path);
+  if (!stats.isFile()) throw new BackupError('fileAccess', `${path} is not a regular file.`);
+  return stats;
 }
 
 /**

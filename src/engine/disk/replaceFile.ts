@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { open, realpath, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { withFileErrors } from './fileError';
-import { createNew, flush, privateFileMode } from './privateFile';
+import { exclusiveCreateFlags, flush, privateFileMode } from './privateFile';
 import { ifExists } from './readJson';
-import { renameWhenFree } from './renameWhenFree';
+import { renameWithRetry } from './renameWithRetry';
 
 /**
  * Atomically creates or replaces a file with owner-only permissions. The text is written to a temporary file in the
@@ -17,12 +17,12 @@ export async function replaceFile(path: string, text: string): Promise<void> {
   await withFileErrors('write the file', path, async () => {
     const target = (await ifExists(realpath(path))) ?? path;
     // Do not derive this from the target's name, which may already have the maximum length.
-    const temporary = join(dirname(target), `.${randomBytes(6).toString('hex')}.tmp`);
+    const temporaryPath = join(dirname(target), `.${randomBytes(6).toString('hex')}.tmp`);
     try {
-      await writeFlushed(temporary, text);
-      await renameWhenFree(temporary, target);
+      await writeAndFlush(temporaryPath, text);
+      await renameWithRetry(temporaryPath, target);
     } catch (error) {
-      await rm(temporary, { force: true });
+      await rm(temporaryPath, { force: true });
       throw error;
     }
     // The contents are already on disk. If this flush fails, only the rename may be persisted late.
@@ -30,8 +30,8 @@ export async function replaceFile(path: string, text: string): Promise<void> {
   });
 }
 
-async function writeFlushed(path: string, text: string): Promise<void> {
-  const file = await open(path, createNew, privateFileMode);
+async function writeAndFlush(path: string, text: string): Promise<void> {
+  const file = await open(path, exclusiveCreateFlags, privateFileMode);
   try {
     await file.writeFile(text);
     // An unusual umask may have removed owner permissions. Call chmod only if needed, because some file systems reject

@@ -1,7 +1,7 @@
 import { lstat, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withFileErrors } from '../disk/fileError';
-import { readBeginning } from '../disk/magic';
+import { readLeadingBytes } from '../disk/compressionFormat';
 import { ifExists, readJsonObject } from '../disk/readJson';
 import { BackupError } from '../errors';
 import type { StreamConfig } from '../model';
@@ -40,12 +40,12 @@ export async function readAccount(store: ServerStore, account: string): Promise<
   if (!store.accounts.includes(account)) return { folder, streams: [], encrypted: false };
   const entries = await withFileErrors('list the streams', folder, () => readdir(folder, { withFileTypes: true }));
   const names = entries.flatMap((each) => (each.isDirectory() && !each.name.startsWith('.') ? [each.name] : []));
-  const stored = await inParallel(names, maxConcurrentStreams, (name) => readStream(join(folder, name)));
-  const versions = stored.flatMap(({ indexVersion }) => indexVersion ?? []);
+  const storedStreams = await inParallel(names, maxConcurrentStreams, (name) => readStream(join(folder, name)));
+  const versions = storedStreams.flatMap(({ indexVersion }) => indexVersion ?? []);
   return {
     folder,
-    streams: stored.flatMap(({ config }) => config ?? []),
-    encrypted: stored.some(({ encrypted }) => encrypted),
+    streams: storedStreams.flatMap(({ config }) => config ?? []),
+    encrypted: storedStreams.some(({ encrypted }) => encrypted),
     ...(versions.length === 0 ? {} : { indexVersion: Math.max(...versions) }),
   };
 }
@@ -68,26 +68,26 @@ function assertAccount({ path, accounts }: ServerStore, account: string): void {
 }
 
 async function readStream(folder: string): Promise<StoredStream> {
-  const has = async (name: string) => (await ifExists(lstat(join(folder, name)))) !== undefined;
+  const fileExists = async (name: string) => (await ifExists(lstat(join(folder, name)))) !== undefined;
   // With a key file, both the configuration and the index are encrypted.
-  if (await has('meta.key')) return { encrypted: true };
-  const indexVersion = await indexVersionOf(join(folder, 'msgs'));
-  const known = indexVersion === undefined ? {} : { indexVersion };
+  if (await fileExists('meta.key')) return { encrypted: true };
+  const indexVersion = await readIndexVersion(join(folder, 'msgs'));
+  const indexVersionField = indexVersion === undefined ? {} : { indexVersion };
   try {
     const config = (await readJsonObject(join(folder, 'meta.inf'), maxMetadataBytes)) as StreamConfig;
-    return { encrypted: false, ...known, ...(typeof config.name === 'string' ? { config } : {}) };
+    return { encrypted: false, ...indexVersionField, ...(typeof config.name === 'string' ? { config } : {}) };
   } catch {
     // The server also skips a stream whose metadata it cannot read.
-    return { encrypted: false, ...known };
+    return { encrypted: false, ...indexVersionField };
   }
 }
 
-async function indexVersionOf(messages: string): Promise<number | undefined> {
-  const index = join(messages, 'index.db');
+async function readIndexVersion(messagesFolder: string): Promise<number | undefined> {
+  const index = join(messagesFolder, 'index.db');
   if ((await ifExists(stat(index)))?.isFile()) {
-    const [magic, version] = await readBeginning(index, 2);
+    const [magic, version] = await readLeadingBytes(index, 2);
     return magic === indexMagic ? version : undefined;
   }
-  const files = (await ifExists(readdir(messages))) ?? [];
+  const files = (await ifExists(readdir(messagesFolder))) ?? [];
   return files.some((name) => name.endsWith('.idx')) ? 0 : undefined;
 }

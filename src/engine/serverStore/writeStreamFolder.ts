@@ -1,13 +1,13 @@
 import { chownSync, closeSync, existsSync, fchownSync, fsyncSync, mkdirSync, openSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { damaged } from '../archive/bytes/failure';
+import { archiveDamagedError } from '../archive/bytes/archiveErrors';
 import { TarReader, type FileSink } from '../archive/v1/tarReader';
 import { fileError } from '../disk/fileError';
-import { createNew, flush, privateFileMode, privateFolderMode, writeAllSync } from '../disk/privateFile';
+import { exclusiveCreateFlags, flush, privateFileMode, privateFolderMode, writeAllSync } from '../disk/privateFile';
 import type { StoreOwner } from './findStore';
 
 /** Paths that a server uses in a stream folder. Any other path is rejected, which also prevents path traversal. */
-const allowedPath =
+const allowedPathPattern =
   /^(?:meta\.(?:inf|sum)|msgs\/(?:\d+\.(?:blk|idx)|index\.db)|obs\/(?!\.\.?\/)[^/\\\0]+\/(?:meta\.inf|meta\.sum|o\.dat))$/;
 
 /**
@@ -22,7 +22,7 @@ export async function writeStreamFolder(
   chunks: AsyncIterable<Uint8Array>,
   owner?: StoreOwner,
 ): Promise<void> {
-  const writer = new StreamFolder(folder, owner);
+  const writer = new StreamFolderWriter(folder, owner);
   const tar = new TarReader((path) => writer.openFile(path));
   try {
     for await (const chunk of chunks) tar.write(chunk);
@@ -30,12 +30,12 @@ export async function writeStreamFolder(
   } finally {
     writer.close();
   }
-  for (const createdFolder of [...writer.folders].reverse()) await flush(createdFolder, 'folder');
+  for (const createdFolder of [...writer.createdFolders].reverse()) await flush(createdFolder, 'folder');
 }
 
-class StreamFolder {
-  readonly folders = new Set<string>();
-  private open: { path: string; file: number } | undefined;
+class StreamFolderWriter {
+  readonly createdFolders = new Set<string>();
+  private currentFile: { path: string; file: number } | undefined;
 
   constructor(
     private readonly path: string,
@@ -46,15 +46,16 @@ class StreamFolder {
   }
 
   openFile(path: string): FileSink {
-    if (!allowedPath.test(path)) throw damaged(`${JSON.stringify(path)} is not a valid file in a stream folder`);
+    if (!allowedPathPattern.test(path))
+      throw archiveDamagedError(`${JSON.stringify(path)} is not a valid file in a stream folder`);
     const target = join(this.path, path);
     this.createFolder(dirname(target));
-    const file = this.guard(target, () => openSync(target, createNew, privateFileMode));
-    this.open = { path: target, file };
+    const file = this.withWriteErrors(target, () => openSync(target, exclusiveCreateFlags, privateFileMode));
+    this.currentFile = { path: target, file };
     return {
-      write: (bytes) => this.guard(target, () => writeAllSync(file, bytes)),
+      write: (bytes) => this.withWriteErrors(target, () => writeAllSync(file, bytes)),
       end: () => {
-        this.guard(target, () => {
+        this.withWriteErrors(target, () => {
           if (this.owner !== undefined) fchownSync(file, this.owner.uid, this.owner.gid);
           fsyncSync(file);
         });
@@ -64,10 +65,10 @@ class StreamFolder {
   }
 
   close(): void {
-    if (this.open === undefined) return;
-    const { path, file } = this.open;
-    this.open = undefined;
-    this.guard(path, () => closeSync(file));
+    if (this.currentFile === undefined) return;
+    const { path, file } = this.currentFile;
+    this.currentFile = undefined;
+    this.withWriteErrors(path, () => closeSync(file));
   }
 
   /**
@@ -85,15 +86,15 @@ class StreamFolder {
   }
 
   private createFolder(path: string): void {
-    if (this.folders.has(path)) return;
-    this.guard(path, () => {
+    if (this.createdFolders.has(path)) return;
+    this.withWriteErrors(path, () => {
       mkdirSync(path, { mode: privateFolderMode });
       if (this.owner !== undefined) chownSync(path, this.owner.uid, this.owner.gid);
     });
-    this.folders.add(path);
+    this.createdFolders.add(path);
   }
 
-  private guard<T>(path: string, work: () => T): T {
+  private withWriteErrors<T>(path: string, work: () => T): T {
     try {
       return work();
     } catch (error) {

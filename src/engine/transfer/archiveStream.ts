@@ -4,10 +4,10 @@ import { redirectArchiveConsumers, renameArchive } from '../archive/renameArchiv
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
 import { withFileErrors } from '../disk/fileError';
-import { readMagic, wrappingOf } from '../disk/magic';
+import { readCompressionFormat, detectCompressionFormat } from '../disk/compressionFormat';
 import { statRegularFile } from '../disk/readJson';
 import type { ServerRules } from '../nats/api/serverRules';
-import type { ChunkMemory } from './chunkMemory';
+import type { ChunkBufferPool } from './chunkBufferPool';
 import type { RestoreTask } from './threads/transferTasks';
 
 /** An archive's bytes in the form that a server accepts, and the number of bytes read from its file so far. */
@@ -36,9 +36,11 @@ export async function openArchiveStream(
   const progress = { fileBytes: 0 };
   const isSmall = identity.size > 0 && identity.size <= maxSingleReadBytes;
   const contents = isSmall ? await readEntireFile(path, identity, signal) : undefined;
-  const isGzip = (contents === undefined ? await readMagic(path) : wrappingOf(contents)) === 'gzip';
-  const read = contents === undefined ? readChunks(path, { signal, identity, ...(isGzip ? {} : memory) }) : [contents];
-  const file = counted(read, progress);
+  const isGzip =
+    (contents === undefined ? await readCompressionFormat(path) : detectCompressionFormat(contents)) === 'gzip';
+  const rawChunks =
+    contents === undefined ? readChunks(path, { signal, identity, ...(isGzip ? {} : memory) }) : [contents];
+  const file = countChunkBytes(rawChunks, progress);
   const chunks = isGzip ? gzipToS2(file) : file;
   return {
     chunks,
@@ -54,21 +56,21 @@ export async function openArchiveStream(
  * @param hash Updated with the bytes that were verified, which may differ from those that are sent.
  * @throws as {@link openArchiveStream}
  */
-export async function openForServer(
+export async function openArchiveForRestore(
   { archivePath, identity, stream, format, changes, renamed: isRenamed }: RestoreTask,
   { streamIndexVersion }: ServerRules,
   hash: Hash,
-  memory: ChunkMemory,
+  memory: ChunkBufferPool,
   signal: AbortSignal,
 ): Promise<AsyncGenerator<Uint8Array, void>> {
   const archive = await openArchiveStream(archivePath, identity, signal, { allocate: memory.allocate });
-  const chunks = adaptArchiveForServer(hashed(archive.chunks, hash), stream, changes, streamIndexVersion);
+  const chunks = adaptArchiveForServer(hashChunks(archive.chunks, hash), stream, changes, streamIndexVersion);
   if (changes.redirectsConsumers === true) return memory.track(redirectArchiveConsumers(chunks, stream, format));
   return memory.track(isRenamed === true ? renameArchive(chunks, stream) : chunks);
 }
 
 /** Yields the chunks unchanged and adds each one to the hash. */
-export async function* hashed(
+export async function* hashChunks(
   chunks: AsyncIterable<Uint8Array>,
   hash: Hash,
 ): AsyncGenerator<Uint8Array, void, undefined> {
@@ -87,7 +89,7 @@ async function readEntireFile(path: string, identity: FileIdentity, signal: Abor
   return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
 }
 
-async function* counted(
+async function* countChunkBytes(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   progress: { fileBytes: number },
 ): AsyncGenerator<Uint8Array, void, undefined> {

@@ -1,7 +1,7 @@
 import { readArchivePage } from '../archive/messages/archivePage';
 import { MessageIndexer, type MessageIndex } from '../archive/messages/messageIndex';
-import { fileIdentity, readChunks, type FileIdentity } from '../disk/archiveFile';
-import { readMagic } from '../disk/magic';
+import { readFileIdentity, readChunks, type FileIdentity } from '../disk/archiveFile';
+import { readCompressionFormat } from '../disk/compressionFormat';
 import { BackupError, toBackupError } from '../errors';
 import type { TransferProgress } from '../progress';
 import { openArchiveStream } from './archiveStream';
@@ -17,7 +17,7 @@ interface IndexedArchive {
   isGzip: boolean;
 }
 
-type Emit = (progress: TransferProgress) => void;
+type EmitProgress = (progress: TransferProgress) => void;
 
 /**
  * Reads pages of messages in the calling thread. An archive is verified and indexed on first use, and again if it
@@ -27,15 +27,22 @@ export class MessageReader {
   private readonly cache = new Map<string, IndexedArchive>();
 
   /** @throws BackupError as {@link transferVerify} */
-  async read({ archive, stream, query }: MessagesTask, emit: Emit, signal: AbortSignal): Promise<MessagesTaskResult> {
+  async read(
+    { archive, stream, query }: MessagesTask,
+    emit: EmitProgress,
+    signal: AbortSignal,
+  ): Promise<MessagesTaskResult> {
     const path = archive.archivePath;
-    const key = JSON.stringify([archive, await fileIdentity(path)]);
-    const known = this.cache.get(key);
-    const { index, identity, isGzip } = this.keep(key, known ?? (await buildIndex(archive, emit, signal)));
+    const key = JSON.stringify([archive, await readFileIdentity(path)]);
+    const cachedArchive = this.cache.get(key);
+    const { index, identity, isGzip } = this.cacheIndex(
+      key,
+      cachedArchive ?? (await buildIndex(archive, emit, signal)),
+    );
     let bytes = 0;
     async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {
       const chunks = isGzip
-        ? partOf((await openArchiveStream(path, identity, signal)).chunks, begin, end)
+        ? sliceChunks((await openArchiveStream(path, identity, signal)).chunks, begin, end)
         : readChunks(path, { signal, identity, inPlace: true, range: { begin, end } });
       for await (const chunk of chunks) {
         bytes += chunk.length;
@@ -45,7 +52,7 @@ export class MessageReader {
     }
     try {
       const page = await readArchivePage(index, { canSeek: !isGzip, read }, query);
-      return { page, bytesRead: bytes + (known === undefined ? identity.size : 0) };
+      return { page, bytesRead: bytes + (cachedArchive === undefined ? identity.size : 0) };
     } catch (thrown) {
       const error = toBackupError(thrown);
       if (!['archiveDamaged', 'archiveTruncated', 'limitExceeded'].includes(error.code)) throw error;
@@ -55,21 +62,21 @@ export class MessageReader {
     }
   }
 
-  private keep(key: string, archive: IndexedArchive): IndexedArchive {
+  private cacheIndex(key: string, archive: IndexedArchive): IndexedArchive {
     this.cache.delete(key);
     this.cache.set(key, archive);
-    for (const old of [...this.cache.keys()].slice(0, -maxCachedIndexes)) this.cache.delete(old);
+    for (const evictedKey of [...this.cache.keys()].slice(0, -maxCachedIndexes)) this.cache.delete(evictedKey);
     return archive;
   }
 }
 
-async function buildIndex(task: VerifyTask, emit: Emit, signal: AbortSignal): Promise<IndexedArchive> {
+async function buildIndex(task: VerifyTask, emit: EmitProgress, signal: AbortSignal): Promise<IndexedArchive> {
   const indexer = new MessageIndexer();
   const { summary, identity } = await transferVerify(task, emit, signal, { observer: indexer });
-  return { index: indexer.end(summary), identity, isGzip: (await readMagic(task.archivePath)) === 'gzip' };
+  return { index: indexer.end(summary), identity, isGzip: (await readCompressionFormat(task.archivePath)) === 'gzip' };
 }
 
-async function* partOf(
+async function* sliceChunks(
   chunks: AsyncIterable<Uint8Array>,
   begin: number,
   end: number,

@@ -1,10 +1,10 @@
 /** Size of the read-ahead buffer, which bridges slow reads. */
-const aheadBytes = 8 * 1024 * 1024;
+const readAheadBytes = 8 * 1024 * 1024;
 /** Time without new data after which a piece is taken from the reserve. The server aborts a restore after 5 s. */
-const bridgeAfterMs = 1500;
+const reserveReleaseDelayMs = 1500;
 /** Bytes held back until the end of the file, and released in small pieces if the disk is slow. */
 const reserveBytes = 256 * 1024;
-const bridgePieceBytes = 1024;
+const reservePieceBytes = 1024;
 
 /**
  * Reads ahead of an upload. The server drops a restore after 5 s without a chunk, so the last buffered bytes are held
@@ -13,10 +13,10 @@ const bridgePieceBytes = 1024;
  */
 export class ReadAhead {
   private readonly pieces: Uint8Array[] = [];
-  private held = 0;
-  private ended = false;
+  private bufferedBytes = 0;
+  private hasEnded = false;
   private failure: { error: unknown } | undefined;
-  private reading: Promise<void> | undefined;
+  private pendingRead: Promise<void> | undefined;
 
   constructor(
     private readonly chunks: AsyncGenerator<Uint8Array, void>,
@@ -29,7 +29,7 @@ export class ReadAhead {
    * @throws any read error
    */
   async fill(): Promise<void> {
-    while (!this.ended && this.held < aheadBytes) await this.read();
+    while (!this.hasEnded && this.bufferedBytes < readAheadBytes) await this.read();
     if (this.failure !== undefined) throw this.failure.error;
   }
 
@@ -37,7 +37,7 @@ export class ReadAhead {
    * Returns the first bytes of the file once they are buffered. Returns fewer than requested if the first chunk is
    * shorter.
    */
-  beginning(bytes: number): Uint8Array {
+  peekLeadingBytes(bytes: number): Uint8Array {
     return this.pieces[0]?.subarray(0, bytes) ?? new Uint8Array(0);
   }
 
@@ -45,11 +45,12 @@ export class ReadAhead {
   async next(): Promise<Uint8Array | undefined> {
     for (;;) {
       if (this.failure !== undefined) throw this.failure.error;
-      if (!this.ended && this.held < aheadBytes) void this.read();
-      if (this.ended) return this.take(this.pieceSize);
-      if (this.held > reserveBytes) return this.take(Math.min(this.pieceSize, this.held - reserveBytes));
-      const arrived = await this.waitForRead();
-      if (!arrived && this.held > 0) return this.take(bridgePieceBytes);
+      if (!this.hasEnded && this.bufferedBytes < readAheadBytes) void this.read();
+      if (this.hasEnded) return this.take(this.pieceSize);
+      if (this.bufferedBytes > reserveBytes)
+        return this.take(Math.min(this.pieceSize, this.bufferedBytes - reserveBytes));
+      const hasDataArrived = await this.waitForRead();
+      if (!hasDataArrived && this.bufferedBytes > 0) return this.take(reservePieceBytes);
     }
   }
 
@@ -62,38 +63,38 @@ export class ReadAhead {
     const piece = first.subarray(0, size);
     if (piece.length === first.length) this.pieces.shift();
     else this.pieces[0] = first.subarray(piece.length);
-    this.held -= piece.length;
+    this.bufferedBytes -= piece.length;
     return piece;
   }
 
   /** Returns whether the current read finishes in time. */
   private async waitForRead(): Promise<boolean> {
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<false>((resolve) => {
-      timer = setTimeout(() => resolve(false), bridgeAfterMs);
+    const timeout = new Promise<false>((resolve) => {
+      timer = setTimeout(() => resolve(false), reserveReleaseDelayMs);
     });
-    const arrived = await Promise.race([this.read().then(() => true), late]);
+    const hasDataArrived = await Promise.race([this.read().then(() => true), timeout]);
     clearTimeout(timer);
-    return arrived;
+    return hasDataArrived;
   }
 
   private read(): Promise<void> {
-    this.reading ??= this.readOnce().finally(() => (this.reading = undefined));
-    return this.reading;
+    this.pendingRead ??= this.readOnce().finally(() => (this.pendingRead = undefined));
+    return this.pendingRead;
   }
 
   private async readOnce(): Promise<void> {
     try {
       const { done, value } = await this.chunks.next();
       if (done === true) {
-        this.ended = true;
+        this.hasEnded = true;
         return;
       }
       this.pieces.push(value);
-      this.held += value.length;
+      this.bufferedBytes += value.length;
     } catch (error) {
       this.failure = { error };
-      this.ended = true;
+      this.hasEnded = true;
     }
   }
 }

@@ -6,16 +6,16 @@ import type { ServerConnection } from '../nats/connection/serverConnection';
 import { serverRules } from '../nats/api/serverRules';
 import { restoreStream, uploadChunkSize, type UploadSource } from '../nats/stream/restoreStream';
 import type { Phase, TransferProgress } from '../progress';
-import { untilAborted } from '../util/abort';
+import { raceWithAbort } from '../util/abort';
 import { Semaphore } from '../util/semaphore';
-import { openForServer } from './archiveStream';
-import { ChunkMemory } from './chunkMemory';
+import { openArchiveForRestore } from './archiveStream';
+import { ChunkBufferPool } from './chunkBufferPool';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import { ReadAhead } from './readAhead';
 import type { RestoreTask, RestoreTaskFailure, RestoreTaskResult, RestoreTaskSuccess } from './threads/transferTasks';
 
-type Emit = (progress: TransferProgress) => void;
-type Failure = Omit<RestoreTaskFailure, 'error'>;
+type EmitProgress = (progress: TransferProgress) => void;
+type FailureDetails = Omit<RestoreTaskFailure, 'error'>;
 
 /**
  * Uploads verified archives to a server in the calling thread. Each archive is hashed again during the upload, and its
@@ -33,44 +33,44 @@ export class RestoreSender {
   /**
    * Restores one stream. A failure is returned as a result that includes the step that was reached.
    *
-   * @param turn Resolves when a task with `alone` set may continue.
+   * @param waitForLock Resolves when a task with `alone` set may continue.
    */
   async send(
     task: RestoreTask,
-    emit: Emit,
+    emit: EmitProgress,
     signal: AbortSignal,
-    turn: () => Promise<void>,
+    waitForLock: () => Promise<void>,
   ): Promise<RestoreTaskResult> {
-    const failure: Failure = {};
+    const failure: FailureDetails = {};
     try {
       return await this.connections.use(task.settings, signal, (connection) =>
-        this.sendOver(connection, task, emit, failure, signal, turn),
+        this.sendOverConnection(connection, task, emit, failure, signal, waitForLock),
       );
     } catch (error) {
       return { ...failure, error: toPlainError(error) };
     }
   }
 
-  private async sendOver(
+  private async sendOverConnection(
     connection: ServerConnection,
     task: RestoreTask,
-    emit: Emit,
-    failure: Failure,
+    emit: EmitProgress,
+    failure: FailureDetails,
     signal: AbortSignal,
-    turn: () => Promise<void>,
+    waitForLock: () => Promise<void>,
   ): Promise<RestoreTaskSuccess> {
     const rules = serverRules(task.serverVersion);
     const hash = createHash('sha256');
-    const memory = new ChunkMemory();
-    const chunks = await openForServer(task, rules, hash, memory, signal);
+    const memory = new ChunkBufferPool();
+    const chunks = await openArchiveForRestore(task, rules, hash, memory, signal);
     const source = new HashedSource(task, hash, new ReadAhead(chunks, uploadChunkSize(connection, rules)));
-    const upload = new Upload(task, emit);
-    let leave: () => void = () => undefined;
+    const upload = new UploadTracker(task, emit);
+    let releaseLock: () => void = () => undefined;
     try {
       // Buffer data before the request: the server aborts after 5 s without a chunk, and a cluster keeps the name of
       // such a restore reserved.
       await source.fill();
-      if (task.alone === true) leave = await this.acquireRequestLock(task.stream, signal);
+      if (task.alone === true) releaseLock = await this.acquireRequestLock(task.stream, signal);
       upload.begin();
       const { state, time } = await restoreStream(
         connection,
@@ -81,37 +81,37 @@ export class RestoreSender {
           reached: (step) => {
             failure.step = step;
             upload.reached(step === 'last' ? 'recover' : 'upload');
-            if (step === 'last') leave();
+            if (step === 'last') releaseLock();
           },
           uploaded: (bytes, count) => {
-            memory.acknowledged(bytes);
-            upload.acknowledged(bytes, count);
+            memory.releaseAcknowledged(bytes);
+            upload.recordAcknowledged(bytes, count);
           },
           refused: (error) => (failure.refusal = toPlainError(error)),
-          ...(task.alone === true ? { turn } : {}),
+          ...(task.alone === true ? { turn: waitForLock } : {}),
         },
         signal,
       );
       return { state, clockAhead: time === '' ? 0 : Date.parse(time) - Date.now(), ...upload.statistics() };
     } finally {
-      leave();
+      releaseLock();
       await chunks.return();
     }
   }
 
   private async acquireRequestLock(stream: string, signal: AbortSignal): Promise<() => void> {
-    const entered = this.requestLock.acquire();
+    const lockAcquired = this.requestLock.acquire();
     try {
-      return await untilAborted(entered, signal, `The restore of stream ${stream}`);
+      return await raceWithAbort(lockAcquired, signal, `The restore of stream ${stream}`);
     } catch (error) {
-      void entered.then((leave) => leave());
+      void lockAcquired.then((releaseLock) => releaseLock());
       throw error;
     }
   }
 }
 
 /** Tracks the statistics and progress of one stream's upload. */
-class Upload {
+class UploadTracker {
   private phase: Phase = 'upload';
   private bytes = 0;
   private chunks = 0;
@@ -120,7 +120,7 @@ class Upload {
 
   constructor(
     private readonly task: RestoreTask,
-    private readonly emit: Emit,
+    private readonly emit: EmitProgress,
   ) {}
 
   begin(): void {
@@ -133,7 +133,7 @@ class Upload {
     this.report();
   }
 
-  acknowledged(bytes: number, chunks: number): void {
+  recordAcknowledged(bytes: number, chunks: number): void {
     [this.bytes, this.chunks] = [bytes, chunks];
     this.report();
   }
@@ -163,7 +163,7 @@ class HashedSource implements UploadSource {
   constructor(
     private readonly task: RestoreTask,
     private readonly hash: Hash,
-    private readonly ahead: ReadAhead,
+    private readonly readAhead: ReadAhead,
   ) {}
 
   /** The S2 stream header, which may be repeated at any chunk boundary. */
@@ -177,13 +177,13 @@ class HashedSource implements UploadSource {
    * @throws BackupError if the file cannot be read or has been replaced
    */
   async fill(): Promise<void> {
-    await this.ahead.fill();
+    await this.readAhead.fill();
     if (this.task.format === 'v2')
-      this.streamCreatedAfterBytes = endOfFirstBlock(this.ahead.beginning(firstBlockHeaderEnd));
+      this.streamCreatedAfterBytes = endOfFirstBlock(this.readAhead.peekLeadingBytes(firstBlockHeaderEnd));
   }
 
   next(): Promise<Uint8Array | undefined> {
-    return this.ahead.next();
+    return this.readAhead.next();
   }
 
   checkSent(): void {

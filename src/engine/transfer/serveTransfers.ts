@@ -8,7 +8,7 @@ import { RestoreSender } from './restoreSender';
 import { runTransfer } from './runTransfer';
 import { SpoolThread } from './backup/spoolThread';
 import type { TransferTask } from './threads/transferTasks';
-import type { FromWorker, ToWorker } from './threads/workerProtocol';
+import type { FromWorkerMessage, ToWorkerMessage } from './threads/workerProtocol';
 
 /**
  * Entry point of a transfer thread, which runs the tasks that it receives on `port`.
@@ -16,7 +16,7 @@ import type { FromWorker, ToWorker } from './threads/workerProtocol';
  * @param workerFile Script that its auxiliary threads run.
  */
 export function serveTransfers(port: MessagePort, workerFile: string): void {
-  const running = new Map<number, AbortController>();
+  const runningTasks = new Map<number, AbortController>();
   const lockWaiters = new Map<number, () => void>();
   const [connections, spool] = [new TransferConnectionPool(), new SpoolThread(workerFile)];
   const thread = {
@@ -26,10 +26,10 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
     restores: new RestoreSender(connections),
     messages: new MessageReader(),
   };
-  const send = (message: FromWorker) => port.postMessage(message);
+  const send = (message: FromWorkerMessage) => port.postMessage(message);
   port.on('message', handleMessage);
 
-  function handleMessage(message: ToWorker): void {
+  function handleMessage(message: ToWorkerMessage): void {
     switch (message.type) {
       case 'prepare':
         if (message.kind === 'backup') spool.start();
@@ -39,7 +39,7 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
       case 'connect':
         return connections.prepare(message.settings);
       case 'abort':
-        return running.get(message.id)?.abort();
+        return runningTasks.get(message.id)?.abort();
       case 'turn':
         return lockWaiters.get(message.id)?.();
       case 'run':
@@ -49,7 +49,7 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
 
   function run(id: number, task: TransferTask): void {
     const abort = new AbortController();
-    running.set(id, abort);
+    runningTasks.set(id, abort);
     const waitForLock = () =>
       new Promise<void>((resolve) => {
         lockWaiters.set(id, resolve);
@@ -59,7 +59,7 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
       .then((result) => send({ type: 'done', id, result }))
       .catch((error: unknown) => send({ type: 'failed', id, error: toPlainError(error) }))
       .finally(() => {
-        running.delete(id);
+        runningTasks.delete(id);
         lockWaiters.delete(id);
       });
   }

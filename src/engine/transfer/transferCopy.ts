@@ -3,9 +3,9 @@ import { closeSync, fsyncSync, openSync } from 'node:fs';
 import { stat, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { readChunks } from '../disk/archiveFile';
-import { assertInside } from '../disk/assertInside';
+import { assertInsideFolder } from '../disk/assertInsideFolder';
 import { withFileErrors } from '../disk/fileError';
-import { createNew, flush, createPrivateFolder, privateFileMode, writeAllSync } from '../disk/privateFile';
+import { exclusiveCreateFlags, flush, createPrivateFolder, privateFileMode, writeAllSync } from '../disk/privateFile';
 import { BackupError } from '../errors';
 import type { TransferProgress } from '../progress';
 import type { CopiedFile, CopyTask } from './threads/transferTasks';
@@ -24,24 +24,27 @@ export async function transferCopy(
   signal: AbortSignal,
 ): Promise<void> {
   const total = files.reduce((sum, { size }) => sum + size, 0);
-  let passed = 0;
+  let bytesRead = 0;
   // Each byte is read twice: once to copy it and once to verify it.
   const report = (bytes: number) => {
-    passed += bytes;
-    const done = Math.floor(passed / 2);
-    emit({ stream, phase: 'copy', bytes: done, total, archiveBytes: done, chunks: 0 });
+    bytesRead += bytes;
+    const copiedBytes = Math.floor(bytesRead / 2);
+    emit({ stream, phase: 'copy', bytes: copiedBytes, total, archiveBytes: copiedBytes, chunks: 0 });
   };
   const folders = new Set<string>();
   for (const file of files) {
     const [source, target] = [join(from, file.path), join(to, file.path)];
-    await assertInside(from, source);
+    await assertInsideFolder(from, source);
     if (!folders.has(dirname(target))) await createPrivateFolder(dirname(target));
     folders.add(dirname(target));
     const sha256 = await copyFile(source, target, signal, report);
-    assertListed(source, file, sha256);
-    if ((await hashOf(target, signal, report)) !== sha256) {
-      const next = 'Check the disk, or choose another folder.';
-      throw new BackupError('archiveMismatch', `The copy ${target} does not match the data that was written. ${next}`);
+    assertMatchesManifest(source, file, sha256);
+    if ((await hashFile(target, signal, report)) !== sha256) {
+      const advice = 'Check the disk, or choose another folder.';
+      throw new BackupError(
+        'archiveMismatch',
+        `The copy ${target} does not match the data that was written. ${advice}`,
+      );
     }
   }
   for (const folder of folders) await flush(folder, 'folder');
@@ -61,7 +64,7 @@ async function copyFile(
   const hash = createHash('sha256');
   const { atime, mtime } = await withFileErrors('read the file', source, () => stat(source));
   await withFileErrors('write the copy', target, async () => {
-    const file = openSync(target, createNew, privateFileMode);
+    const file = openSync(target, exclusiveCreateFlags, privateFileMode);
     try {
       for await (const chunk of readChunks(source, { inPlace: true, signal })) {
         hash.update(chunk);
@@ -77,7 +80,7 @@ async function copyFile(
   return hash.digest('hex');
 }
 
-async function hashOf(path: string, signal: AbortSignal, report: (bytes: number) => void): Promise<string> {
+async function hashFile(path: string, signal: AbortSignal, report: (bytes: number) => void): Promise<string> {
   const hash = createHash('sha256');
   for await (const chunk of readChunks(path, { inPlace: true, signal })) {
     hash.update(chunk);
@@ -86,8 +89,8 @@ async function hashOf(path: string, signal: AbortSignal, report: (bytes: number)
   return hash.digest('hex');
 }
 
-function assertListed(source: string, listed: CopiedFile, sha256: string): void {
-  if (listed.sha256 === undefined || listed.sha256 === sha256) return;
+function assertMatchesManifest(source: string, manifestEntry: CopiedFile, sha256: string): void {
+  if (manifestEntry.sha256 === undefined || manifestEntry.sha256 === sha256) return;
   const text = `${source} is not the file that was backed up: its SHA-256 differs. A damaged backup cannot be copied.`;
   throw new BackupError('archiveMismatch', text);
 }

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
-import { tarForStore } from '../archive/renameArchive';
+import { convertToStoreTar } from '../archive/renameArchive';
 import { writeGzipFile } from '../disk/gzipFile';
 import { BackupError } from '../errors';
 import type { TransferProgress } from '../progress';
 import { writeStreamFolder } from '../serverStore/writeStreamFolder';
-import { hashed, openArchiveStream } from './archiveStream';
+import { hashChunks, openArchiveStream } from './archiveStream';
 import type { ExtractTask } from './threads/transferTasks';
 
 /**
@@ -15,7 +15,18 @@ import type { ExtractTask } from './threads/transferTasks';
  * discarded
  */
 export async function transferExtract(
-  { archivePath, stream, form, sha256, identity, changes, indexVersion, as, path, owner }: ExtractTask,
+  {
+    archivePath,
+    stream,
+    streamChanges: form,
+    sha256,
+    identity,
+    changes,
+    indexVersion,
+    outputFormat: as,
+    path,
+    owner,
+  }: ExtractTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
 ): Promise<void> {
@@ -25,8 +36,8 @@ export async function transferExtract(
     const bytes = archive.fileBytes;
     emit({ stream, phase: 'extract', bytes, total: identity.size, archiveBytes: bytes, chunks: 0 });
   };
-  const chunks = adaptArchiveForServer(hashed(archive.chunks, hash), stream, changes, indexVersion);
-  const tar = withProgress(tarForStore(chunks, form), report);
+  const chunks = adaptArchiveForServer(hashChunks(archive.chunks, hash), stream, changes, indexVersion);
+  const tar = withProgress(convertToStoreTar(chunks, form), report);
   if (as === 'tgz') await writeGzipFile(path, tar);
   else await writeStreamFolder(path, tar, owner);
   if (hash.digest('hex') === sha256) return;

@@ -2,10 +2,10 @@ import { availableParallelism } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import type { MessageObserver } from '../archive/bytes/messageObserver';
 import { createArchiveVerifier } from '../archive/open';
-import { fileIdentity, type FileIdentity } from '../disk/archiveFile';
+import { readFileIdentity, type FileIdentity } from '../disk/archiveFile';
 import { findMisspelling } from '../config/fields/fieldSpelling';
 import { findUnreadableValue } from '../config/fields/unreadableValue';
-import { withoutNull } from '../config/fields/withoutNull';
+import { withoutNullFields } from '../config/fields/withoutNullFields';
 import type { ConfigurationKind } from '../results/configurationResults';
 import { BackupError } from '../errors';
 import type { ArchiveSummary, JsonObject } from '../model';
@@ -38,7 +38,7 @@ export async function transferVerify(
   signal: AbortSignal,
   { observer, workerFile }: VerifyOptions = {},
 ): Promise<VerifyTaskResult> {
-  const identity = await fileIdentity(task.archivePath);
+  const identity = await readFileIdentity(task.archivePath);
   const shouldUseThread =
     workerFile !== undefined && identity.size >= minThreadedHashBytes && availableParallelism() > 1;
   // Fall back to inline hashing, because a thread that fails to start must not fail the verification.
@@ -90,12 +90,12 @@ async function readToEnd(
 
 /** Decides when to yield to the event loop, so that aborts are received and progress is delivered. */
 class YieldTimer {
-  private last = performance.now();
+  private lastYieldTime = performance.now();
 
   isDue(): boolean {
     const now = performance.now();
-    if (now - this.last < progressIntervalMs) return false;
-    this.last = now;
+    if (now - this.lastYieldTime < progressIntervalMs) return false;
+    this.lastYieldTime = now;
     return true;
   }
 }
@@ -117,7 +117,7 @@ function checkConfiguration(
 ): void {
   const misspelling = findMisspelling(kind, config);
   if (misspelling !== undefined)
-    throw new BackupError('archiveDamaged', `The archive's ${subject} ${misspelling.what}`);
+    throw new BackupError('archiveDamaged', `The archive's ${subject} ${misspelling.message}`);
   const field = findUnreadableValue(kind, config, allowUnknownEnumValues);
   if (field === undefined) return;
   const text = `The archive's ${subject} has a value for "${field}" that no server can read. Use another backup.`;
@@ -132,8 +132,8 @@ function removeNullFields(summary: ArchiveSummary): ArchiveSummary {
   const { config, consumers } = summary;
   return {
     ...summary,
-    ...(config === undefined ? {} : { config: withoutNull(config) }),
-    consumers: consumers.map((consumer) => ({ ...consumer, config: withoutNull(consumer.config) })),
+    ...(config === undefined ? {} : { config: withoutNullFields(config) }),
+    consumers: consumers.map((consumer) => ({ ...consumer, config: withoutNullFields(consumer.config) })),
   };
 }
 

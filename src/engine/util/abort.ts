@@ -4,8 +4,8 @@ import { BackupError } from '../errors';
 import { settledWithin } from './withTimeout';
 
 /** @throws BackupError `cancelled` if the signal is aborted. */
-export function throwIfAborted(signal: AbortSignal | undefined, what: string): void {
-  if (signal?.aborted) throw new BackupError('cancelled', `${what} was canceled.`);
+export function throwIfAborted(signal: AbortSignal | undefined, operation: string): void {
+  if (signal?.aborted) throw new BackupError('cancelled', `${operation} was canceled.`);
 }
 
 /**
@@ -29,10 +29,14 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
  *
  * @throws BackupError `cancelled`
  */
-export async function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined, what: string): Promise<T> {
+export async function raceWithAbort<T>(
+  work: Promise<T>,
+  signal: AbortSignal | undefined,
+  operation: string,
+): Promise<T> {
   let stopListening: () => void = () => undefined;
   const aborted = new Promise<never>((_, reject) => {
-    stopListening = onAbort(signal, () => reject(new BackupError('cancelled', `${what} was canceled.`)));
+    stopListening = onAbort(signal, () => reject(new BackupError('cancelled', `${operation} was canceled.`)));
   });
   try {
     return await Promise.race([work, aborted]);
@@ -53,7 +57,7 @@ const [probeIntervalMs, probeTimeoutMs] = [1000, 300];
  *
  * @param probe Liveness probe that settles quickly unless the resource hangs.
  */
-export async function endSoonAfterAbort<T>(
+export async function abandonIfHungAfterAbort<T>(
   work: Promise<T>,
   signal: AbortSignal,
   probe: () => Promise<unknown>,
@@ -71,8 +75,8 @@ export async function endSoonAfterAbort<T>(
     });
   });
   try {
-    const ended = await Promise.race([work.then((result) => ({ result })), graceElapsed]);
-    return ended === 'hangs' ? fallback() : ended.result;
+    const outcome = await Promise.race([work.then((result) => ({ result })), graceElapsed]);
+    return outcome === 'hangs' ? fallback() : outcome.result;
   } finally {
     isFinished = true;
     stopListening();

@@ -3,7 +3,7 @@
  * every earlier change.
  */
 export class CoalescingRunner {
-  private running = false;
+  private isRunning = false;
   private isRunRequested = false;
 
   /**
@@ -13,15 +13,15 @@ export class CoalescingRunner {
    */
   async run(body: () => Promise<void>): Promise<void> {
     this.isRunRequested = true;
-    if (this.running) return;
-    this.running = true;
+    if (this.isRunning) return;
+    this.isRunning = true;
     try {
       while (this.isRunRequested) {
         this.isRunRequested = false;
         await body();
       }
     } finally {
-      this.running = false;
+      this.isRunning = false;
     }
   }
 }

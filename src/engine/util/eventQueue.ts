@@ -5,18 +5,18 @@
  */
 export class EventQueue<T> implements AsyncIterable<T> {
   private readonly values: T[] = [];
-  private ended = false;
+  private hasEnded = false;
   private failure: { error: unknown } | undefined;
   private wake: () => void = () => undefined;
 
   push(value: T): void {
-    if (this.ended) return;
+    if (this.hasEnded) return;
     this.values.push(value);
     this.wake();
   }
 
   end(): void {
-    this.ended = true;
+    this.hasEnded = true;
     this.wake();
   }
 
@@ -32,7 +32,7 @@ export class EventQueue<T> implements AsyncIterable<T> {
         yield value;
       } else if (this.failure !== undefined) {
         throw this.failure.error;
-      } else if (this.ended) {
+      } else if (this.hasEnded) {
         return;
       } else {
         await new Promise<void>((resolve) => (this.wake = resolve));

@@ -1,5 +1,5 @@
 import { BackupError } from '../errors';
-import { tokenProblem } from './token';
+import { findTokenProblem } from './token';
 
 /** The server's maximum length for a stream or consumer name, in UTF-8 bytes. */
 const maxNameBytes = 255;
@@ -9,8 +9,8 @@ const maxNameBytes = 255;
  * …". Returns undefined for a valid name. A slash is allowed, because servers before 2.10 accepted it and their streams
  * can be backed up.
  */
-export function existingNameProblem(name: string): string | undefined {
-  const problem = tokenProblem(name);
+export function findExistingNameProblem(name: string): string | undefined {
+  const problem = findTokenProblem(name);
   if (problem !== undefined) return problem;
   const size = Buffer.byteLength(name);
   return size > maxNameBytes ? `is ${size} bytes long (the maximum is ${maxNameBytes})` : undefined;
@@ -21,10 +21,10 @@ export function existingNameProblem(name: string): string | undefined {
  * valid name.
  */
 export function describeInvalidName(kind: 'stream' | 'consumer', name: string): string | undefined {
-  const problem = existingNameProblem(name);
+  const problem = findExistingNameProblem(name);
   if (problem === undefined) return undefined;
-  const shown = JSON.stringify(name.length > 300 ? `${name.slice(0, 300)}…` : name);
-  return `has the ${kind} name ${shown}, which is invalid because it ${problem}`;
+  const quotedName = JSON.stringify(name.length > 300 ? `${name.slice(0, 300)}…` : name);
+  return `has the ${kind} name ${quotedName}, which is invalid because it ${problem}`;
 }
 
 /**
@@ -35,7 +35,8 @@ export function describeInvalidName(kind: 'stream' | 'consumer', name: string): 
  */
 export function checkStreamNames(names: readonly string[] | undefined, option = 'streams'): void {
   for (const name of names ?? []) {
-    const wrong = describeInvalidName('stream', name);
-    if (wrong !== undefined) throw new BackupError('invalidOption', `The option "${option}" ${wrong}.`, { option });
+    const nameProblem = describeInvalidName('stream', name);
+    if (nameProblem !== undefined)
+      throw new BackupError('invalidOption', `The option "${option}" ${nameProblem}.`, { option });
   }
 }

@@ -1,16 +1,16 @@
 import type { Integer } from '../model';
 
-const second = 1_000_000_000n;
+const nanosecondsPerSecond = 1_000_000_000n;
 
 /** Units of a minute or more, each with the minimum duration at which it is used. Days are used from 48 hours. */
-const parts: [unit: string, length: bigint, from: bigint][] = [
-  ['d', 86_400n * second, 172_800n * second],
-  ['h', 3600n * second, 3600n * second],
-  ['min', 60n * second, 60n * second],
+const largeUnits: [unit: string, length: bigint, from: bigint][] = [
+  ['d', 86_400n * nanosecondsPerSecond, 172_800n * nanosecondsPerSecond],
+  ['h', 3600n * nanosecondsPerSecond, 3600n * nanosecondsPerSecond],
+  ['min', 60n * nanosecondsPerSecond, 60n * nanosecondsPerSecond],
 ];
 
-const small: [unit: string, length: bigint][] = [
-  ['s', second],
+const smallUnits: [unit: string, length: bigint][] = [
+  ['s', nanosecondsPerSecond],
   ['ms', 1_000_000n],
   ['µs', 1000n],
   ['ns', 1n],
@@ -24,21 +24,22 @@ export function formatDuration(nanoseconds: Integer): string {
   if (total < 0n) return `-${formatDuration(-total)}`;
   const words: string[] = [];
   let rest = total;
-  for (const [unit, length, from] of parts) {
+  for (const [unit, length, from] of largeUnits) {
     if (rest < from) continue;
     words.push(`${rest / length} ${unit}`);
     rest %= length;
   }
-  if (rest > 0n || words.length === 0) words.push(words.length === 0 ? belowMinute(rest) : decimal(rest, second, 's'));
+  if (rest > 0n || words.length === 0)
+    words.push(words.length === 0 ? formatBelowMinute(rest) : formatDecimal(rest, nanosecondsPerSecond, 's'));
   return words.join(' ');
 }
 
-function belowMinute(nanoseconds: bigint): string {
-  for (const [unit, length] of small) if (nanoseconds >= length) return decimal(nanoseconds, length, unit);
+function formatBelowMinute(nanoseconds: bigint): string {
+  for (const [unit, length] of smallUnits) if (nanoseconds >= length) return formatDecimal(nanoseconds, length, unit);
   return '0 s';
 }
 
-function decimal(nanoseconds: bigint, length: bigint, unit: string): string {
+function formatDecimal(nanoseconds: bigint, length: bigint, unit: string): string {
   const digits = length.toString().length - 1;
   const fraction = (nanoseconds % length).toString().padStart(digits, '0').replace(/0+$/, '');
   return `${nanoseconds / length}${fraction === '' || digits === 0 ? '' : `.${fraction}`} ${unit}`;

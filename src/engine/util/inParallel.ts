@@ -12,19 +12,19 @@ export async function inParallel<T, R>(
 ): Promise<R[]> {
   const results = new Array<R>(items.length);
   const yielder = new EventLoopYielder();
-  let next = 0;
-  const work = async () => {
+  let nextIndex = 0;
+  const processItems = async () => {
     try {
-      for (let index = next++; index < items.length; index = next++) {
+      for (let index = nextIndex++; index < items.length; index = nextIndex++) {
         results[index] = await body(items[index] as T, index);
-        if (next < items.length) await yielder.yieldIfDue();
+        if (nextIndex < items.length) await yielder.yieldIfDue();
       }
     } catch (error) {
-      next = items.length;
+      nextIndex = items.length;
       throw error;
     }
   };
-  const outcomes = await Promise.allSettled(Array.from({ length: Math.min(limit, items.length) }, work));
+  const outcomes = await Promise.allSettled(Array.from({ length: Math.min(limit, items.length) }, processItems));
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   return results;
 }

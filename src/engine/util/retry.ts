@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { untilAborted } from './abort';
+import { raceWithAbort } from './abort';
 
-interface Pacing {
+interface DelayOptions {
   /** Pause before the next attempt, in milliseconds, or a function of the number of attempts so far. */
   delayMs: number | ((attempts: number) => number);
   /** Ends a pause with the error `cancelled`. `what` names the operation in its message. */
@@ -10,12 +10,12 @@ interface Pacing {
   wake?: AbortSignal;
 }
 
-export interface PollOptions<T> extends Pacing {
+export interface PollOptions<T> extends DelayOptions {
   /** Returns whether to stop with this result, because it is the awaited one or the time is up. */
   isDone: (result: T) => boolean;
 }
 
-export interface RetryOptions extends Pacing {
+export interface RetryOptions extends DelayOptions {
   /** Returns whether to try again after this error. It must limit the time or the number of attempts. */
   shouldRetry: (error: unknown, attempts: number) => boolean | Promise<boolean>;
 }
@@ -45,8 +45,8 @@ export async function retry<T>(work: () => Promise<T>, options: RetryOptions): P
   }
 }
 
-async function pause({ delayMs, abort, wake }: Pacing, attempts: number): Promise<void> {
+async function pause({ delayMs, abort, wake }: DelayOptions, attempts: number): Promise<void> {
   const ms = typeof delayMs === 'number' ? delayMs : delayMs(attempts);
-  const waited = delay(ms, undefined, { signal: wake }).catch(() => undefined);
-  await untilAborted(waited, abort?.signal, abort?.what ?? '');
+  const delayElapsed = delay(ms, undefined, { signal: wake }).catch(() => undefined);
+  await raceWithAbort(delayElapsed, abort?.signal, abort?.what ?? '');
 }

@@ -1,14 +1,14 @@
 /** A weighted semaphore that limits concurrent work. Waiters are served in FIFO order. */
 export class Semaphore {
   private readonly waiting: { share: number; begin: () => void }[] = [];
-  private free: number;
+  private freeCapacity: number;
 
   constructor(private capacity: number) {
-    this.free = capacity;
+    this.freeCapacity = capacity;
   }
 
   /** Whether any caller is waiting. */
-  get hasWaiting(): boolean {
+  get hasWaiters(): boolean {
     return this.waiting.length > 0;
   }
 
@@ -31,15 +31,15 @@ export class Semaphore {
    * more than once.
    */
   async acquire(share = 1): Promise<() => void> {
-    const taken = Math.min(share, this.capacity);
-    if (this.waiting.length === 0 && this.free >= taken) this.free -= taken;
-    else await new Promise<void>((begin) => this.waiting.push({ share: taken, begin }));
+    const acquiredShare = Math.min(share, this.capacity);
+    if (this.waiting.length === 0 && this.freeCapacity >= acquiredShare) this.freeCapacity -= acquiredShare;
+    else await new Promise<void>((begin) => this.waiting.push({ share: acquiredShare, begin }));
     let isReleased = false;
     return () => {
       if (isReleased) return;
       isReleased = true;
-      this.free += taken;
-      this.beginNext();
+      this.freeCapacity += acquiredShare;
+      this.admitWaiters();
     };
   }
 
@@ -49,15 +49,15 @@ export class Semaphore {
    * @param capacity New capacity. Must be at least as large as every share.
    */
   resize(capacity: number): void {
-    this.free += capacity - this.capacity;
+    this.freeCapacity += capacity - this.capacity;
     this.capacity = capacity;
-    this.beginNext();
+    this.admitWaiters();
   }
 
-  private beginNext(): void {
-    for (let next = this.waiting[0]; next !== undefined && this.free >= next.share; next = this.waiting[0]) {
+  private admitWaiters(): void {
+    for (let next = this.waiting[0]; next !== undefined && this.freeCapacity >= next.share; next = this.waiting[0]) {
       this.waiting.shift();
-      this.free -= next.share;
+      this.freeCapacity -= next.share;
       next.begin();
     }
   }

@@ -1,5 +1,5 @@
 /** Checks whether a server version is 2.`minor`.`patch` or later. An unparsable version counts as the oldest. */
-export function isAtLeast(version: string, minor: number, patch = 0): boolean {
+export function isServerVersionAtLeast(version: string, minor: number, patch = 0): boolean {
   const match = /^v?(\d+)\.(\d+)\.(\d+)/.exec(version);
   if (match === null) return false;
   const [actualMajor, actualMinor, actualPatch] = [Number(match[1]), Number(match[2]), Number(match[3])];
@@ -8,12 +8,12 @@ export function isAtLeast(version: string, minor: number, patch = 0): boolean {
 }
 
 /** Returns the minor number of a 2.x server version, or 0 if the version cannot be parsed. */
-export function minorOf(version: string): number {
+export function minorVersionOf(version: string): number {
   return Number(/^v?2\.(\d+)\./.exec(version)?.[1] ?? 0);
 }
 
 /** Returns the older of two versions. An unparsable version counts as the oldest. */
-export function olderOf(a: string, b: string): string {
+export function olderVersionOf(a: string, b: string): string {
   const [, minor, patch] = /^v?2\.(\d+)\.(\d+)/.exec(b) ?? [];
-  return isAtLeast(a, Number(minor ?? 0), Number(patch ?? 0)) ? b : a;
+  return isServerVersionAtLeast(a, Number(minor ?? 0), Number(patch ?? 0)) ? b : a;
 }

@@ -11,7 +11,7 @@ export function isSubjectFilter(text: string): boolean {
  * Returns a function that tests a message subject against `filter`. In the message subject, `*` and `>` are literal
  * tokens.
  */
-export function subjectMatcher(filter: string): (subject: string) => boolean {
+export function createSubjectMatcher(filter: string): (subject: string) => boolean {
   const filterTokens = filter.split('.');
   const hasFullWildcard = filterTokens.at(-1) === '>';
   return (subject) => {

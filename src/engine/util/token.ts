@@ -11,7 +11,7 @@ const forbiddenCharacters: readonly [RegExp, string][] = [
  * Returns the reason why the text is not a single subject token, as a phrase that completes "because it …". Returns
  * undefined for a valid token.
  */
-export function tokenProblem(token: string): string | undefined {
+export function findTokenProblem(token: string): string | undefined {
   if (token === '') return 'is empty';
   const found = forbiddenCharacters.find(([pattern]) => pattern.test(token));
   return found === undefined ? undefined : `contains ${found[1]}`;

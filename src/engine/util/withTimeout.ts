@@ -3,11 +3,11 @@
  */
 export async function withTimeout<T>(work: Promise<T>, milliseconds: number, timeout: () => Error): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
-  const tooLate = new Promise<never>((_, reject) => {
+  const timedOut = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(timeout()), milliseconds);
   });
   try {
-    return await Promise.race([work, tooLate]);
+    return await Promise.race([work, timedOut]);
   } finally {
     clearTimeout(timer);
   }

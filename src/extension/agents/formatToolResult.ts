@@ -1,4 +1,4 @@
-import { redactedJson } from '../../engine/helpers';
+import { stringifyRedacted } from '../../engine/helpers';
 
 /** Maximum number of items returned per list. An agent can request the others by name. */
 const maxItems = 50;
@@ -6,8 +6,8 @@ const maxItems = 50;
 /**
  * Formats a result for an agent as JSON. Redacts secrets, and truncates long lists with a count of the omitted items.
  */
-export function formatToolResult(answer: unknown): string {
-  return redactedJson(answer, truncateList);
+export function formatToolResult(result: unknown): string {
+  return stringifyRedacted(result, truncateList);
 }
 
 /** Moves the items that have problems to the front of a list, so that truncation drops the other items first. */

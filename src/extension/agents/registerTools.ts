@@ -9,10 +9,10 @@ import { formatToolResult } from './formatToolResult';
 import { createTools, type ToolServices } from './tools';
 
 /** Registers the read-only language model tools. They work only in a trusted workspace. */
-export function registerTools(verbs: JetStreamVerbs, services: ToolServices): Disposable {
-  const registered = new Disposables();
-  for (const [name, tool] of Object.entries(createTools(verbs, services))) {
-    registered.add(
+export function registerTools(api: JetStreamVerbs, services: ToolServices): Disposable {
+  const registrations = new Disposables();
+  for (const [name, tool] of Object.entries(createTools(api, services))) {
+    registrations.add(
       lm.registerTool<RawOptions>(name, {
         prepareInvocation: ({ input }) => ({ invocationMessage: sanitizeLine(tool.title(input)) }),
         invoke: async ({ input }, token) => {
@@ -26,5 +26,5 @@ export function registerTools(verbs: JetStreamVerbs, services: ToolServices): Di
       }),
     );
   }
-  return registered;
+  return registrations;
 }

@@ -1,12 +1,12 @@
 import type { CancellationToken } from 'vscode';
-import { latestOf, type VerifiedBackup } from '../../engine';
+import { latestBackupOf, type VerifiedBackup } from '../../engine';
 import { groupBy } from '../../engine/helpers';
 import type { ComparedConfiguration, JetStreamVerbs } from '../api';
 import { readStreamsOption } from '../commands/options/backupOptions';
 import {
-  flag,
-  optionalText,
-  optionalTexts,
+  readBooleanOption,
+  readOptionalString,
+  readOptionalStrings,
   rejectUnknownOptions,
   type RawOptions,
 } from '../commands/options/readOptions';
@@ -16,7 +16,7 @@ import type { Contexts } from '../services/contexts/contexts';
 import type { ContextAccess } from '../services/runs/contextAccess';
 import type { Settings } from '../services/settings';
 import { t } from '../ui/l10n';
-import { AgentLimits } from './agentLimits';
+import { AgentAccessGuard } from './agentAccessGuard';
 import { sortProblemsFirst } from './formatToolResult';
 
 /** A tool that an agent can call. No tool changes a server or a backup, or opens an editor. */
@@ -42,30 +42,33 @@ export interface ToolServices {
 }
 
 /** Creates all tools, keyed by their names in `package.json`. */
-export function createTools(verbs: JetStreamVerbs, services: ToolServices): Readonly<Record<string, Tool>> {
-  const limits = new AgentLimits(services.contexts, services.connections, services.backupSets);
+export function createTools(api: JetStreamVerbs, services: ToolServices): Readonly<Record<string, Tool>> {
+  const accessGuard = new AgentAccessGuard(services.contexts, services.connections, services.backupSets);
   return {
-    jetstream_contexts: { title: () => t('Listing JetStream contexts'), answer: () => services.access.known() },
-    jetstream_backups: backupsTool(services.backupSets),
-    jetstream_verify: verifyTool(verbs, limits),
-    jetstream_compare: compareTool(verbs, limits),
-    jetstream_plan: planTool(verbs, limits),
-    jetstream_recovery: recoveryTool(verbs, limits, services.settings),
+    jetstream_contexts: {
+      title: () => t('Listing JetStream contexts'),
+      answer: () => services.access.listKnownContexts(),
+    },
+    jetstream_backups: createBackupsTool(services.backupSets),
+    jetstream_verify: createVerifyTool(api, accessGuard),
+    jetstream_compare: createCompareTool(api, accessGuard),
+    jetstream_plan: createPlanTool(api, accessGuard),
+    jetstream_recovery: createRecoveryTool(api, accessGuard, services.settings),
   };
 }
 
-function backupsTool(sets: BackupSets): Tool {
+function createBackupsTool(sets: BackupSets): Tool {
   return {
     title: () => t('Listing JetStream backups'),
     answer: async (input) => {
-      const context = optionalText(input, 'context');
-      const all = (await sets.listAll()).sort((a, b) => b.time - a.time).map(describeBackup);
-      const backups = context === undefined ? all : all.filter((backup) => backup.context === context);
+      const context = readOptionalString(input, 'context');
+      const allBackups = (await sets.listAll()).sort((a, b) => b.time - a.time).map(describeBackup);
+      const backups = context === undefined ? allBackups : allBackups.filter((backup) => backup.context === context);
       const entries: [string, VerifiedBackup][] = [];
       for (const each of new Set(backups.flatMap((backup) => backup.context ?? []))) {
-        for (const entry of await (await sets.readCatalog(each)).backups()) entries.push(entry);
+        for (const entry of await (await sets.readCatalog(each)).selectRecoveryBackups()) entries.push(entry);
       }
-      const latest = groupBy(entries, ([, backup]) => latestOf(backup)?.directory);
+      const latest = groupBy(entries, ([, backup]) => latestBackupOf(backup)?.directory);
       const beforeReset = groupBy(entries, ([, { reset, directory }]) => reset && directory);
       return backups.map((backup) => ({
         ...backup,
@@ -80,15 +83,15 @@ function describeBackup(backup: ListedBackup) {
   const { kind, path, time, condition } = backup;
   // Include the age, because a model does not know the current time.
   const ageHours = Math.round((Date.now() - time) / 360_000) / 10;
-  const common = { path, kind, time: new Date(time), ageHours, state: condition.state, reason: condition.reason };
-  return backup.kind === 'set' ? { ...common, ...backup.summary } : { ...common, context: undefined };
+  const commonFields = { path, kind, time: new Date(time), ageHours, state: condition.state, reason: condition.reason };
+  return backup.kind === 'set' ? { ...commonFields, ...backup.summary } : { ...commonFields, context: undefined };
 }
 
-function verifyTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
+function createVerifyTool(api: JetStreamVerbs, accessGuard: AgentAccessGuard): Tool {
   return {
     title: ({ source }) => t('Verifying {0}', String(source)),
     answer: async (input, token) => {
-      const result = await verbs.verifyBackup({ source: await limits.path(input, 'source'), token });
+      const result = await api.verifyBackup({ source: await accessGuard.readAllowedPath(input, 'source'), token });
       const archives = sortProblemsFirst(
         result.archives,
         (each) => each.problems.length > 0 || 'notRestorable' in each,
@@ -98,18 +101,22 @@ function verifyTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
   };
 }
 
-function compareTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
+function createCompareTool(api: JetStreamVerbs, accessGuard: AgentAccessGuard): Tool {
   const compare = async (input: RawOptions, token: CancellationToken) => {
-    const source = await limits.path(input, 'source');
+    const source = await accessGuard.readAllowedPath(input, 'source');
     const sharedOptions = { openDiffs: false, token };
     if (input['other'] !== undefined) {
       rejectUnknownOptions(input, ['source', 'other']);
-      return await verbs.compareBackups({ left: source, right: await limits.path(input, 'other'), ...sharedOptions });
+      return await api.compareBackups({
+        left: source,
+        right: await accessGuard.readAllowedPath(input, 'other'),
+        ...sharedOptions,
+      });
     }
-    return await verbs.compareWithLive({
-      context: await limits.context(input),
+    return await api.compareWithLive({
+      context: await accessGuard.context(input),
       source,
-      ...streamsOf(input),
+      ...readStreamFilter(input),
       ...sharedOptions,
     });
   };
@@ -123,16 +130,16 @@ function compareTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
   };
 }
 
-function planTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
+function createPlanTool(api: JetStreamVerbs, accessGuard: AgentAccessGuard): Tool {
   return {
     title: ({ source, context }) =>
       t('Planning configuration changes from {0} for {1}', String(source), String(context)),
     answer: async (input, token) => {
-      const { plan, problems } = await verbs.restoreConfiguration({
-        context: await limits.context(input),
-        source: await limits.path(input, 'source'),
-        ...streamsOf(input),
-        updateStreams: flag(input, 'updateStreams', true),
+      const { plan, problems } = await api.restoreConfiguration({
+        context: await accessGuard.context(input),
+        source: await accessGuard.readAllowedPath(input, 'source'),
+        ...readStreamFilter(input),
+        updateStreams: readBooleanOption(input, 'updateStreams', true),
         dryRun: true,
         token,
       });
@@ -143,23 +150,23 @@ function planTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
   };
 }
 
-function recoveryTool(verbs: JetStreamVerbs, limits: AgentLimits, settings: Settings): Tool {
+function createRecoveryTool(api: JetStreamVerbs, accessGuard: AgentAccessGuard, settings: Settings): Tool {
   return {
     title: ({ context }) => t('Assessing recovery for {0}', String(context)),
     answer: async (input, token) => {
-      const context = await limits.context(input);
+      const context = await accessGuard.context(input);
       // An assessment also connects to the system context.
       const systemContext = settings.systemContextOf(context);
-      if (systemContext !== undefined) await limits.assertOpen(systemContext);
-      const without = optionalTexts(input, 'without');
-      const { streams, ...report } = await verbs.assessRecovery({ context, ...(without && { without }), token });
+      if (systemContext !== undefined) await accessGuard.assertContextAllowed(systemContext);
+      const without = readOptionalStrings(input, 'without');
+      const { streams, ...report } = await api.assessRecovery({ context, ...(without && { without }), token });
       const notHealthy = streams.filter(({ verdict }) => verdict !== 'healthy');
       return { ...report, healthy: streams.length - notHealthy.length, notHealthy };
     },
   };
 }
 
-function streamsOf(input: RawOptions): { streams?: string[] } {
+function readStreamFilter(input: RawOptions): { streams?: string[] } {
   const streams = readStreamsOption(input);
   return streams === undefined ? {} : { streams };
 }

@@ -8,14 +8,14 @@ import type { Command } from './options/command';
  * notification.
  */
 export function cancel(runner: Runner): Command<'cancel'> {
-  const all = () => runner.cancelAll();
+  const cancelAll = () => runner.cancelAll();
   return {
-    run: () => Promise.resolve(all()),
-    prompt: async ({ cancel: own }) => {
+    run: () => Promise.resolve(cancelAll()),
+    prompt: async ({ cancel: cancelSelected }) => {
       const { runs } = runner;
-      if (own !== undefined || runs.length <= 1) return (own ?? all)();
-      const each = runs.map((run) => ({ label: run.title, value: run.cancel }));
-      const choices = [{ label: t('All {0} operations', runs.length), value: all }, ...each];
+      if (cancelSelected !== undefined || runs.length <= 1) return (cancelSelected ?? cancelAll)();
+      const operationChoices = runs.map((run) => ({ label: run.title, value: run.cancel }));
+      const choices = [{ label: t('All {0} operations', runs.length), value: cancelAll }, ...operationChoices];
       (await pickOne(t('Cancel Operations'), t('Select the operation to cancel'), choices))?.();
     },
   };

@@ -33,7 +33,7 @@ import { allowProgram } from './contexts/allowProgram';
 import { backupAccount } from './backup/backupAccount';
 import { BackupPrompts } from './backup/backupPrompts';
 import { backupConfiguration } from './backup/backupConfiguration';
-import { backupRowCommands } from './backup/rowCommands';
+import { createBackupRowCommands } from './backup/rowCommands';
 import { backupStream } from './backup/backupStream';
 import { copyBackup } from './sets/copyBackup';
 import { deleteBackup } from './sets/deleteBackup';
@@ -55,21 +55,21 @@ import { promoteMirror } from './copy/promoteMirror';
 import { PromotionPrompts } from './copy/promotionPrompts';
 import { ContextConnection } from './contexts/contextConnection';
 import { ContextPrompts } from './contexts/contextPrompts';
-import { deleteCommands } from './delete/deleteCommands';
+import { createDeleteCommands } from './delete/deleteCommands';
 import { DeletePrompts } from './delete/deletePrompts';
 import { DeletionPrompts } from './plan/deletionPrompts';
 import { exportTgz } from './restore/exportTgz';
 import { extractToStore } from './restore/extractToStore';
-import { ExistingStreams } from './restore/existingStreams';
+import { ExistingStreamPrompts } from './restore/existingStreamPrompts';
 import { openBackupFolder } from './backup/openBackupFolder';
-import { messagesCommands } from './messages/messagesCommands';
+import { createMessagesCommands } from './messages/messagesCommands';
 import { showMessages } from './messages/showMessages';
-import { planCommands } from './plan/planCommands';
+import { createPlanCommands } from './plan/planCommands';
 import { cleanUpRestore } from './recovery/cleanUpRestore';
 import { acceptReset } from './recovery/acceptReset';
 import { assessRecovery } from './recovery/assessRecovery';
 import { openRunbook } from './recovery/openRunbook';
-import { recoveryRowCommands } from './recovery/recoveryRowCommands';
+import { createRecoveryRowCommands } from './recovery/recoveryRowCommands';
 import { removePeer } from './recovery/removePeer';
 import { RemovalPrompts } from './recovery/removalPrompts';
 import { scaleReplicas } from './recovery/scaleReplicas';
@@ -78,7 +78,7 @@ import { SystemContexts } from './recovery/systemContexts';
 import { refresh } from './refresh';
 import { removeContext } from './contexts/removeContext';
 import { restoreConfiguration } from './plan/restoreConfiguration';
-import { planEditedRestore, RestoreChanges } from './restore/restoreChanges';
+import { createEditedRestorePlanner, RestoreChangePrompts } from './restore/restoreChangePrompts';
 import { RestorePrompts } from './restore/restorePrompts';
 import { restoreStream } from './restore/restoreStream';
 import { addContext, editContext } from './contexts/saveContext';
@@ -132,47 +132,55 @@ export function createCommands(services: CommandServices): {
   rows: Readonly<Record<RowCommandName, RowCommand>>;
 } {
   const { log, notifier, requests, runner, transfers, pages, configurations, plans, drafts, guard } = services;
-  const connection = contextConnection(services);
-  const writes = new WritePrompts(guard);
+  const connection = createContextConnection(services);
+  const writePrompts = new WritePrompts(guard);
   const contextPrompts = new ContextPrompts(services.access, connection);
   const editor = new ContextEditor(services.contexts);
   const contextTools = { contexts: services.contexts, editor, prompts: contextPrompts, connection, notifier };
   const backupPrompts = new BackupPrompts(transfers, contextPrompts, notifier, services.backupSets);
-  const deletions = new DeletionPrompts(backupPrompts);
+  const deletionPrompts = new DeletionPrompts(backupPrompts);
   const sources = new ConfigurationSources(configurations, services.backupSets);
   const configurationPrompts = new ConfigurationPrompts(
     configurations,
     contextPrompts,
     sources,
     plans,
-    deletions,
-    writes,
+    deletionPrompts,
+    writePrompts,
     notifier,
   );
   const configurationBackups = new ConfigurationBackupPrompts(configurations, backupPrompts, notifier);
   const { backupSets, comparisons, fileContexts } = services;
-  const comparing = new ComparisonPrompts(comparisons, backupSets, contextPrompts, fileContexts, notifier);
+  const comparisonPrompts = new ComparisonPrompts(comparisons, backupSets, contextPrompts, fileContexts, notifier);
   const restorePrompts = new RestorePrompts(
     transfers,
     backupSets,
     contextPrompts,
-    new ExistingStreams(contextPrompts, configurationPrompts),
-    new RestoreChanges(contextPrompts, drafts, notifier),
-    writes,
+    new ExistingStreamPrompts(contextPrompts, configurationPrompts),
+    new RestoreChangePrompts(contextPrompts, drafts, notifier),
+    writePrompts,
     pages,
     notifier,
   );
-  const copyPrompts = new CopyPrompts(services.copies, contextPrompts, writes, restorePrompts);
+  const copyPrompts = new CopyPrompts(services.copies, contextPrompts, writePrompts, restorePrompts);
   const promotionPrompts = new PromotionPrompts(
     services.promotions,
     contextPrompts,
-    writes,
+    writePrompts,
     { backups: backupPrompts, copies: copyPrompts, configurations: configurationPrompts },
     notifier,
   );
   const { recoveries, peers } = services;
-  const systems = new SystemContexts(services.settings, services.access, contextPrompts, peers);
-  const removals = new RemovalPrompts(peers, recoveries, contextPrompts, systems, writes, restorePrompts, notifier);
+  const systemContexts = new SystemContexts(services.settings, services.access, contextPrompts, peers);
+  const removalPrompts = new RemovalPrompts(
+    peers,
+    recoveries,
+    contextPrompts,
+    systemContexts,
+    writePrompts,
+    restorePrompts,
+    notifier,
+  );
   const table: CommandTable = {
     addContext: addContext(contextTools),
     editContext: editContext(contextTools),
@@ -184,22 +192,27 @@ export function createCommands(services: CommandServices): {
     scheduleBackups: scheduleBackups(services, contextPrompts, backupPrompts),
     backupConfiguration: backupConfiguration(configurations, configurationBackups),
     restoreConfiguration: restoreConfiguration(configurations, guard, configurationPrompts),
-    compareWithLive: compareWithLive(comparisons, comparing),
-    compareBackups: compareBackups(comparisons, comparing),
+    compareWithLive: compareWithLive(comparisons, comparisonPrompts),
+    compareBackups: compareBackups(comparisons, comparisonPrompts),
     changeStreams: changeStreams(configurations, guard, drafts, contextPrompts),
     restoreStream: restoreStream(transfers, guard, restorePrompts),
     copyStream: copyStream(services.copies, guard, copyPrompts),
     openRunbook: openRunbook(services.runbooks, contextPrompts),
     cleanUpRestore: cleanUpRestore(services.restoreCleanUps, services.recoveries, guard, {
       contexts: contextPrompts,
-      writes,
+      writes: writePrompts,
       notifier,
     }),
     promoteMirror: promoteMirror(services.promotions, guard, promotionPrompts),
     acceptReset: acceptReset(services.resets, contextPrompts, notifier),
     assessRecovery: assessRecovery(recoveries, contextPrompts),
-    removePeer: removePeer(peers, guard, removals),
-    stepDown: stepDown(peers, guard, { contexts: contextPrompts, systems, writes, notifier }),
+    removePeer: removePeer(peers, guard, removalPrompts),
+    stepDown: stepDown(peers, guard, {
+      contexts: contextPrompts,
+      systems: systemContexts,
+      writes: writePrompts,
+      notifier,
+    }),
     scaleReplicas: scaleReplicas(configurations, peers, guard, {
       ...{ contexts: contextPrompts, plans: configurationPrompts, notifier },
     }),
@@ -215,22 +228,22 @@ export function createCommands(services: CommandServices): {
     refresh: refresh(requests),
     showConfiguration: showConfiguration(services.access, contextPrompts),
     showInformation: showInformation(services.access, contextPrompts),
-    ...deleteCommands(services.removals, guard, services.messages, {
+    ...createDeleteCommands(services.removals, guard, services.messages, {
       contexts: contextPrompts,
-      deletes: new DeletePrompts(services.removals, writes, notifier),
+      deletes: new DeletePrompts(services.removals, writePrompts, notifier),
     }),
     showLog: showLog(log),
     showMessages: showMessages(services.messages, contextPrompts, services.backupSets),
   };
   const retry: RowCommand = async (selection) => void (await table.refresh.prompt(selection));
   const rows = {
-    ...backupRowCommands(services.backupSets),
-    ...planCommands(plans, configurationPrompts),
-    ...messagesCommands(services.messages),
-    ...recoveryRowCommands(recoveries, systems),
+    ...createBackupRowCommands(services.backupSets),
+    ...createPlanCommands(plans, configurationPrompts),
+    ...createMessagesCommands(services.messages),
+    ...createRecoveryRowCommands(recoveries, systemContexts),
     planChange: planChange(drafts, {
       change: createStreamChangePlanner(configurationPrompts),
-      restore: planEditedRestore((...restore) => restorePrompts.restoreFrom(...restore)),
+      restore: createEditedRestorePlanner((...restore) => restorePrompts.restoreFrom(...restore)),
     }),
     allowProgram: allowProgram(connection, retry),
     connectContext: connectContext(connection, retry),
@@ -239,6 +252,6 @@ export function createCommands(services: CommandServices): {
   return { table, rows };
 }
 
-function contextConnection({ contexts, connections, notifier }: CommandServices): ContextConnection {
+function createContextConnection({ contexts, connections, notifier }: CommandServices): ContextConnection {
   return new ContextConnection(contexts, connections, notifier);
 }

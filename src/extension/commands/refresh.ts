@@ -2,29 +2,29 @@ import { checkStreamNames } from '../../engine/helpers';
 import type { RefreshRequests } from '../services/refreshRequests';
 import { t } from '../ui/l10n';
 import type { Command } from './options/command';
-import { invalidOption, optionalText, rawOptions, rejectUnknownOptions } from './options/readOptions';
+import { invalidOptionError, readOptionalString, asRawOptions, rejectUnknownOptions } from './options/readOptions';
 
 /** Creates the command that reloads one stream, one context, or everything from the servers and from disk. */
 export function refresh(requests: RefreshRequests): Command<'refresh'> {
-  const request = (context: string | undefined, stream: string | undefined) => {
+  const requestRefresh = (context: string | undefined, stream: string | undefined) => {
     requests.request({ ...(context === undefined ? {} : { context }), ...(stream === undefined ? {} : { stream }) });
     return Promise.resolve();
   };
   return {
     run: (options) => {
       rejectUnknownOptions(options, ['context', 'stream']);
-      const raw = rawOptions(options);
-      const context = optionalText(raw, 'context');
-      const stream = optionalText(raw, 'stream');
+      const raw = asRawOptions(options);
+      const context = readOptionalString(raw, 'context');
+      const stream = readOptionalString(raw, 'stream');
       if (stream !== undefined) checkStreamNames([stream], 'stream');
       if (stream !== undefined && context === undefined)
-        throw invalidOption('context', t('is required when "stream" is set'));
-      return request(context, stream);
+        throw invalidOptionError('context', t('is required when "stream" is set'));
+      return requestRefresh(context, stream);
     },
     prompt: async ({ contexts }) => {
-      if (contexts.length === 0) await request(undefined, undefined);
+      if (contexts.length === 0) await requestRefresh(undefined, undefined);
       for (const { context, streams = [undefined] } of contexts) {
-        for (const stream of streams) await request(context, stream);
+        for (const stream of streams) await requestRefresh(context, stream);
       }
     },
   };

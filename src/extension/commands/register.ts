@@ -17,7 +17,7 @@ import type { Log } from '../ui/log';
 import type { Notifier } from '../ui/notify';
 import { withBackNavigation } from '../ui/questions/backNavigation';
 import type { CommandTable, RowCommand } from './options/command';
-import { nothingSelected, selectionOf, type Selection } from './options/selection';
+import { emptySelection, parseSelection, type Selection } from './options/selection';
 
 /** A command with its types erased. The command table has already checked them. */
 interface AnyCommand {
@@ -35,18 +35,18 @@ export function registerCommands(
   rows: Readonly<Record<RowCommandName | OperationCommandName, RowCommand>>,
   ui: { log: Log; notifier: Notifier },
 ): Disposable {
-  const registered = new Disposables();
+  const registrations = new Disposables();
   for (const [commandName, command] of Object.entries(table) as [ApiCommandName, AnyCommand][]) {
     const handler = (...args: unknown[]) => {
       const [first] = args;
-      if (isOptions(first)) return withOptions(commandName, command, first, ui.log);
-      return runInteractively(commandName, ui.notifier, () => command.prompt(selectionOf(args)));
+      if (isOptionsObject(first)) return runWithOptions(commandName, command, first, ui.log);
+      return runInteractively(commandName, ui.notifier, () => command.prompt(parseSelection(args)));
     };
-    registered.add(commands.registerCommand(commandId(commandName), handler));
+    registrations.add(commands.registerCommand(commandId(commandName), handler));
   }
   for (const commandName of titleCommandNames) {
-    const handler = () => runInteractively(commandName, ui.notifier, () => table[commandName].prompt(nothingSelected));
-    registered.add(commands.registerCommand(titleCommandId(commandName), handler));
+    const handler = () => runInteractively(commandName, ui.notifier, () => table[commandName].prompt(emptySelection));
+    registrations.add(commands.registerCommand(titleCommandId(commandName), handler));
   }
   const commandsWithoutRow: readonly (RowCommandName | OperationCommandName)[] = [
     ...recoveryRowCommandNames,
@@ -56,24 +56,24 @@ export function registerCommands(
   for (const [commandName, run] of Object.entries(rows) as [RowCommandName, RowCommand][]) {
     const handler = (...args: unknown[]) =>
       runInteractively(commandName, ui.notifier, async () => {
-        const selection = selectionOf(args);
-        if (selection !== nothingSelected || commandsWithoutRow.includes(commandName)) await run(selection);
+        const selection = parseSelection(args);
+        if (selection !== emptySelection || commandsWithoutRow.includes(commandName)) await run(selection);
       });
-    registered.add(commands.registerCommand(commandId(commandName), handler));
+    registrations.add(commands.registerCommand(commandId(commandName), handler));
   }
-  return registered;
+  return registrations;
 }
 
 /** Exposes the commands as functions for the extension's API. */
 export function createApi(table: CommandTable, log: Log): JetStreamVerbs {
   const apiEntries = (Object.entries(table) as [ApiCommandName, AnyCommand][]).map(
     ([commandName, command]) =>
-      [commandName, (options: object = {}) => withOptions(commandName, command, options, log)] as const,
+      [commandName, (options: object = {}) => runWithOptions(commandName, command, options, log)] as const,
   );
   return Object.fromEntries(apiEntries) as unknown as JetStreamVerbs;
 }
 
-async function withOptions(
+async function runWithOptions(
   commandName: ApiCommandName,
   command: AnyCommand,
   options: object,
@@ -105,7 +105,7 @@ async function runInteractively(
  * Returns whether a value is an options object. Options are plain objects, while the rows and files that VS Code passes
  * are class instances.
  */
-function isOptions(value: unknown): value is object {
+function isOptionsObject(value: unknown): value is object {
   if (typeof value !== 'object' || value === null) return false;
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === Object.prototype || prototype === null;

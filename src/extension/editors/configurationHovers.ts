@@ -1,7 +1,7 @@
 import { Hover, languages, Range, type Disposable, type DocumentFilter } from 'vscode';
-import { quantityAt } from '../../engine';
+import { findQuantityAt } from '../../engine';
 import { uriSchemes } from '../ids';
-import { CleanMarkdown } from '../ui/markdown';
+import { SanitizedMarkdownString } from '../ui/markdown';
 
 /**
  * Selector for configuration documents. Files on disk and in Git match by name, and the extension's own documents match
@@ -23,10 +23,10 @@ const configurationSelector: DocumentFilter[] = [
 export function registerConfigurationHovers(): Disposable {
   return languages.registerHoverProvider(configurationSelector, {
     provideHover: (document, position) => {
-      const found = quantityAt(document.getText(), document.offsetAt(position));
+      const found = findQuantityAt(document.getText(), document.offsetAt(position));
       if (found === undefined) return undefined;
       const { meaning, offset, length } = found;
-      const text = new CleanMarkdown().appendMarkdown('**').appendText(meaning).appendMarkdown('**');
+      const text = new SanitizedMarkdownString().appendMarkdown('**').appendText(meaning).appendMarkdown('**');
       const range = new Range(document.positionAt(offset), document.positionAt(offset + length));
       return new Hover(text, range);
     },

@@ -1,5 +1,5 @@
 import { CodeLens, EventEmitter, languages, Range, workspace, type Disposable, type TextDocument } from 'vscode';
-import { kindOfText } from '../../engine';
+import { detectConfigurationKind } from '../../engine';
 import { commandId, type CommandTarget } from '../ids';
 import { setTimeOf } from '../services/configuration/comparisons';
 import type { FileContexts, ContextOfFile } from '../services/configuration/fileContexts';
@@ -31,13 +31,14 @@ export function registerConfigurationLenses(contexts: FileContexts): Disposable 
   owned.add(
     languages.registerCodeLensProvider(files, {
       onDidChangeCodeLenses: changes.event,
-      provideCodeLenses: async (document) => (kindOfText(document.getText()) ? await lensesOf(document, contexts) : []),
+      provideCodeLenses: async (document) =>
+        detectConfigurationKind(document.getText()) ? await buildLenses(document, contexts) : [],
     }),
   );
   return owned;
 }
 
-async function lensesOf(document: TextDocument, contexts: FileContexts): Promise<CodeLens[]> {
+async function buildLenses(document: TextDocument, contexts: FileContexts): Promise<CodeLens[]> {
   // The commands read the saved file, not the editor's contents.
   if (document.isDirty) {
     const title = t('Save to Compare or Apply');
@@ -48,20 +49,24 @@ async function lensesOf(document: TextDocument, contexts: FileContexts): Promise
   // A file in a backup can be compared and restored, but must not be presented as a working file to edit and apply.
   const isBackup = found.isBackup ?? setTimeOf(document.fileName) !== undefined;
   return [
-    new CodeLens(firstLine, { title: compareTitle(found), command: commandId('compareWithLive'), arguments: target }),
     new CodeLens(firstLine, {
-      title: isBackup ? t('Restore Configuration…') : escapeIcons(sanitizeLine(applyTitle(found))),
+      title: formatCompareTitle(found),
+      command: commandId('compareWithLive'),
+      arguments: target,
+    }),
+    new CodeLens(firstLine, {
+      title: isBackup ? t('Restore Configuration…') : escapeIcons(sanitizeLine(formatApplyTitle(found))),
       command: commandId('restoreConfiguration'),
       arguments: target,
     }),
   ];
 }
 
-function compareTitle({ context }: ContextOfFile): string {
+function formatCompareTitle({ context }: ContextOfFile): string {
   return context === undefined ? t('Compare with Server…') : t('Compare with Server');
 }
 
-function applyTitle({ context, missing }: ContextOfFile): string {
+function formatApplyTitle({ context, missing }: ContextOfFile): string {
   if (context !== undefined) return t('Apply to {0}', context);
   return missing === undefined ? t('Apply to…') : t('Apply to… (context {0} does not exist)', missing);
 }

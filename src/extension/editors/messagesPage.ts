@@ -2,7 +2,7 @@ import { CodeLens, EventEmitter, languages, Range, type Disposable } from 'vscod
 import { commandId, uriSchemes, type CommandTarget, type MessagesCommandName } from '../ids';
 import { Disposables } from '../services/disposables';
 import type { MessagePages, ShownMessages } from '../services/documents/messagePages';
-import { provideDocuments } from '../ui/documents';
+import { registerDocumentProvider } from '../ui/documents';
 import { t } from '../ui/l10n';
 import { sanitizeLine, escapeIcons } from '../ui/sanitize';
 import { messagesText } from './messagesText';
@@ -21,7 +21,7 @@ export function registerMessagePages(pages: MessagePages): Disposable {
   const changes = owned.add(new EventEmitter<void>());
   owned.add(pages.onDidChange(() => changes.fire()));
   owned.add(
-    provideDocuments(
+    registerDocumentProvider(
       uriSchemes.messages,
       {
         onDidChange: pages.onDidChange,
@@ -40,7 +40,7 @@ export function registerMessagePages(pages: MessagePages): Disposable {
       { scheme: uriSchemes.messages },
       {
         onDidChangeCodeLenses: changes.event,
-        provideCodeLenses: (document) => lensesOf(pages.find(document.uri), document.lineCount),
+        provideCodeLenses: (document) => buildLenses(pages.find(document.uri), document.lineCount),
       },
     ),
   );
@@ -50,22 +50,22 @@ export function registerMessagePages(pages: MessagePages): Disposable {
 /**
  * Builds the CodeLenses: all actions above the first line, and the link to older messages again after the last message.
  */
-function lensesOf(page: ShownMessages | undefined, lines: number): CodeLens[] {
+function buildLenses(page: ShownMessages | undefined, lineCount: number): CodeLens[] {
   if (page === undefined) return [];
   const { query, form, page: found } = page;
   const target = new MessagesTarget(page.uri.toString());
-  const lens = (line: number, title: string, commandName: MessagesCommandName) =>
+  const createLens = (line: number, title: string, commandName: MessagesCommandName) =>
     new CodeLens(new Range(line, 0, line, 0), {
       ...{ title: escapeIcons(sanitizeLine(title)), command: commandId(commandName), arguments: [target] },
     });
-  const older = (line: number) => (found.hasOlder ? [lens(line, t('Older'), 'showOlderMessages')] : []);
+  const olderLenses = (line: number) => (found.hasOlder ? [createLens(line, t('Older'), 'showOlderMessages')] : []);
   return [
-    ...older(0),
-    ...(found.hasNewer ? [lens(0, t('Newer'), 'showNewerMessages')] : []),
-    lens(0, found.hasNewer ? t('Latest') : t('Reload'), 'showNewestMessages'),
-    lens(0, query.subject === undefined ? t('Subject: All') : t('Subject: {0}', query.subject), 'filterMessages'),
-    lens(0, t('Go to Sequence or Time'), 'goToMessage'),
-    lens(0, form === 'bytes' ? t('Show Text') : t('Show Hex'), 'toggleMessageBytes'),
-    ...older(lines - 1),
+    ...olderLenses(0),
+    ...(found.hasNewer ? [createLens(0, t('Newer'), 'showNewerMessages')] : []),
+    createLens(0, found.hasNewer ? t('Latest') : t('Reload'), 'showNewestMessages'),
+    createLens(0, query.subject === undefined ? t('Subject: All') : t('Subject: {0}', query.subject), 'filterMessages'),
+    createLens(0, t('Go to Sequence or Time'), 'goToMessage'),
+    createLens(0, form === 'bytes' ? t('Show Text') : t('Show Hex'), 'toggleMessageBytes'),
+    ...olderLenses(lineCount - 1),
   ];
 }

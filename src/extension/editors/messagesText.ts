@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { StoredMessage } from '../../engine';
 import { formatBytes, mapYielding, escapeInvisible } from '../../engine/helpers';
-import type { BodyForm, ShownMessages } from '../services/documents/messagePages';
+import type { BodyFormat, ShownMessages } from '../services/documents/messagePages';
 import { describeTime } from '../ui/format';
 import { t } from '../ui/l10n';
 import { prettyPrintJson } from './prettyPrintJson';
@@ -30,16 +30,16 @@ export async function messagesText({
       ? [t('This backup has no up-to-date index, so messages that the server had already deleted may also be shown.')]
       : []),
     ...(messages.length === 0 ? ['', t('No messages found.')] : []),
-    ...(await mapYielding(messages.toReversed(), (message) => ['', ...messageLines(message, form)].join('\n'))),
+    ...(await mapYielding(messages.toReversed(), (message) => ['', ...renderMessage(message, form)].join('\n'))),
     '',
   ].join('\n');
 }
 
-function messageLines({ seq, subject, time, headers, body, bodySize }: StoredMessage, form: BodyForm): string[] {
+function renderMessage({ seq, subject, time, headers, body, bodySize }: StoredMessage, form: BodyFormat): string[] {
   return [
     `${seq}  ${escapeAsOneWord(subject)}  ${describeTime(Date.parse(time))}  ${formatBytes(bodySize)}`,
     ...headers.map(([name, value]) => `  ${escapeAsOneWord(name)}: ${escapeInvisible(value)}`),
-    ...(bodySize === 0 ? [] : bodyLines(body, bodySize, form)),
+    ...(bodySize === 0 ? [] : renderBody(body, bodySize, form)),
   ];
 }
 
@@ -47,17 +47,19 @@ function escapeAsOneWord(text: string): string {
   return escapeInvisible(text).replaceAll(' ', '\\u0020');
 }
 
-function bodyLines(body: Uint8Array, size: number, form: BodyForm): string[] {
+function renderBody(body: Uint8Array, size: number, form: BodyFormat): string[] {
   const text = form === 'bytes' ? undefined : decodeText(body, size > body.length);
-  const shown = text === undefined ? Math.min(body.length, maxHexBytes) : body.length;
+  const shownByteCount = text === undefined ? Math.min(body.length, maxHexBytes) : body.length;
   const lines =
-    text === undefined ? hexDumpLines(body.subarray(0, shown)).join('\n') : prettyPrintJson(visibleInLines(text));
-  const more = size > shown ? [t('… and {0} more', formatBytes(size - shown))] : [];
-  return [`    ${lines.replaceAll('\n', '\n    ')}`, ...more];
+    text === undefined
+      ? formatHexDump(body.subarray(0, shownByteCount)).join('\n')
+      : prettyPrintJson(escapeInvisibleKeepingLines(text));
+  const truncationNote = size > shownByteCount ? [t('… and {0} more', formatBytes(size - shownByteCount))] : [];
+  return [`    ${lines.replaceAll('\n', '\n    ')}`, ...truncationNote];
 }
 
 /** Escapes invisible characters but preserves tabs and line breaks. */
-function visibleInLines(text: string): string {
+function escapeInvisibleKeepingLines(text: string): string {
   return text.replaceAll('\r\n', '\n').replace(/[^\t\n]+/g, escapeInvisible);
 }
 
@@ -73,7 +75,7 @@ function decodeText(body: Uint8Array, isTruncated: boolean): string | undefined 
 }
 
 /** Formats bytes as hex dump lines: `0010 48 65 6c 6c 6f … Hello`. */
-function hexDumpLines(bytes: Uint8Array): string[] {
+function formatHexDump(bytes: Uint8Array): string[] {
   return Array.from({ length: Math.ceil(bytes.length / 16) }, (_, row) => {
     const part = [...bytes.subarray(row * 16, row * 16 + 16)];
     const hex = part.map((byte) => byte.toString(16).padStart(2, '0')).join(' ');

@@ -1,7 +1,7 @@
 import type { AppliedChange, FieldChange, MessagesAtStake, PlainError, PlannedChange } from '../../engine';
 import { countOf, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
-import { changeLines, formatPlanValue } from './planValues';
+import { renderFieldChange, formatPlanValue } from './planValues';
 
 /** The planned action for one stream or consumer, or its outcome. */
 export type PlanPart =
@@ -25,33 +25,33 @@ const minGroupSize = { details: 3, names: 11 };
 const maxNameLineWidth = 44;
 
 /** Renders the entries as lines, collapsing many entries with identical details into one group. */
-export function entryLines(entries: readonly PlanEntry[]): string[] {
+export function renderPlanEntries(entries: readonly PlanEntry[]): string[] {
   const entriesByDetails = new Map<string, PlanEntry[]>();
   for (const entry of entries) {
-    const key = JSON.stringify([entry.change.kind, detailLines(entry)]);
+    const key = JSON.stringify([entry.change.kind, renderEntryDetails(entry)]);
     entriesByDetails.set(key, [...(entriesByDetails.get(key) ?? []), entry]);
   }
   return [...entriesByDetails.values()].flatMap((group) => {
     const [first] = group;
-    const details = first === undefined ? [] : detailLines(first);
+    const details = first === undefined ? [] : renderEntryDetails(first);
     const threshold = details.length === 0 ? minGroupSize.names : minGroupSize.details;
     return group.length < threshold
-      ? group.flatMap((entry) => [`  ${nameOf(entry.change)}`, ...details])
-      : [`  ${groupTitle(group, details.length > 0)}`, ...details, ...nameLines(group)];
+      ? group.flatMap((entry) => [`  ${formatKindAndName(entry.change)}`, ...details])
+      : [`  ${formatGroupTitle(group, details.length > 0)}`, ...details, ...renderGroupNames(group)];
   });
 }
 
-function groupTitle(group: readonly PlanEntry[], hasDetails: boolean): string {
+function formatGroupTitle(group: readonly PlanEntry[], hasDetails: boolean): string {
   const count = countOf(group.length, group[0]?.change.kind === 'consumer' ? 'consumer' : 'stream');
   return hasDetails ? t('Identical for {0}:', count) : `${count}:`;
 }
 
 /** Renders the names of a group, several per line. */
-function nameLines(group: readonly PlanEntry[]): string[] {
+function renderGroupNames(group: readonly PlanEntry[]): string[] {
   const lines: string[] = [];
   let line = '';
   for (const { change } of group) {
-    const name = shortName(change);
+    const name = formatShortName(change);
     if (line !== '' && line.length + name.length + 2 > maxNameLineWidth) {
       lines.push(`${line},`);
       line = '';
@@ -61,18 +61,18 @@ function nameLines(group: readonly PlanEntry[]): string[] {
   return [...lines, line].map((text) => `    ${text}`);
 }
 
-function detailLines({ part, change, error, differences }: PlanEntry): string[] {
+function renderEntryDetails({ part, change, error, differences }: PlanEntry): string[] {
   const { deletes, warnings, changes } = change;
-  const why = error ?? change.error;
+  const explanation = error ?? change.error;
   return [
-    ...(why === undefined ? [] : [`      ${withLocalTimes(why.message)}`]),
+    ...(explanation === undefined ? [] : [`      ${withLocalTimes(explanation.message)}`]),
     ...(deletes === undefined ? [] : [`      ⚠ ${describeDeletion(part, deletes)}`]),
     ...warnings.map((text) => `      ⚠ ${withLocalTimes(text)}`),
     ...differences.map(
       ({ field, sent, returned }) =>
         `      ! ${t('The server stored {0} as {1}, not {2}.', field, formatPlanValue(returned), formatPlanValue(sent))}`,
     ),
-    ...fieldLines(change.kind, changes),
+    ...renderFieldChanges(change.kind, changes),
   ];
 }
 
@@ -90,21 +90,23 @@ const validationLabels = {
 } as const;
 
 /** Renders field changes in aligned columns, so that the fields of one stream are easy to compare. */
-function fieldLines(kind: PlannedChange['kind'], changes: readonly FieldChange[]): string[] {
+function renderFieldChanges(kind: PlannedChange['kind'], changes: readonly FieldChange[]): string[] {
   const width = Math.min(24, Math.max(0, ...changes.map(({ field }) => field.length)));
   return changes.flatMap((change) => {
     const { field, verdict, reason } = change;
-    const why =
+    const explanation =
       verdict === 'applies' ? reason : `${validationLabels[verdict]}${reason === undefined ? '' : `: ${reason}`}`;
-    const lines = changeLines(field.padEnd(width), kind, change);
-    return why === undefined ? lines : [...lines, `          ${why}`];
+    const lines = renderFieldChange(field.padEnd(width), kind, change);
+    return explanation === undefined ? lines : [...lines, `          ${explanation}`];
   });
 }
 
-function nameOf(change: PlannedChange): string {
-  return change.kind === 'stream' ? t('stream {0}', shortName(change)) : t('consumer {0}', shortName(change));
+function formatKindAndName(change: PlannedChange): string {
+  return change.kind === 'stream'
+    ? t('stream {0}', formatShortName(change))
+    : t('consumer {0}', formatShortName(change));
 }
 
-function shortName({ stream, consumer }: PlannedChange): string {
+function formatShortName({ stream, consumer }: PlannedChange): string {
   return consumer === undefined ? stream : t('{0} of {1}', consumer, stream);
 }

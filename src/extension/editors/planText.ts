@@ -4,30 +4,30 @@ import type { PlanPage } from '../services/documents/planPages';
 import { describeSources } from '../ui/describeSource';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
-import { lossByStream } from '../ui/lossByStream';
-import { entryLines, type PlanEntry, type PlanPart } from './planEntries';
+import { sumLossesByStream } from '../ui/sumLossesByStream';
+import { renderPlanEntries, type PlanEntry, type PlanPart } from './planEntries';
 
 interface SectionLabels {
   /** Section title. */
   title: string;
   /** Label that follows a count in the summary. */
-  counted: string;
+  countLabel: string;
 }
 
 /** Labels of the plan's sections, in display order. */
 const sectionLabels: Readonly<Record<PlanPart, SectionLabels>> = {
-  failed: { title: t('Failed'), counted: t('failed') },
-  refused: { title: t('Rejected by the server: not sent'), counted: t('rejected') },
-  update: { title: t('Update'), counted: t('to update') },
-  updated: { title: t('Updated'), counted: t('updated') },
-  create: { title: t('Create'), counted: t('to create') },
-  created: { title: t('Created'), counted: t('created') },
-  notSent: { title: t('Not sent'), counted: t('not sent') },
+  failed: { title: t('Failed'), countLabel: t('failed') },
+  refused: { title: t('Rejected by the server: not sent'), countLabel: t('rejected') },
+  update: { title: t('Update'), countLabel: t('to update') },
+  updated: { title: t('Updated'), countLabel: t('updated') },
+  create: { title: t('Create'), countLabel: t('to create') },
+  created: { title: t('Created'), countLabel: t('created') },
+  notSent: { title: t('Not sent'), countLabel: t('not sent') },
   differs: {
     title: t('Exists and differs: skipped because update-streams is off'),
-    counted: t('different but skipped'),
+    countLabel: t('different but skipped'),
   },
-  unchanged: { title: t('Unchanged'), counted: t('unchanged') },
+  unchanged: { title: t('Unchanged'), countLabel: t('unchanged') },
 };
 
 const parts = Object.keys(sectionLabels) as PlanPart[];
@@ -43,12 +43,12 @@ export const summaryLine = 3;
 /**
  * Renders a plan document.
  *
- * @param relative Converts an absolute path to a workspace-relative path.
+ * @param toRelativePath Converts an absolute path to a workspace-relative path.
  */
-export function planText(shown: PlanPage, relative: (path: string) => string): string {
+export function renderPlan(shown: PlanPage, toRelativePath: (path: string) => string): string {
   const page = withoutEarlierAttempt(shown);
   const { plan, result } = page;
-  const entries = entriesOf(page);
+  const entries = buildPlanEntries(page);
   return [
     t(
       'Plan for context {0}: {1} (nats-server {2})',
@@ -57,16 +57,18 @@ export function planText(shown: PlanPage, relative: (path: string) => string): s
       plan.serverVersion,
     ),
     plan.changed === undefined
-      ? t('From {0}', describeSources(plan.sources, relative))
+      ? t('From {0}', describeSources(plan.sources, toRelativePath))
       : t('From an edit of {0}', plan.changed.join(', ')),
     '',
-    stateLine(page, entries),
-    ...deletionLines(page, entries),
-    ...checkLines(page),
-    ...(result?.saved === undefined ? [] : [t('The previous configuration is saved in {0}.', relative(result.saved))]),
+    describePlanState(page, entries),
+    ...renderDeletionWarning(page, entries),
+    ...renderValidationStatus(page),
+    ...(result?.saved === undefined
+      ? []
+      : [t('The previous configuration is saved in {0}.', toRelativePath(result.saved))]),
     '',
-    ...problemLines(page, relative),
-    ...parts.flatMap((part) => section(part, entries)),
+    ...renderFileProblems(page, toRelativePath),
+    ...parts.flatMap((part) => renderSection(part, entries)),
   ]
     .map(escapeInvisible)
     .join('\n');
@@ -78,18 +80,18 @@ function withoutEarlierAttempt({ result, ...page }: PlanPage): PlanPage {
   return isResultObsolete ? page : { ...page, result };
 }
 
-function entriesOf({ plan, result }: PlanPage): PlanEntry[] {
+function buildPlanEntries({ plan, result }: PlanPage): PlanEntry[] {
   const applied = new Map(result?.applied.map((each) => [keyOf(each), each]));
   const failed = new Map(result?.failed.map((each) => [keyOf(each), each]));
   return plan.items.map(({ change }): PlanEntry => {
     const done = applied.get(keyOf(change));
     const error = change.action === 'refused' ? undefined : failed.get(keyOf(change))?.error;
-    const part = partOf(change, result, done !== undefined, error !== undefined);
+    const part = classifyChange(change, result, done !== undefined, error !== undefined);
     return { part, change, differences: done?.differences ?? [], ...(error === undefined ? {} : { error }) };
   });
 }
 
-function partOf(
+function classifyChange(
   { action }: PlannedChange,
   result: RestoreConfigurationResult | undefined,
   done: boolean,
@@ -105,27 +107,27 @@ function keyOf({ stream, consumer }: { stream: string; consumer?: string }): str
   return JSON.stringify([stream, consumer]);
 }
 
-function stateLine({ state, result }: PlanPage, entries: readonly PlanEntry[]): string {
+function describePlanState({ state, result }: PlanPage, entries: readonly PlanEntry[]): string {
   switch (state) {
     case 'open':
-      if (result !== undefined) return t('Nothing was changed: {0}. Choose Apply to try again.', summary(entries));
-      return t('{0}. Nothing has been sent.', capitalize(summary(entries)));
+      if (result !== undefined) return t('Nothing was changed: {0}. Choose Apply to try again.', formatCounts(entries));
+      return t('{0}. Nothing has been sent.', capitalize(formatCounts(entries)));
     case 'decided':
-      return t('{0}. Waiting for confirmation. Nothing has been sent.', capitalize(summary(entries)));
+      return t('{0}. Waiting for confirmation. Nothing has been sent.', capitalize(formatCounts(entries)));
     case 'applying':
-      return t('Applying: {0} …', summary(entries));
+      return t('Applying: {0} …', formatCounts(entries));
     case 'cancelled':
       return result === undefined ? t('Canceled. Nothing was sent.') : t('Canceled. Nothing was changed.');
     case 'applied':
-      return t('Applied: {0}.', summary(entries));
+      return t('Applied: {0}.', formatCounts(entries));
   }
 }
 
 /** Formats the counts, such as `2 to create, 1 to update, 5 unchanged`. */
-function summary(entries: readonly PlanEntry[]): string {
+function formatCounts(entries: readonly PlanEntry[]): string {
   const counts = summaryOrder.flatMap((part) => {
     const count = entries.filter((entry) => entry.part === part).length;
-    return count === 0 ? [] : [`${groupDigits(count)} ${sectionLabels[part].counted}`];
+    return count === 0 ? [] : [`${groupDigits(count)} ${sectionLabels[part].countLabel}`];
   });
   return counts.length === 0 ? t('nothing') : counts.join(', ');
 }
@@ -134,12 +136,12 @@ function summary(entries: readonly PlanEntry[]): string {
  * Renders the warning about deleted messages, which comes first because deletion cannot be undone. It is also shown
  * after a failed attempt that can be retried.
  */
-function deletionLines({ state }: PlanPage, entries: readonly PlanEntry[]): string[] {
+function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[]): string[] {
   if (state === 'cancelled') return [];
   const pendingUpdates = entries.filter(
     ({ part, change }) => part === 'update' || (state === 'open' && change.action === 'update'),
   );
-  const lost = lossByStream(pendingUpdates.map(({ change }) => change));
+  const lost = sumLossesByStream(pendingUpdates.map(({ change }) => change));
   if (lost.length === 0) return [];
   const first = lost.slice(0, 5).map(({ stream, messages, exact }) => {
     return exact
@@ -151,44 +153,44 @@ function deletionLines({ state }: PlanPage, entries: readonly PlanEntry[]): stri
 }
 
 /** Reports whether the server has validated the changes, and how many it can validate only when they are sent. */
-function checkLines({ state, plan }: PlanPage): string[] {
+function renderValidationStatus({ state, plan }: PlanPage): string[] {
   if (state !== 'open' && state !== 'decided') return [];
   const { questions, unasked } = plan.asked;
   const sent = plan.items.filter(({ change }) => change.action === 'create' || change.action === 'update');
-  const unknown = sent.filter(({ change }) => change.judgedBy === 'unknown').length;
-  const checked = t(
+  const unvalidatedCount = sent.filter(({ change }) => change.judgedBy === 'unknown').length;
+  const validatedText = t(
     'The server has validated the changes. This adds {0} to its statistics.',
     countOf(questions, 'API error'),
   );
   return [
-    ...(questions > unasked.length ? [checked] : []),
-    ...(unknown === 0
+    ...(questions > unasked.length ? [validatedText] : []),
+    ...(unvalidatedCount === 0
       ? []
       : [
-          unknown === 1
-            ? t('The server can validate {0} only when it is sent.', countOf(unknown, 'change'))
-            : t('The server can validate {0} only when they are sent.', countOf(unknown, 'change')),
+          unvalidatedCount === 1
+            ? t('The server can validate {0} only when it is sent.', countOf(unvalidatedCount, 'change'))
+            : t('The server can validate {0} only when they are sent.', countOf(unvalidatedCount, 'change')),
         ]),
     ...unasked.map((reason) => `  ${reason}`),
   ];
 }
 
-function section(part: PlanPart, entries: readonly PlanEntry[]): string[] {
+function renderSection(part: PlanPart, entries: readonly PlanEntry[]): string[] {
   const inPart = entries.filter((entry) => entry.part === part);
   if (inPart.length === 0) return [];
   // List changes that delete messages first, so that they are not buried among hundreds of others.
   const sorted = [...inPart].sort((a, b) => Number(isDeleting(b)) - Number(isDeleting(a)));
-  return [`${sectionLabels[part].title} (${groupDigits(inPart.length)})`, ...entryLines(sorted), ''];
+  return [`${sectionLabels[part].title} (${groupDigits(inPart.length)})`, ...renderPlanEntries(sorted), ''];
 }
 
 function isDeleting({ change }: PlanEntry): boolean {
   return change.deletes !== undefined;
 }
 
-function problemLines({ plan }: PlanPage, relative: (path: string) => string): string[] {
+function renderFileProblems({ plan }: PlanPage, toRelativePath: (path: string) => string): string[] {
   if (plan.problems.length === 0) return [];
   const lines = plan.problems.map(({ file, message, line }) => {
-    const location = message.includes(file) ? '' : relative(file);
+    const location = message.includes(file) ? '' : toRelativePath(file);
     const where = [location, line === undefined ? '' : t('line {0}', line)].filter((each) => each !== '').join(', ');
     return `  ${where === '' ? '' : `${where}: `}${message}`;
   });

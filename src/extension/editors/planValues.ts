@@ -17,17 +17,17 @@ const maxLineWidth = 48;
  *
  * @param name The field name, padded.
  */
-export function changeLines(name: string, kind: ConfigurationKind, change: FieldChange): string[] {
+export function renderFieldChange(name: string, kind: ConfigurationKind, change: FieldChange): string[] {
   const line = `      ${name}  ${formatValueChange(change)}`;
   const meaning = describeChange(kind, change);
   if (meaning === undefined) return [line];
-  const long = `${line}  (${meaning})`;
-  return long.length <= maxLineWidth ? [long] : [line, `          (${meaning})`];
+  const combinedLine = `${line}  (${meaning})`;
+  return combinedLine.length <= maxLineWidth ? [combinedLine] : [line, `          (${meaning})`];
 }
 
 /** Formats a value on one line. */
 export function formatPlanValue(value: PlainValue): string {
-  return truncate(textOf(value), 0);
+  return truncate(stringifyValue(value), 0);
 }
 
 /**
@@ -35,7 +35,7 @@ export function formatPlanValue(value: PlainValue): string {
  * values.
  */
 export function formatValueChange({ from, to }: Pick<FieldChange, 'from' | 'to'>): string {
-  const [before, after] = [textOf(from), textOf(to)];
+  const [before, after] = [stringifyValue(from), stringifyValue(to)];
   if (before.length <= maxValueLength && after.length <= maxValueLength) return `${before} → ${after}`;
   if (Array.isArray(from) && Array.isArray(to)) return formatListChange(from, to);
   const start = Math.max(0, commonPrefixLength(before, after) - leadingContextLength);
@@ -43,7 +43,7 @@ export function formatValueChange({ from, to }: Pick<FieldChange, 'from' | 'to'>
 }
 
 function formatListChange(from: PlainValue[], to: PlainValue[]): string {
-  const [before, after] = [new Set(from.map(textOf)), new Set(to.map(textOf))];
+  const [before, after] = [new Set(from.map(stringifyValue)), new Set(to.map(stringifyValue))];
   const added = [...after].filter((text) => !before.has(text));
   const removed = [...before].filter((text) => !after.has(text));
   const parts = [
@@ -60,7 +60,7 @@ function formatList(texts: readonly string[]): string {
   return texts.length > 3 ? t('{0} and {1} more', shown.join(', '), texts.length - 3) : shown.join(', ');
 }
 
-function textOf(value: PlainValue): string {
+function stringifyValue(value: PlainValue): string {
   return value === null ? t('not set') : JSON.stringify(value);
 }
 

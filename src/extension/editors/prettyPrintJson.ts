@@ -18,17 +18,17 @@ export function prettyPrintJson(text: string): string {
   if (!/^\s*[[{]/.test(text) || !isJson(text)) return text;
   if (text.split(/[,[{]/, maxMembers + 1).length > maxMembers) return text;
   let level = 0;
-  const line = () => `\n${'  '.repeat(Math.min(level, maxIndentLevels))}`;
+  const indentedLineBreak = () => `\n${'  '.repeat(Math.min(level, maxIndentLevels))}`;
   return text.replace(tokenPattern, (token) => {
     if (token === '{' || token === '[') {
       level += 1;
-      return token + line();
+      return token + indentedLineBreak();
     }
     if (token === '}' || token === ']') {
       level -= 1;
-      return line() + token;
+      return indentedLineBreak() + token;
     }
-    if (token === ',') return token + line();
+    if (token === ',') return token + indentedLineBreak();
     if (token === ':') return ': ';
     return token.startsWith('"') ? token : token.replace(/\s+/, '');
   });

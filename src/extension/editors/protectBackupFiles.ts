@@ -7,14 +7,14 @@ import type { FileContexts } from '../services/configuration/fileContexts';
  * once, so it stays writable if the user makes it writable.
  */
 export function protectBackupFiles(contexts: FileContexts): Disposable {
-  const seen = new Set<string>();
+  const protectedPaths = new Set<string>();
   const checkActiveEditor = async () => {
-    const uri = editedUri();
-    if (uri?.scheme !== 'file' || seen.has(uri.fsPath)) return;
-    const isSaved = await contexts.isInBackup(uri.fsPath);
+    const uri = getActiveEditableUri();
+    if (uri?.scheme !== 'file' || protectedPaths.has(uri.fsPath)) return;
+    const isBackupFile = await contexts.isInBackup(uri.fsPath);
     // The command applies to the active editor, which may have changed during the check.
-    if (!isSaved || editedUri()?.toString() !== uri.toString()) return;
-    seen.add(uri.fsPath);
+    if (!isBackupFile || getActiveEditableUri()?.toString() !== uri.toString()) return;
+    protectedPaths.add(uri.fsPath);
     await commands.executeCommand('workbench.action.files.setActiveEditorReadonlyInSession');
   };
   const scheduleCheck = () => void checkActiveEditor().catch(() => undefined);
@@ -24,7 +24,7 @@ export function protectBackupFiles(contexts: FileContexts): Disposable {
 }
 
 /** Returns the URI of the editable document in the active tab. */
-function editedUri(): Uri | undefined {
+function getActiveEditableUri(): Uri | undefined {
   const input = window.tabGroups.activeTabGroup.activeTab?.input;
   if (input instanceof TabInputText) return input.uri;
   return input instanceof TabInputTextDiff ? input.modified : undefined;

@@ -2,54 +2,56 @@ import type { StreamRestoreResult } from '../../engine';
 import { mapYielding, escapeInvisible } from '../../engine/helpers';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
-import { countOf, describeTime, streamsOf, withLocalTimes } from '../ui/format';
-import { alignLabels, streamInformation, type LabeledLine } from '../ui/informationText';
+import { countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
+import { alignLabels, renderStreamInformation, type LabeledLine } from '../ui/informationText';
 import { t } from '../ui/l10n';
 
 /**
  * Renders a restore result in the format of `nats stream info`: each stream with its configuration, state, consumers
  * and comparison with the backup.
  */
-export async function resultPageText(page: ResultPage): Promise<string> {
+export async function renderResultPage(page: ResultPage): Promise<string> {
   const restored = t(
     'Restored to context {0} at {1} from {2}.',
     page.context,
     describeTime(page.at.getTime()),
     page.from,
   );
-  return [escapeInvisible(restored), ...(await overview(page)), ...(await mapYielding(page.streams, streamText))].join(
-    '\n\n',
-  );
+  return [
+    escapeInvisible(restored),
+    ...(await renderOverview(page)),
+    ...(await mapYielding(page.streams, renderStream)),
+  ].join('\n\n');
 }
 
 /**
  * Summarizes how many streams match the backup and lists those that do not, which would be hard to find among hundreds
  * of streams.
  */
-async function overview({ streams, lacking }: ResultPage): Promise<string[]> {
+async function renderOverview({ streams, lacking }: ResultPage): Promise<string[]> {
   const restored = streams.map(({ result }) => result);
-  const all = restored.length + lacking.length;
-  if (all < 2) return [];
-  const namesOf = (some: readonly StreamRestoreResult[]) => some.map(({ restoredAs }) => restoredAs).join(', ');
-  const others = restored.filter(({ outcome, compared }) => outcome !== 'restored' || compared !== 'equal');
+  const totalCount = restored.length + lacking.length;
+  if (totalCount < 2) return [];
+  const namesOf = (results: readonly StreamRestoreResult[]) => results.map(({ restoredAs }) => restoredAs).join(', ');
+  const unmatchedStreams = restored.filter(({ outcome, compared }) => outcome !== 'restored' || compared !== 'equal');
   const notRestoredLines = await mapYielding(lacking, ({ restoredAs, outcome, error }) =>
     escapeInvisible(
       `  ${restoredAs}: ${outcome === 'cancelled' ? t('canceled') : withLocalTimes(error?.message ?? '')}`,
     ),
   );
-  const equal = streamsOf(restored.length - others.length, all);
+  const matchingCountText = formatStreamCount(restored.length - unmatchedStreams.length, totalCount);
   return [
-    others.length + lacking.length === 0
-      ? t('Matches the backup: {0}.', equal)
-      : t('Restored and verified against the backup: only {0}.', equal),
-    ...(others.length === 0
+    unmatchedStreams.length + lacking.length === 0
+      ? t('Matches the backup: {0}.', matchingCountText)
+      : t('Restored and verified against the backup: only {0}.', matchingCountText),
+    ...(unmatchedStreams.length === 0
       ? []
-      : [escapeInvisible(t('Restored, but different or not compared: {0}.', namesOf(others)))]),
+      : [escapeInvisible(t('Restored, but different or not compared: {0}.', namesOf(unmatchedStreams)))]),
     ...(lacking.length === 0 ? [] : [[t('Not restored:'), '', ...notRestoredLines].join('\n')]),
   ];
 }
 
-function streamText({ result, live }: RestoredStream): string {
+function renderStream({ result, live }: RestoredStream): string {
   const { name, restoredAs } = result;
   const title =
     restoredAs === name
@@ -58,11 +60,11 @@ function streamText({ result, live }: RestoredStream): string {
   const informationLines =
     live === undefined
       ? [t('The server did not report the configuration and state of this stream.')]
-      : streamInformation(live);
-  return [title, '', ...comparison(result), '', ...informationLines, ''].map(escapeInvisible).join('\n');
+      : renderStreamInformation(live);
+  return [title, '', ...renderComparison(result), '', ...informationLines, ''].map(escapeInvisible).join('\n');
 }
 
-function comparison(result: StreamRestoreResult): string[] {
+function renderComparison(result: StreamRestoreResult): string[] {
   const explained = result.explained.map(({ what, expected, actual, because }): LabeledLine => [
     what,
     t('backup {0}, server {1}: {2}', expected, actual, because),

@@ -3,10 +3,10 @@ import type { RunbookCommand, RunbookTarget } from '../../engine';
 import { commandId, uriSchemes, type CommandTarget } from '../ids';
 import { Disposables } from '../services/disposables';
 import type { Runbooks } from '../services/recovery/runbooks';
-import { provideDocuments } from '../ui/documents';
+import { registerDocumentProvider } from '../ui/documents';
 import { t } from '../ui/l10n';
 import { sanitizeLine, escapeIcons } from '../ui/sanitize';
-import { lensTitle, runbookText } from './runbookText';
+import { formatLensTitle, renderRunbook } from './runbookText';
 
 /** Command argument for the target of a step. It is a class so that it can be distinguished from an options object. */
 class StepTarget implements CommandTarget {
@@ -26,12 +26,12 @@ export function registerRunbookPages(runbooks: Runbooks): Disposable {
   const changes = owned.add(new EventEmitter<void>());
   owned.add(runbooks.onDidChange(() => changes.fire()));
   owned.add(
-    provideDocuments(uriSchemes.runbook, {
+    registerDocumentProvider(uriSchemes.runbook, {
       onDidChange: runbooks.onDidChange,
       provideTextDocumentContent: (uri) => {
         const page = runbooks.find(uri);
         if (page === undefined) return t('This runbook is from a previous window.');
-        return runbookText(page).lines.join('\n');
+        return renderRunbook(page).lines.join('\n');
       },
     }),
   );
@@ -42,8 +42,8 @@ export function registerRunbookPages(runbooks: Runbooks): Disposable {
         onDidChangeCodeLenses: changes.event,
         provideCodeLenses: ({ uri }) => {
           const page = runbooks.find(uri);
-          if (page === undefined) return [reopenLens(uri.query)];
-          return runbookText(page).lenses.map(({ line, command }) => lensOf(line, command, page.context));
+          if (page === undefined) return [createReopenLens(uri.query)];
+          return renderRunbook(page).lenses.map(({ line, command }) => createCommandLens(line, command, page.context));
         },
       },
     ),
@@ -55,16 +55,16 @@ export function registerRunbookPages(runbooks: Runbooks): Disposable {
  * Builds the CodeLens for a command. The targets are passed like a multi-selection in a tree, so that the command
  * handles all of them in one run.
  */
-function lensOf(line: number, command: RunbookCommand, context: string): CodeLens {
+function createCommandLens(line: number, command: RunbookCommand, context: string): CodeLens {
   const targets = command.targets.map((target) => new StepTarget(target, command.elsewhere ? undefined : context));
   return new CodeLens(new Range(line, 0, line, 0), {
-    title: escapeIcons(sanitizeLine(lensTitle(command))),
+    title: escapeIcons(sanitizeLine(formatLensTitle(command))),
     command: commandId(command.id),
     arguments: [targets[0], targets],
   });
 }
 
-function reopenLens(context: string): CodeLens {
+function createReopenLens(context: string): CodeLens {
   const title = escapeIcons(sanitizeLine(t('Open the Runbook for {0}', context)));
   const target = new StepTarget({}, context);
   return new CodeLens(new Range(0, 0, 0, 0), { title, command: commandId('openRunbook'), arguments: [target] });

@@ -1,5 +1,5 @@
 import {
-  namelessServers,
+  unknownServersPlaceholder,
   type RecoveryReport,
   type RecoveryVerdict,
   type RunbookCommand,
@@ -36,7 +36,7 @@ const availableStatuses = (Object.keys(verdictText) as RecoveryVerdict[]).filter
 );
 
 /** Renders a runbook: the lost streams, the streams that are still available, and the recovery steps in order. */
-export function runbookText(page: RunbookPage): RunbookText {
+export function renderRunbook(page: RunbookPage): RunbookText {
   const { context, runbook, offline } = page;
   const text: RunbookText = { lines: [t('Runbook for context {0}', context)], lenses: [] };
   const add = (...lines: string[]) => void text.lines.push(...lines.map(escapeInvisible));
@@ -50,12 +50,16 @@ export function runbookText(page: RunbookPage): RunbookText {
   }
   if (runbook !== undefined) {
     const { at, serverVersion } = runbook.report;
-    const seen =
+    const checkedAtText =
       offline === undefined
         ? t('Checked at {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion)
         : t('Last successful check at {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion);
-    add(offline === undefined ? t('{0} This runbook updates automatically while it is visible.', seen) : seen);
-    add('', ...statusLines(runbook.report));
+    add(
+      offline === undefined
+        ? t('{0} This runbook updates automatically while it is visible.', checkedAtText)
+        : checkedAtText,
+    );
+    add('', ...renderStatus(runbook.report));
     if (offline === undefined) add(...runbook.report.notKnown.map((text) => `  ${withLocalTimes(text)}`));
     if (runbook.report.clustered && !runbook.report.allServers && offline === undefined) {
       text.lenses.push({ line: text.lines.length - 1, command: { id: 'chooseSystemContext', targets: [{}] } });
@@ -65,29 +69,29 @@ export function runbookText(page: RunbookPage): RunbookText {
   if (steps.length === 0) add('', t('No action is needed.'));
   for (const phase of phases) {
     const phaseSteps = steps.flatMap((step, index) => (step.phase === phase ? [{ step, number: index + 1 }] : []));
-    if (phaseSteps.length > 0) add('', titleOf(phase, steps));
+    if (phaseSteps.length > 0) add('', formatPhaseTitle(phase, steps));
     for (const { step, number } of phaseSteps) {
       add('');
       if (step.state === 'open') {
         for (const command of step.commands ?? []) text.lenses.push({ line: text.lines.length, command });
       }
-      add(...stepLines(step, number));
+      add(...renderStep(step, number));
     }
   }
   add('');
   return text;
 }
 
-function titleOf(phase: RunbookPhase, steps: readonly RunbookStep[]): string {
+function formatPhaseTitle(phase: RunbookPhase, steps: readonly RunbookStep[]): string {
   if (phase !== 'ifGone') return phase === 'first' ? t('First') : t('Afterward');
   const servers = steps.find(({ kind }) => kind === 'startServers')?.open ?? [];
-  if (servers.length === 0 || servers.includes(namelessServers))
+  if (servers.length === 0 || servers.includes(unknownServersPlaceholder))
     return t('If the servers or their data cannot be recovered');
   return t('If {0} cannot be restarted', formatNames(servers));
 }
 
-function statusLines({ streams, servers, quorumOfMeta: meta }: RecoveryReport): string[] {
-  const group = (title: string, verdicts: readonly RecoveryVerdict[]) => {
+function renderStatus({ streams, servers, quorumOfMeta: meta }: RecoveryReport): string[] {
+  const renderGroup = (title: string, verdicts: readonly RecoveryVerdict[]) => {
     const lines = verdicts.flatMap((verdict) => {
       const names = streams.filter((stream) => stream.verdict === verdict).map(({ name }) => name);
       return names.length === 0 ? [] : [`  ${verdictText[verdict]}: ${formatNames(names)}`];
@@ -100,8 +104,8 @@ function statusLines({ streams, servers, quorumOfMeta: meta }: RecoveryReport): 
       ? t('{0} is not responding', name)
       : t('{0} has not responded since {1}', name, describeTime(Date.parse(since)));
   return [
-    ...group(t('Lost or unreachable'), lostStatuses),
-    ...group(t('Other streams'), availableStatuses),
+    ...renderGroup(t('Lost or unreachable'), lostStatuses),
+    ...renderGroup(t('Other streams'), availableStatuses),
     t('Servers'),
     ...offlineServers.map(({ name, offlineSince }) => `  ${describeOffline(name, offlineSince)}`),
     ...(offlineServers.length === 0 ? [`  ${t('all known servers are responding')}`] : []),
@@ -111,7 +115,7 @@ function statusLines({ streams, servers, quorumOfMeta: meta }: RecoveryReport): 
   ];
 }
 
-function stepLines(step: RunbookStep, number: number): string[] {
+function renderStep(step: RunbookStep, number: number): string[] {
   const { text, why, state, after, open, underWay, done, typed = [] } = step;
   const mark = state === 'done' ? '✓' : state === 'underWay' ? '…' : ' ';
   const head = `${mark} ${number}. ${withLocalTimes(text)}`;
@@ -119,10 +123,11 @@ function stepLines(step: RunbookStep, number: number): string[] {
   const indent = (line: string) => `     ${line}`;
   const isNamed = open.length <= maxNamesInStep || open.every((name) => text.includes(name));
   const steps = formatNames(after.map(String));
-  const notBefore = after.length === 1 ? t('Complete step {0} first.', steps) : t('Complete steps {0} first.', steps);
+  const prerequisiteText =
+    after.length === 1 ? t('Complete step {0} first.', steps) : t('Complete steps {0} first.', steps);
   return [
     head,
-    ...(state === 'waits' ? [indent(notBefore)] : []),
+    ...(state === 'waits' ? [indent(prerequisiteText)] : []),
     ...(why === undefined ? [] : [indent(withLocalTimes(why))]),
     ...(isNamed ? [] : [indent(formatNames(open))]),
     ...(done.length === 0 ? [] : [indent(t('Done: {0}', formatNames(done)))]),
@@ -133,12 +138,14 @@ function stepLines(step: RunbookStep, number: number): string[] {
 
 /** Formats names as `A, B and C`, followed by the number of omitted names. */
 function formatNames(names: readonly string[]): string {
-  const more = names.length - maxListedNames;
-  return joinNames(more > 0 ? [...names.slice(0, maxListedNames), t('{0} others', groupDigits(more))] : names);
+  const omittedCount = names.length - maxListedNames;
+  return joinNames(
+    omittedCount > 0 ? [...names.slice(0, maxListedNames), t('{0} others', groupDigits(omittedCount))] : names,
+  );
 }
 
 /** Returns the CodeLens title for a step's command. */
-export function lensTitle({ id, targets }: RunbookCommand): string {
+export function formatLensTitle({ id, targets }: RunbookCommand): string {
   const [{ server = '' }] = targets as [RunbookTarget];
   const streams = targets.flatMap(({ stream }) => stream ?? []);
   const streamsLabel = streams.length === 1 ? streams.join('') : countOf(streams.length, 'Stream');

@@ -34,11 +34,11 @@ export class FolderWatch implements Disposable {
   private watchers = new Disposables();
   private watched: readonly string[] = [];
   /** Direct watchers, keyed by visitor. */
-  private readonly visited = new Map<string, FSWatcher[]>();
-  private visits = 0;
+  private readonly directWatchersByVisitor = new Map<string, FSWatcher[]>();
+  private directWatcherCount = 0;
   private readonly changes = new Set<string>();
   private timer: NodeJS.Timeout | undefined;
-  private firstOfBurst = 0;
+  private burstStartTime = 0;
 
   /** Replaces the watched folders. */
   watch(folders: readonly string[]): void {
@@ -46,15 +46,15 @@ export class FolderWatch implements Disposable {
     this.watched = [...folders];
     this.watchers.dispose();
     this.watchers = new Disposables();
-    for (const folder of folders) this.watchOne(folder);
+    for (const folder of folders) this.watchRecursively(folder);
   }
 
   /** Closes the direct watchers of `visitor`. Call this before the visitor lists its folders again. */
-  forgetVisits(visitor = ''): void {
-    const own = this.visited.get(visitor) ?? [];
-    for (const watcher of own) watcher.close();
-    this.visits -= own.length;
-    this.visited.delete(visitor);
+  closeDirectWatchers(visitor = ''): void {
+    const visitorWatchers = this.directWatchersByVisitor.get(visitor) ?? [];
+    for (const watcher of visitorWatchers) watcher.close();
+    this.directWatcherCount -= visitorWatchers.length;
+    this.directWatchersByVisitor.delete(visitor);
   }
 
   /**
@@ -66,7 +66,7 @@ export class FolderWatch implements Disposable {
    */
   visit(folder: string, visitor = ''): boolean {
     const limit = visitor === '' ? maxDirectWatchers : maxDirectWatchers / 2;
-    return process.platform === 'linux' && this.visits < limit && this.watchDirectly(folder, visitor);
+    return process.platform === 'linux' && this.directWatcherCount < limit && this.watchDirectly(folder, visitor);
   }
 
   /** Watches the folder behind a symbolic link on every platform, because VS Code's watcher does not follow links. */
@@ -76,12 +76,14 @@ export class FolderWatch implements Disposable {
 
   private watchDirectly(folder: string, visitor: string): boolean {
     try {
-      const watcher = watchFolder(folder, { persistent: false }, (_, name) => this.changed(join(folder, name ?? '')));
+      const watcher = watchFolder(folder, { persistent: false }, (_, name) =>
+        this.recordChange(join(folder, name ?? '')),
+      );
       watcher.on('error', () => watcher.close());
-      const own = this.visited.get(visitor);
-      if (own === undefined) this.visited.set(visitor, [watcher]);
-      else own.push(watcher);
-      this.visits += 1;
+      const visitorWatchers = this.directWatchersByVisitor.get(visitor);
+      if (visitorWatchers === undefined) this.directWatchersByVisitor.set(visitor, [watcher]);
+      else visitorWatchers.push(watcher);
+      this.directWatcherCount += 1;
       return true;
     } catch {
       // The folder is missing or unreadable. The caller gets that error when it lists the folder.
@@ -91,14 +93,14 @@ export class FolderWatch implements Disposable {
 
   /** Visits a folder that may not exist yet, its parent, and the nearest existing folder above the parent. */
   visitWithParents(folder: string): void {
-    let above = dirname(dirname(folder));
-    while (!this.visit(above) && dirname(above) !== above) above = dirname(above);
+    let ancestor = dirname(dirname(folder));
+    while (!this.visit(ancestor) && dirname(ancestor) !== ancestor) ancestor = dirname(ancestor);
     for (const each of [dirname(folder), folder]) this.visit(each);
   }
 
   dispose(): void {
     clearTimeout(this.timer);
-    for (const visitor of [...this.visited.keys()]) this.forgetVisits(visitor);
+    for (const visitor of [...this.directWatchersByVisitor.keys()]) this.closeDirectWatchers(visitor);
     this.watchers.dispose();
     this.emitter.dispose();
   }
@@ -107,28 +109,28 @@ export class FolderWatch implements Disposable {
    * Watches every path below a folder, because VS Code reports a folder that is renamed into place but not its
    * contents. Inside the workspace it also watches the folder itself, which can be created or deleted as a whole.
    */
-  private watchOne(folder: string): void {
+  private watchRecursively(folder: string): void {
     const workspaceFolder = workspace.getWorkspaceFolder(Uri.file(folder));
     const patterns = [new RelativePattern(Uri.file(folder), '**')];
     if (workspaceFolder !== undefined && workspaceFolder.uri.fsPath !== folder) {
-      patterns.push(new RelativePattern(workspaceFolder, globOf(workspace.asRelativePath(folder, false))));
+      patterns.push(new RelativePattern(workspaceFolder, escapeGlob(workspace.asRelativePath(folder, false))));
     }
     for (const pattern of patterns) {
       const watcher = this.watchers.add(workspace.createFileSystemWatcher(pattern));
-      const changed = (uri: Uri) => this.changed(uri.fsPath);
+      const changed = (uri: Uri) => this.recordChange(uri.fsPath);
       for (const event of [watcher.onDidCreate, watcher.onDidChange, watcher.onDidDelete]) {
         this.watchers.add(event(changed));
       }
     }
   }
 
-  private changed(path: string): void {
+  private recordChange(path: string): void {
     if (ignoredPathPattern.test(path)) return;
     this.changes.add(path);
     const now = Date.now();
-    if (this.timer === undefined) this.firstOfBurst = now;
+    if (this.timer === undefined) this.burstStartTime = now;
     clearTimeout(this.timer);
-    const wait = Math.max(0, Math.min(debounceDelayMs, this.firstOfBurst + maxDelayMs - now));
+    const wait = Math.max(0, Math.min(debounceDelayMs, this.burstStartTime + maxDelayMs - now));
     this.timer = setTimeout(() => {
       this.timer = undefined;
       const changes = [...this.changes];
@@ -139,6 +141,6 @@ export class FolderWatch implements Disposable {
 }
 
 /** Escapes a path as a glob pattern that matches only that path. */
-function globOf(path: string): string {
+function escapeGlob(path: string): string {
   return path.replaceAll('\\', '/').replaceAll(/[[\]{}*?]/g, '[$&]');
 }

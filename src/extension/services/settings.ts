@@ -11,16 +11,16 @@ export class Settings {
    * @param scope A file or folder in that workspace folder.
    */
   backupFolder(scope?: ConfigurationScope): string {
-    return section(scope).get<string>('backupFolder', '').trim() || 'jetstream-backups';
+    return getConfigurationSection(scope).get<string>('backupFolder', '').trim() || 'jetstream-backups';
   }
 
   progress(): ProgressStyle {
-    return section().get<string>('progress') === 'log' ? 'log' : 'notification';
+    return getConfigurationSection().get<string>('progress') === 'log' ? 'log' : 'notification';
   }
 
   /** Returns whether plans have the server validate their creations and updates. */
   askServer(): boolean {
-    return section().get<boolean>('askServer') !== false;
+    return getConfigurationSection().get<boolean>('askServer') !== false;
   }
 
   /**
@@ -38,7 +38,7 @@ export class Settings {
 
   /** Returns a map from each context to a system account context on the same servers. */
   systemContexts(): Readonly<Record<string, string>> {
-    const value = section().get<unknown>('systemContexts');
+    const value = getConfigurationSection().get<unknown>('systemContexts');
     const entries = typeof value === 'object' && value !== null ? Object.entries(value) : [];
     return Object.fromEntries(entries.filter((entry): entry is [string, string] => typeof entry[1] === 'string'));
   }
@@ -52,12 +52,12 @@ export class Settings {
   /** Saves the system account context for a context in the user settings. */
   async setSystemContext(context: string, system: string): Promise<void> {
     const pairs = { ...this.systemContexts(), [context]: system };
-    await section().update('systemContexts', pairs, ConfigurationTarget.Global);
+    await getConfigurationSection().update('systemContexts', pairs, ConfigurationTarget.Global);
   }
 
   /** Returns the absolute path that the scheduled backups of a context are written to, if it has a schedule. */
   scheduleDirectoryOf(context: string): string | undefined {
-    const schedules = section().get<unknown>('schedules');
+    const schedules = getConfigurationSection().get<unknown>('schedules');
     const schedule = isObject(schedules) ? schedules[context] : undefined;
     const directory = isObject(schedule) ? schedule['directory'] : undefined;
     return typeof directory === 'string' && isAbsolute(directory) ? directory : undefined;
@@ -65,30 +65,30 @@ export class Settings {
 
   /** Returns the number of days after which a stream is overdue for a backup. 0 disables the reminder. */
   backupReminderDays(): number {
-    const value = section().get<unknown>('backupReminderDays');
+    const value = getConfigurationSection().get<unknown>('backupReminderDays');
     return typeof value === 'number' && value > 0 ? value : 0;
   }
 
   /** Returns the refresh interval, in seconds, for expanded items in the Contexts view. 0 disables the refresh. */
   liveRefreshSeconds(): number {
-    const value = section().get<unknown>('liveRefreshSeconds');
+    const value = getConfigurationSection().get<unknown>('liveRefreshSeconds');
     return typeof value === 'number' && value > 0 ? Math.max(value, 1) : 0;
   }
 
   /** Returns the maximum number of streams that are transferred concurrently, from 1 to 8. */
   maxParallelTransfers(): number {
-    const value = section().get<number>('maxParallelTransfers', 2);
+    const value = getConfigurationSection().get<number>('maxParallelTransfers', 2);
     return Number.isInteger(value) ? Math.min(Math.max(value, 1), 8) : 2;
   }
 }
 
 /** Returns the trimmed strings of a list setting. Ignores entries that are empty or not strings. */
 function readStringList(setting: string): string[] {
-  const value = section().get<unknown>(setting);
+  const value = getConfigurationSection().get<unknown>(setting);
   const list: unknown[] = Array.isArray(value) ? value : [];
   return list.filter((each) => typeof each === 'string' && each.trim() !== '').map((each) => String(each).trim());
 }
 
-function section(scope?: ConfigurationScope): WorkspaceConfiguration {
+function getConfigurationSection(scope?: ConfigurationScope): WorkspaceConfiguration {
   return workspace.getConfiguration('jetstream', scope);
 }

@@ -14,27 +14,29 @@ import { sanitizeName } from '../ui/sanitize';
 import { TaskTerminal } from '../ui/taskTerminal';
 import { runTask, taskActions, type TaskServices } from './runTask';
 
-const type = 'jetstream';
+const taskType = 'jetstream';
 
 /**
  * Registers the task provider, which offers backup, verification and drift check tasks for each context and runs the
  * tasks defined in `tasks.json`.
  */
-export function registerTasks(verbs: JetStreamVerbs, services: TaskServices & { access: ContextAccess }): Disposable {
+export function registerTasks(api: JetStreamVerbs, services: TaskServices & { access: ContextAccess }): Disposable {
   const createTask = (definition: TaskDefinition, name: string, scope: WorkspaceFolder | TaskScope) => {
     const folder = typeof scope === 'object' ? scope : workspace.workspaceFolders?.[0];
     // VS Code substitutes `${variables}` only in the definition passed to this callback.
     const execution = new CustomExecution((resolved) =>
       Promise.resolve(
-        new TaskTerminal((print, token) => runTask(resolved, { ...services, verbs, folder, print, token })),
+        new TaskTerminal((print, token) => runTask(resolved, { ...services, verbs: api, folder, print, token })),
       ),
     );
-    return new Task(definition, scope, name, type, execution, []);
+    return new Task(definition, scope, name, taskType, execution, []);
   };
-  return tasks.registerTaskProvider(type, {
+  return tasks.registerTaskProvider(taskType, {
     provideTasks: async () => {
-      const contexts = await services.access.names();
-      const definitions = contexts.flatMap((context) => taskActions.map((action) => ({ type, action, context })));
+      const contexts = await services.access.listNames();
+      const definitions = contexts.flatMap((context) =>
+        taskActions.map((action) => ({ type: taskType, action, context })),
+      );
       // Task names are not localized, because `dependsOn` refers to tasks by name.
       return (workspace.workspaceFolders ?? []).flatMap((folder) =>
         definitions.map((each) => createTask(each, `${each.action} ${sanitizeName(each.context)}`, folder)),

@@ -3,7 +3,7 @@ import type { CancellationToken, WorkspaceFolder } from 'vscode';
 import {
   BackupError,
   configurationFolderOf,
-  newestSetOf,
+  findNewestSet,
   reportBackup,
   reportDrift,
   reportVerification,
@@ -11,8 +11,13 @@ import {
 } from '../../engine';
 import type { JetStreamVerbs } from '../api';
 import { readStreamsOption } from '../commands/options/backupOptions';
-import { flag, optionalText, requiredText, type RawOptions } from '../commands/options/readOptions';
-import { absolutePath } from '../commands/options/restoreOptions';
+import {
+  readBooleanOption,
+  readOptionalString,
+  readRequiredString,
+  type RawOptions,
+} from '../commands/options/readOptions';
+import { resolveWorkspacePath } from '../commands/options/restoreOptions';
 import type { Contexts } from '../services/contexts/contexts';
 import type { Transfers } from '../services/runs/transfers';
 import { confirm } from '../ui/questions/ask';
@@ -48,10 +53,13 @@ export async function runTask(definition: RawOptions, run: TaskRun): Promise<Run
 }
 
 async function backUp(definition: RawOptions, run: TaskRun): Promise<RunReport> {
-  const context = requiredText(definition, 'context');
+  const context = readRequiredString(definition, 'context');
   const streams = readStreamsOption(definition);
-  const directory = directoryOf(definition, run);
-  const contents = { data: flag(definition, 'data', true), consumers: flag(definition, 'consumers', true) };
+  const directory = resolveBackupFolder(definition, run);
+  const contents = {
+    data: readBooleanOption(definition, 'data', true),
+    consumers: readBooleanOption(definition, 'consumers', true),
+  };
   await confirmConnection(context, run);
   run.print(t('Backing up {0}…', context));
   const options = { context, directory, ...contents, ...(streams && { streams }), token: run.token };
@@ -60,29 +68,31 @@ async function backUp(definition: RawOptions, run: TaskRun): Promise<RunReport> 
 
 async function verify(definition: RawOptions, run: TaskRun): Promise<RunReport> {
   const source =
-    sourceOf(definition, run) ?? (await newestSetOf(directoryOf(definition, run), requiredText(definition, 'context')));
+    resolveSourcePath(definition, run) ??
+    (await findNewestSet(resolveBackupFolder(definition, run), readRequiredString(definition, 'context')));
   run.print(t('Verifying {0}…', source));
   return reportVerification(await run.verbs.verifyBackup({ source, token: run.token }));
 }
 
 async function checkDrift(definition: RawOptions, run: TaskRun): Promise<RunReport> {
-  const context = requiredText(definition, 'context');
+  const context = readRequiredString(definition, 'context');
   const streams = readStreamsOption(definition);
-  const source = sourceOf(definition, run) ?? configurationFolderOf(directoryOf(definition, run), context);
+  const source =
+    resolveSourcePath(definition, run) ?? configurationFolderOf(resolveBackupFolder(definition, run), context);
   await confirmConnection(context, run);
   run.print(t('Comparing {0} with {1}…', source, context));
   const options = { context, source, ...(streams && { streams }), openDiffs: false, token: run.token };
   return reportDrift(await run.verbs.compareWithLive(options), streams);
 }
 
-function directoryOf(definition: RawOptions, { transfers, folder }: TaskRun): string {
-  return transfers.backupFolder(optionalText(definition, 'directory'), folder);
+function resolveBackupFolder(definition: RawOptions, { transfers, folder }: TaskRun): string {
+  return transfers.backupFolder(readOptionalString(definition, 'directory'), folder);
 }
 
-function sourceOf(definition: RawOptions, { folder }: TaskRun): string | undefined {
-  const source = optionalText(definition, 'source');
+function resolveSourcePath(definition: RawOptions, { folder }: TaskRun): string | undefined {
+  const source = readOptionalString(definition, 'source');
   if (source === undefined) return undefined;
-  return folder === undefined ? absolutePath(source) : resolve(folder.uri.fsPath, source);
+  return folder === undefined ? resolveWorkspacePath(source) : resolve(folder.uri.fsPath, source);
 }
 
 /**

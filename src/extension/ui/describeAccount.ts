@@ -1,13 +1,13 @@
 import { basename, dirname } from 'node:path';
 import type { AccountInfo, ConsumerInfo, Integer, StreamConfig, StreamInfo } from '../../engine';
 import { formatBytes, groupDigits } from '../../engine/helpers';
-import { countOf, phrase } from './format';
+import { countOf, joinWithDots } from './format';
 import { t } from './l10n';
 
 /** The special role or storage type of a stream, or `plain` if it has none. */
 export type StreamKind = 'keyValue' | 'objects' | 'mirror' | 'sourced' | 'memory' | 'plain';
 
-export function kindOf(config: StreamConfig): StreamKind {
+export function streamKindOf(config: StreamConfig): StreamKind {
   if (config.name.startsWith('KV_')) return 'keyValue';
   if (config.name.startsWith('OBJ_')) return 'objects';
   if (config.mirror) return 'mirror';
@@ -28,17 +28,17 @@ export const streamKindNames: Readonly<Record<StreamKind, string>> = {
 /** Summarizes a stream to fit a narrow view: `12,345 messages · 1.2 GiB · R3`. A single replica is not mentioned. */
 export function describeStream({ config, state }: StreamInfo): string {
   const { num_replicas: replicas = 1 } = config;
-  return phrase(countOf(state.messages, 'message'), formatBytes(state.bytes), replicas > 1 ? `R${replicas}` : '');
+  return joinWithDots(countOf(state.messages, 'message'), formatBytes(state.bytes), replicas > 1 ? `R${replicas}` : '');
 }
 
 /** Summarizes a consumer: `pull · 5 pending · 2 unacknowledged`. */
 export function describeConsumer(consumer: ConsumerInfo): string {
-  return phrase(consumer.config['deliver_subject'] ? t('push') : t('pull'), describeBacklog(consumer));
+  return joinWithDots(consumer.config['deliver_subject'] ? t('push') : t('pull'), describeBacklog(consumer));
 }
 
 /** Summarizes a consumer's backlog: `5 pending · 2 unacknowledged · ephemeral`. */
 export function describeBacklog({ config, position }: ConsumerInfo): string {
-  return phrase(
+  return joinWithDots(
     t('{0} pending', groupDigits(position.pending ?? 0)),
     position.ackPending > 0 ? t('{0} unacknowledged', groupDigits(position.ackPending)) : '',
     position.redelivered > 0 ? t('{0} redelivered', groupDigits(position.redelivered)) : '',
@@ -52,11 +52,11 @@ export function describeBacklog({ config, position }: ConsumerInfo): string {
  */
 export function describeAccount(account: AccountInfo): string {
   const { limits, memory } = account;
-  return phrase(
-    t('file {0}', bytesOfLimit(account.storage, limits.maxStorage)),
-    memory > 0 || isLimited(limits.maxMemory) ? t('memory {0}', bytesOfLimit(memory, limits.maxMemory)) : '',
-    countOfLimit(account.streams, limits.maxStreams, (count) => countOf(count, 'stream')),
-    countOfLimit(account.consumers, limits.maxConsumers, (count) => countOf(count, 'consumer')),
+  return joinWithDots(
+    t('file {0}', formatByteUsage(account.storage, limits.maxStorage)),
+    memory > 0 || isLimited(limits.maxMemory) ? t('memory {0}', formatByteUsage(memory, limits.maxMemory)) : '',
+    formatCountUsage(account.streams, limits.maxStreams, (count) => countOf(count, 'stream')),
+    formatCountUsage(account.consumers, limits.maxConsumers, (count) => countOf(count, 'consumer')),
   );
 }
 
@@ -72,11 +72,11 @@ export function maxUsageRatio({ memory, storage, streams, consumers, limits }: A
 }
 
 /** Formats usage as `1.2 GiB of 10 GiB`, or only the usage if there is no limit. */
-export function bytesOfLimit(used: number, limit: Integer): string {
+export function formatByteUsage(used: number, limit: Integer): string {
   return isLimited(limit) ? t('{0} of {1}', formatBytes(used), formatBytes(Number(limit))) : formatBytes(used);
 }
 
-function countOfLimit(used: number, limit: Integer, formatCount: (count: number) => string): string {
+function formatCountUsage(used: number, limit: Integer, formatCount: (count: number) => string): string {
   if (!isLimited(limit)) return formatCount(used);
   return t('{0} of {1}', groupDigits(used), formatCount(Number(limit)));
 }

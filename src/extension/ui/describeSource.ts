@@ -1,6 +1,6 @@
 import { relative } from 'node:path';
-import type { KnownSource, PlanSource } from '../../engine';
-import { andMore, describeTime } from './format';
+import type { IdentifiedSource, PlanSource } from '../../engine';
+import { appendOmittedCount, describeTime } from './format';
 import { t } from './l10n';
 
 /** Maximum number of names listed in a sentence. The rest are counted. */
@@ -19,9 +19,9 @@ export function describeSources(sources: readonly PlanSource[], shorten: (path: 
 }
 
 function joinFirstNames(names: readonly string[], separator: string): string {
-  const more = names.length - maxNames;
-  const first = names.slice(0, maxNames).join(separator);
-  return andMore(first, more);
+  const omittedCount = names.length - maxNames;
+  const listedNames = names.slice(0, maxNames).join(separator);
+  return appendOmittedCount(listedNames, omittedCount);
 }
 
 /**
@@ -30,10 +30,10 @@ function joinFirstNames(names: readonly string[], separator: string): string {
  *
  * @param shorten Converts an absolute path to a workspace-relative path.
  */
-export function describeSource({ path, set }: KnownSource, shorten: (path: string) => string): string {
+export function describeSource({ path, set }: IdentifiedSource, shorten: (path: string) => string): string {
   if (set === undefined) return shorten(path);
-  const part = relative(set.path, path);
+  const pathInSet = relative(set.path, path);
   const folder = set.renamed === undefined ? '' : ` ${t('(folder {0})', set.renamed)}`;
   const name = t('the backup of {0} taken at {1}', set.context, describeTime(Date.parse(set.started))) + folder;
-  return part === '' ? name : `${name}, ${part}`;
+  return pathInSet === '' ? name : `${name}, ${pathInSet}`;
 }

@@ -7,7 +7,7 @@ import { redact } from '../../engine/helpers';
  *
  * @param content `asStored` disables redaction, for documents in which the user asked to see the stored data.
  */
-export function provideDocuments(
+export function registerDocumentProvider(
   scheme: string,
   provider: TextDocumentContentProvider,
   content?: 'asStored',

@@ -8,9 +8,9 @@ import { t } from './l10n';
  * messages` for it.
  */
 export function countOf(count: number | bigint, noun: string): string {
-  const counted = englishCountOf(count, noun);
-  const number = counted.slice(0, counted.indexOf(' '));
-  return t(counted.replace(number, '{0}'), number);
+  const englishText = englishCountOf(count, noun);
+  const number = englishText.slice(0, englishText.indexOf(' '));
+  return t(englishText.replace(number, '{0}'), number);
 }
 
 /** Joins names as `A`, `A and B` or `A, B and C`. */
@@ -24,27 +24,27 @@ export function joinWithAnd([first = '', ...others]: readonly string[]): string 
 }
 
 /** Appends the number of omitted items, if any: `A, B and 3 more`. */
-export function andMore(listed: string, more: number): string {
-  return more > 0 ? t('{0} and {1} more', listed, more) : listed;
+export function appendOmittedCount(listed: string, omittedCount: number): string {
+  return omittedCount > 0 ? t('{0} and {1} more', listed, omittedCount) : listed;
 }
 
 /** Lists at most `maxNames` names, followed by the number of omitted names. */
-export function firstNames(names: readonly string[], maxNames: number): string {
-  return andMore(names.slice(0, maxNames).join(', '), names.length - maxNames);
+export function formatFirstNames(names: readonly string[], maxNames: number): string {
+  return appendOmittedCount(names.slice(0, maxNames).join(', '), names.length - maxNames);
 }
 
 /** Returns the name of a single stream, or the count of several: `3 streams`. */
-export function nameOrCount(streams: readonly string[]): string {
+export function formatStreamNameOrCount(streams: readonly string[]): string {
   return streams.length === 1 ? streams.join('') : countOf(streams.length, 'stream');
 }
 
 /** Formats a stream count as `3 streams`, or as `498 of 500 streams` if it is not the total. */
-export function streamsOf(some: number, all: number): string {
-  return some === all ? countOf(all, 'stream') : t('{0} of {1}', groupDigits(some), countOf(all, 'stream'));
+export function formatStreamCount(count: number, total: number): string {
+  return count === total ? countOf(total, 'stream') : t('{0} of {1}', groupDigits(count), countOf(total, 'stream'));
 }
 
 /** Joins parts with a middle dot: `12 messages · 3.1 KiB`. Empty and undefined parts are omitted. */
-export function phrase(...parts: (string | undefined)[]): string {
+export function joinWithDots(...parts: (string | undefined)[]): string {
   return parts.filter((part) => part !== undefined && part !== '').join(' · ');
 }
 

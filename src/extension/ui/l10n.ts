@@ -1,13 +1,13 @@
 /** A value for the placeholders `{0}`, `{1}`, … of a message. */
-type Value = string | number | bigint;
+type PlaceholderValue = string | number | bigint;
 
 type Translate = (message: string, ...values: string[]) => string;
 
 /** Substitutes the placeholders without translating the message. */
-export const inEnglish: Translate = (message, ...values) =>
+export const formatUntranslated: Translate = (message, ...values) =>
   message.replace(/\{(\d+)\}/g, (placeholder, index: string) => values[Number(index)] ?? placeholder);
 
-let translate = inEnglish;
+let translate = formatUntranslated;
 
 /**
  * Translates a message into VS Code's display language. It wraps `vscode.l10n` so that code that builds document and
@@ -15,7 +15,7 @@ let translate = inEnglish;
  *
  * @param message The English text, as a string literal at the call site. It is the key in `l10n/bundle.l10n.json`.
  */
-export function t(message: string, ...values: Value[]): string {
+export function t(message: string, ...values: PlaceholderValue[]): string {
   return translate(message, ...values.map(String));
 }
 

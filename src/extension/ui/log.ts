@@ -39,7 +39,7 @@ function describeError(error: unknown): string {
   const isExpected = isBackupError(error) && error.code !== 'internal';
   // Remove the message from the start of the stack, so that no unescaped part of it can spoof a log line.
   const stackFrames = error.stack?.slice(error.stack.indexOf(error.message) + error.message.length) ?? '';
-  const described = `${escapeInvisible(error.message)}${isExpected ? ` (${error.code})` : stackFrames}`;
-  if (error.cause === undefined) return described;
-  return `${described}\n  ${t('caused by {0}', escapeInvisible(messageOf(error.cause)))}`;
+  const description = `${escapeInvisible(error.message)}${isExpected ? ` (${error.code})` : stackFrames}`;
+  if (error.cause === undefined) return description;
+  return `${description}\n  ${t('caused by {0}', escapeInvisible(messageOf(error.cause)))}`;
 }

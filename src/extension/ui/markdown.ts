@@ -5,7 +5,7 @@ import { sanitizeLines } from './sanitize';
  * Markdown for tooltips and hovers that redacts secrets from appended text. Redaction comes first, because secrets
  * could no longer be detected after Markdown escaping.
  */
-export class CleanMarkdown extends MarkdownString {
+export class SanitizedMarkdownString extends MarkdownString {
   override appendText(text: string): this {
     return super.appendText(sanitizeLines(text)) as this;
   }

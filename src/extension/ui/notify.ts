@@ -8,7 +8,7 @@ import { shortenNotification } from './shortenNotification';
 import { sanitizeLine } from './sanitize';
 
 /** A notification button and its action. */
-export interface Action {
+export interface NotificationAction {
   title: string;
   /** Runs the action. Any error is shown to the user, so that a button never fails silently. */
   run(): unknown;
@@ -27,34 +27,44 @@ export class Notifier {
    * Logs an error and shows it with the given actions, followed by *Edit Context* if a context caused it, *Add Context*
    * if the context is missing, and *Show Log*. A cancellation is not an error and shows nothing.
    */
-  error(summary: string, error: unknown, ...actions: Action[]): void {
+  error(summary: string, error: unknown, ...actions: NotificationAction[]): void {
     if (isCancelled(error)) return;
     this.log.error(summary, error);
     const context = isBackupError(error) ? error.context : undefined;
-    const edit = context === undefined ? [] : [editContext(context)];
-    const add = isBackupError(error) && error.code === 'contextNotFound' ? [addContext] : [];
-    this.showNotification(window.showErrorMessage, messageOf(error), [...actions, ...edit, ...add, this.showLog()]);
+    const editActions = context === undefined ? [] : [createEditContextAction(context)];
+    const addActions = isBackupError(error) && error.code === 'contextNotFound' ? [addContextAction] : [];
+    this.showNotification(window.showErrorMessage, messageOf(error), [
+      ...actions,
+      ...editActions,
+      ...addActions,
+      this.showLogAction(),
+    ]);
   }
 
   /** Logs and shows a warning. Does not wait for a response, because a notification can stay open for hours. */
-  warn(message: string, ...actions: Action[]): void {
+  warn(message: string, ...actions: NotificationAction[]): void {
     this.log.warn(message);
     this.showNotification(window.showWarningMessage, message, actions);
   }
 
-  info(message: string, ...actions: Action[]): void {
+  info(message: string, ...actions: NotificationAction[]): void {
     this.log.info(message);
     this.showNotification(window.showInformationMessage, message, actions);
   }
 
-  showLog(): Action {
+  showLogAction(): NotificationAction {
     return { title: t('Show Log'), run: () => this.log.show() };
   }
 
-  private showNotification(show: typeof window.showErrorMessage, message: string, offered: readonly Action[]): void {
-    const [fullText, log] = [sanitizeLine(withLocalTimes(message)), this.showLog()];
+  private showNotification(
+    show: typeof window.showErrorMessage,
+    message: string,
+    offeredActions: readonly NotificationAction[],
+  ): void {
+    const [fullText, log] = [sanitizeLine(withLocalTimes(message)), this.showLogAction()];
     const text = shortenNotification(fullText);
-    const actions = text === fullText ? offered : [...offered.filter(({ title }) => title !== log.title), log];
+    const actions =
+      text === fullText ? offeredActions : [...offeredActions.filter(({ title }) => title !== log.title), log];
     void show(text, ...actions.map(({ title }) => title)).then(async (title) => {
       try {
         await actions.find((action) => action.title === title)?.run();
@@ -65,9 +75,12 @@ export class Notifier {
   }
 }
 
-const addContext: Action = { title: t('Add Context'), run: () => commands.executeCommand(commandId('addContext')) };
+const addContextAction: NotificationAction = {
+  title: t('Add Context'),
+  run: () => commands.executeCommand(commandId('addContext')),
+};
 
-function editContext(context: string): Action {
+function createEditContextAction(context: string): NotificationAction {
   const run = () => commands.executeCommand(commandId('editContext'), new ContextTarget(context));
   return { title: t('Edit Context'), run };
 }

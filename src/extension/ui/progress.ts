@@ -57,15 +57,15 @@ async function withPeriodicRender<T>(
   render: RenderProgress,
   body: (report: (progress: RunProgress) => void) => Promise<T>,
 ): Promise<T> {
-  let last: { run: RunProgress; at: number } | undefined;
+  let lastReport: { run: RunProgress; at: number } | undefined;
   const limiter = new RateLimiter((run: RunProgress) => render(run, 0), renderIntervalMs);
   const timer = setInterval(() => {
-    const idleSeconds = last === undefined ? 0 : (performance.now() - last.at) / 1000;
-    if (last !== undefined && idleSeconds >= staleAfterSeconds) render(last.run, idleSeconds);
+    const idleSeconds = lastReport === undefined ? 0 : (performance.now() - lastReport.at) / 1000;
+    if (lastReport !== undefined && idleSeconds >= staleAfterSeconds) render(lastReport.run, idleSeconds);
   }, 1000);
   try {
     return await body((run) => {
-      last = { run, at: performance.now() };
+      lastReport = { run, at: performance.now() };
       limiter.push(run);
     });
   } finally {
@@ -80,20 +80,23 @@ async function withNotificationProgress<T>(
   cancel: () => void,
   body: (report: (progress: RunProgress) => void) => Promise<T>,
 ): Promise<T> {
-  let last: Parameters<RenderProgress> | undefined;
+  let lastReport: Parameters<RenderProgress> | undefined;
   let render: RenderProgress = () => undefined;
-  const running = withPeriodicRender((...args) => render(...(last = args)), body);
+  const running = withPeriodicRender((...args) => render(...(lastReport = args)), body);
   if (await finishesQuickly(title, running)) return await running;
   const options = { location: ProgressLocation.Notification, title, cancellable: true };
   return await window.withProgress(options, async (progress, token) => {
     token.onCancellationRequested(cancel);
-    let shown = 0;
+    let reportedPercent = 0;
     render = (run, idleSeconds) => {
-      const percent = percentOf(run) ?? shown;
-      progress.report({ message: describeProgress(run, idleSeconds), increment: Math.max(0, percent - shown) });
-      shown = Math.max(shown, percent);
+      const percent = percentOf(run) ?? reportedPercent;
+      progress.report({
+        message: describeProgress(run, idleSeconds),
+        increment: Math.max(0, percent - reportedPercent),
+      });
+      reportedPercent = Math.max(reportedPercent, percent);
     };
-    if (last !== undefined) render(...last);
+    if (lastReport !== undefined) render(...lastReport);
     return await running;
   });
 }
@@ -128,14 +131,14 @@ async function withLogProgress<T>(
   item.command = { command: commandId('cancel'), title: t('Cancel'), arguments: [new CancelTarget(cancel)] };
   item.show();
   log.info(title);
-  let lastLine = performance.now();
+  let lastLogTime = performance.now();
   try {
     return await withPeriodicRender((run, idleSeconds) => {
       const percent = percentOf(run);
       item.text = `$(sync~spin) ${escapeIcons(title)}${percent === undefined ? '' : ` ${percent} %`}`;
       item.tooltip = `${describeProgress(run, idleSeconds)}\n${t('Click to cancel')}`;
-      if (performance.now() - lastLine < (idleSeconds > 0 ? idleLogIntervalMs : logIntervalMs)) return;
-      lastLine = performance.now();
+      if (performance.now() - lastLogTime < (idleSeconds > 0 ? idleLogIntervalMs : logIntervalMs)) return;
+      lastLogTime = performance.now();
       log.info(`${title}: ${describeProgress(run, idleSeconds)}`);
     }, body);
   } finally {
@@ -145,12 +148,12 @@ async function withLogProgress<T>(
 }
 
 /** Sets the context key that indicates whether there is a run for `jetstream.cancel` to cancel. */
-export async function setRunning(running: boolean): Promise<void> {
+export async function setRunningContextKey(running: boolean): Promise<void> {
   await commands.executeCommand('setContext', contextKeys.running, running);
 }
 
 /** Shows that a response is pending, first in the status bar and then in a notification if it takes long. */
-export async function withWaiting<T>(title: string, work: Promise<T>): Promise<T> {
+export async function withWaitingIndicator<T>(title: string, work: Promise<T>): Promise<T> {
   if (await finishesQuickly(title, work)) return await work;
   return await window.withProgress({ location: ProgressLocation.Notification, title: sanitizeLine(title) }, () => work);
 }
@@ -161,12 +164,12 @@ export async function withWaiting<T>(title: string, work: Promise<T>): Promise<T
  * @returns Whether the operation finished within that time.
  */
 async function finishesQuickly(title: string, work: Promise<unknown>): Promise<boolean> {
-  const ended = work.then(
+  const settled = work.then(
     () => true,
     () => true,
   );
-  const inStatusBar = { location: ProgressLocation.Window, title: escapeIcons(sanitizeLine(title)) };
-  return await window.withProgress(inStatusBar, () => Promise.race([ended, delay(notificationDelayMs, false)]));
+  const statusBarOptions = { location: ProgressLocation.Window, title: escapeIcons(sanitizeLine(title)) };
+  return await window.withProgress(statusBarOptions, () => Promise.race([settled, delay(notificationDelayMs, false)]));
 }
 
 /** Shows the progress bar below a view's title while `work` runs. */

@@ -10,7 +10,7 @@ export const staleAfterSeconds = 3;
 /**
  * Fixed cost of a stream in bytes: roughly the amount that can be transferred in the time that an empty stream takes.
  */
-const bytesPerStream = 256 * 1024;
+const overheadBytesPerStream = 256 * 1024;
 
 /** Phases that report no progress. */
 const phasesWithoutProgress: ReadonlySet<Phase> = new Set(['recover', 'wait', 'flush']);
@@ -38,8 +38,8 @@ const phaseTexts: Record<Phase, (streams: string) => string> = {
  */
 export function describeProgress(progress: RunProgress, idleSeconds = 0): string {
   const { phase, bytes, total, streamsDone, streamsTotal, active } = progress;
-  const isMoving = !phasesWithoutProgress.has(phase) && idleSeconds < staleAfterSeconds;
-  const { bytesPerSecond, secondsLeft } = isMoving ? progress : { bytesPerSecond: 0, secondsLeft: undefined };
+  const isProgressing = !phasesWithoutProgress.has(phase) && idleSeconds < staleAfterSeconds;
+  const { bytesPerSecond, secondsLeft } = isProgressing ? progress : { bytesPerSecond: 0, secondsLeft: undefined };
   const percent = percentOf(progress);
   const names = active.length > 2 ? countOf(active.length, 'stream') : active.join(', ');
   const parts = [
@@ -59,9 +59,9 @@ export function describeProgress(progress: RunProgress, idleSeconds = 0): string
  */
 export function percentOf({ bytes, total, streamsDone, streamsTotal }: RunProgress): number | undefined {
   if (streamsDone === streamsTotal && streamsTotal > 0) return 100;
-  const done = bytes + streamsDone * bytesPerStream;
-  const all = total + Math.max(0, streamsTotal - 1) * bytesPerStream;
-  return total > 0 ? Math.min(99, Math.floor((done * 100) / all)) : undefined;
+  const weightedDone = bytes + streamsDone * overheadBytesPerStream;
+  const weightedTotal = total + Math.max(0, streamsTotal - 1) * overheadBytesPerStream;
+  return total > 0 ? Math.min(99, Math.floor((weightedDone * 100) / weightedTotal)) : undefined;
 }
 
 function describePhase(phase: Phase, streams: string, idleSeconds: number): string {

@@ -1,7 +1,7 @@
 import type { SafetyReason } from '../../engine';
 import { t } from './l10n';
 
-const labels: Readonly<Record<SafetyReason, string>> = {
+const labelsByReason: Readonly<Record<SafetyReason, string>> = {
   replace: t('safety backup before a replace'),
   delete: t('safety backup before a deletion'),
   purge: t('safety backup before a purge'),
@@ -13,5 +13,5 @@ const labels: Readonly<Record<SafetyReason, string>> = {
 /** Returns the label of a safety backup, or an empty string for an ordinary one. */
 export function safetyLabel(reason: SafetyReason | undefined): string {
   if (reason === undefined) return '';
-  return Object.hasOwn(labels, reason) ? labels[reason] : t('safety backup');
+  return Object.hasOwn(labelsByReason, reason) ? labelsByReason[reason] : t('safety backup');
 }

@@ -19,34 +19,34 @@ export interface ScheduleState extends BackupSchedule {
 }
 
 /** Returns whether the scheduled backup failed or is overdue. A first backup that waits for permission counts as overdue. */
-export function hasWarning(state: ScheduleState | undefined): boolean {
+export function hasScheduleWarning(state: ScheduleState | undefined): boolean {
   if (state === undefined) return false;
   return (
     state.problem !== undefined || state.overdueSince !== undefined || (state.phase === 'asking' && state.due === 0)
   );
 }
 
-const soonMs = 12 * 3_600_000;
+const timeOnlyWindowMs = 12 * 3_600_000;
 
 /**
  * Formats a due time as `14:30` if it is within the next 12 hours, and otherwise with its date. Unlike `in 5 min`, this
  * stays correct without being refreshed.
  */
-export function describeDue(due: number): string {
-  return describeTime(due).slice(due - Date.now() <= soonMs ? 11 : 0, 16);
+export function formatDueTime(due: number): string {
+  return describeTime(due).slice(due - Date.now() <= timeOnlyWindowMs ? 11 : 0, 16);
 }
 
 /** Returns the schedule text for a context's tree item. */
 export function describeNextBackup({ phase, due, problem, overdueSince }: ScheduleState): string {
   if (phase === 'running') return t('backing up');
   if (phase === 'asking') return overdueSince === undefined ? t('backup due') : t('backup overdue');
-  const time = describeDue(due);
+  const time = formatDueTime(due);
   if (problem !== undefined) return t('backup failed, next {0}', time);
   return overdueSince === undefined ? t('next backup {0}', time) : t('backup overdue, next {0}', time);
 }
 
 /** Formats an interval, such as `Every 6 hours`. */
-export function describeHours(hours: number): string {
+export function describeIntervalHours(hours: number): string {
   return hours === 1 ? t('Every hour') : t('Every {0} hours', hours);
 }
 
@@ -62,8 +62,8 @@ export function describeRetention({ keepLast, daily, weekly, monthly }: Retentio
 }
 
 /** Returns the tooltip warning for a context whose scheduled backup failed or is overdue. */
-export function scheduleNote(state: ScheduleState | undefined): { text: string } | undefined {
-  if (state === undefined || !hasWarning(state)) return undefined;
+export function buildScheduleWarning(state: ScheduleState | undefined): { text: string } | undefined {
+  if (state === undefined || !hasScheduleWarning(state)) return undefined;
   const { problem, overdueSince } = state;
   if (problem !== undefined)
     return { text: t('The last scheduled backup did not succeed. {0}', sanitizeLine(problem)) };
@@ -73,19 +73,19 @@ export function scheduleNote(state: ScheduleState | undefined): { text: string }
 }
 
 /** Returns the schedule's labels and values for a context's tooltip. */
-export function scheduleLines(state: ScheduleState | undefined): [string, string][] {
+export function buildScheduleTooltipLines(state: ScheduleState | undefined): [string, string][] {
   if (state === undefined) return [];
   const { hours, data, directory, phase, due, timeOfDay, retention } = state;
-  const next = {
+  const nextBackupTextByPhase = {
     waiting: describeTime(due),
     asking: t('due, waiting for your confirmation'),
     running: t('in progress'),
   };
   return [
-    [data ? t('Backups with data') : t('Configuration backups'), describeHours(hours)],
+    [data ? t('Backups with data') : t('Configuration backups'), describeIntervalHours(hours)],
     [t('Time of day'), timeOfDay ?? ''],
     [t('Retention'), retention === undefined ? t('all backups are kept') : describeRetention(retention)],
     [t('Backup folder'), directory],
-    [t('Next backup'), next[phase]],
+    [t('Next backup'), nextBackupTextByPhase[phase]],
   ];
 }

@@ -14,8 +14,10 @@ const shortenedLength = 600;
  */
 export function shortenNotification(message: string): string {
   if (message.length <= maxNotificationLength) return message;
-  const ends = [...message.slice(0, maxNotificationLength - 100).matchAll(/[.!?](?= )/g)].map(({ index }) => index + 1);
-  const end = ends.findLast((each) => each <= shortenedLength) ?? ends[0];
-  const kept = end === undefined ? `${message.slice(0, shortenedLength)}…` : message.slice(0, end);
-  return t('{0} See the log for the full message.', kept);
+  const sentenceEnds = [...message.slice(0, maxNotificationLength - 100).matchAll(/[.!?](?= )/g)].map(
+    ({ index }) => index + 1,
+  );
+  const end = sentenceEnds.findLast((each) => each <= shortenedLength) ?? sentenceEnds[0];
+  const shortenedText = end === undefined ? `${message.slice(0, shortenedLength)}…` : message.slice(0, end);
+  return t('{0} See the log for the full message.', shortenedText);
 }

@@ -11,10 +11,10 @@ const colors = { green: '\x1b[32m', red: '\x1b[31m', plain: '\x1b[0m' };
  * terminal cancels the run.
  */
 export class TaskTerminal implements Pseudoterminal {
-  private readonly writes = new EventEmitter<string>();
-  readonly onDidWrite = this.writes.event;
-  private readonly closes = new EventEmitter<number>();
-  readonly onDidClose = this.closes.event;
+  private readonly writeEmitter = new EventEmitter<string>();
+  readonly onDidWrite = this.writeEmitter.event;
+  private readonly closeEmitter = new EventEmitter<number>();
+  readonly onDidClose = this.closeEmitter.event;
   private readonly cancellation = new CancellationTokenSource();
 
   constructor(private readonly run: (print: (line: string) => void, token: CancellationToken) => Promise<RunReport>) {}
@@ -25,8 +25,8 @@ export class TaskTerminal implements Pseudoterminal {
       .then((report) => this.end(report));
   }
 
-  handleInput(typed: string): void {
-    if (!typed.includes(controlC) || this.cancellation.token.isCancellationRequested) return;
+  handleInput(input: string): void {
+    if (!input.includes(controlC) || this.cancellation.token.isCancellationRequested) return;
     this.print(t('Canceling…'));
     this.cancellation.cancel();
   }
@@ -38,10 +38,10 @@ export class TaskTerminal implements Pseudoterminal {
   private end({ status, details, summary }: RunReport): void {
     for (const line of details) this.print(line);
     this.print(summary, status === 'ok' ? colors.green : colors.red);
-    this.closes.fire(exitCodes[status]);
+    this.closeEmitter.fire(exitCodes[status]);
   }
 
   private print(line: string, color = colors.plain): void {
-    this.writes.fire(`${color}${sanitizeLine(line)}${colors.plain}\r\n`);
+    this.writeEmitter.fire(`${color}${sanitizeLine(line)}${colors.plain}\r\n`);
   }
 }

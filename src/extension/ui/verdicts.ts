@@ -15,32 +15,32 @@ export const verdictText: Readonly<Record<RecoveryVerdict, string>> = {
   healthy: t('healthy'),
 };
 
-const ranks = Object.keys(verdictText) as RecoveryVerdict[];
+const verdictsBySeverity = Object.keys(verdictText) as RecoveryVerdict[];
 
 /** Compares by recovery status, most severe first. */
-export function worstFirst(a: { verdict: RecoveryVerdict }, b: { verdict: RecoveryVerdict }): number {
-  return ranks.indexOf(a.verdict) - ranks.indexOf(b.verdict);
+export function compareBySeverity(a: { verdict: RecoveryVerdict }, b: { verdict: RecoveryVerdict }): number {
+  return verdictsBySeverity.indexOf(a.verdict) - verdictsBySeverity.indexOf(b.verdict);
 }
 
 type SortableStream = Pick<StreamRecovery, 'name' | 'verdict' | 'lastVerifiedBackup'>;
 
 /** The available sort orders for streams. Ties are sorted by name. */
-export const streamOrders = {
-  verdict: worstFirst,
+export const streamComparators = {
+  verdict: compareBySeverity,
   name: () => 0,
   /** Sorts streams without a verified backup first, then by oldest backup. */
-  backup: (a: SortableStream, b: SortableStream) => timeOf(a) - timeOf(b),
+  backup: (a: SortableStream, b: SortableStream) => lastBackupTimeOf(a) - lastBackupTimeOf(b),
 };
 
-export type StreamOrder = keyof typeof streamOrders;
+export type StreamOrder = keyof typeof streamComparators;
 
-function timeOf({ lastVerifiedBackup: backup }: SortableStream): number {
+function lastBackupTimeOf({ lastVerifiedBackup: backup }: SortableStream): number {
   return backup === undefined ? 0 : Date.parse(backup.takenAt);
 }
 
 /** Formats the number of streams in each recovery status, most severe first: `unrecoverable: 2 · healthy: 10`. */
-export function countVerdicts(streams: readonly { verdict: RecoveryVerdict }[]): string {
-  const counts = ranks.map(
+export function formatVerdictCounts(streams: readonly { verdict: RecoveryVerdict }[]): string {
+  const counts = verdictsBySeverity.map(
     (verdict) => [verdict, streams.filter((stream) => stream.verdict === verdict).length] as const,
   );
   return counts.flatMap(([verdict, count]) => (count === 0 ? [] : [`${verdictText[verdict]}: ${count}`])).join(' · ');

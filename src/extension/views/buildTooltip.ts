@@ -1,12 +1,12 @@
 import type { MarkdownString } from 'vscode';
 import { withLocalTimes } from '../ui/format';
-import { CleanMarkdown } from '../ui/markdown';
+import { SanitizedMarkdownString } from '../ui/markdown';
 import { sanitizeLine } from '../ui/sanitize';
 
-export type Line = readonly [name: string, value: string | undefined];
+export type TooltipLine = readonly [name: string, value: string | undefined];
 
 /** A sentence that is shown above the lines. */
-export interface Note {
+export interface TooltipNote {
   text: string;
   /** Codicon name. Default: `warning`. */
   icon?: string;
@@ -16,11 +16,18 @@ export interface Note {
  * Builds a tooltip of names and values. They come from servers and third-party files, so they are rendered as text,
  * never as Markdown.
  */
-export function buildTooltip(title: string, lines: readonly Line[], ...notes: (Note | undefined)[]): MarkdownString {
-  const text = new CleanMarkdown('', true).appendMarkdown('**').appendText(sanitizeLine(title)).appendMarkdown('**');
+export function buildTooltip(
+  title: string,
+  lines: readonly TooltipLine[],
+  ...notes: (TooltipNote | undefined)[]
+): MarkdownString {
+  const text = new SanitizedMarkdownString('', true)
+    .appendMarkdown('**')
+    .appendText(sanitizeLine(title))
+    .appendMarkdown('**');
   for (const note of notes) {
     if (note === undefined) continue;
-    text.appendMarkdown(`  \n$(${note.icon ?? 'warning'}) ${wrappableText(note.text)}`);
+    text.appendMarkdown(`  \n$(${note.icon ?? 'warning'}) ${escapeAsWrappableText(note.text)}`);
   }
   for (const [name, value] of lines) {
     if (value === undefined || value === '') continue;
@@ -34,6 +41,6 @@ export function buildTooltip(title: string, lines: readonly Line[], ...notes: (N
 }
 
 /** Escapes text but lets it wrap between words, which `appendText` alone prevents. */
-function wrappableText(text: string): string {
-  return new CleanMarkdown().appendText(withLocalTimes(text)).value.replaceAll('&nbsp;', ' ');
+function escapeAsWrappableText(text: string): string {
+  return new SanitizedMarkdownString().appendText(withLocalTimes(text)).value.replaceAll('&nbsp;', ' ');
 }

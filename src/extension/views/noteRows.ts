@@ -3,11 +3,11 @@ import type { BackupError, ErrorCode } from '../../engine';
 import type { CommandTarget } from '../ids';
 import { withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
-import { CleanMarkdown } from '../ui/markdown';
+import { SanitizedMarkdownString } from '../ui/markdown';
 import { Row } from './row';
 
 /** Row title for each error code. */
-const titles: Partial<Record<ErrorCode, string>> = {
+const titleByErrorCode: Partial<Record<ErrorCode, string>> = {
   connectionRefused: t('Connection refused'),
   connectionLost: t('Connection lost'),
   unauthorized: t('Not authorized'),
@@ -41,12 +41,12 @@ export class ErrorRow extends Row {
   }
 
   get title(): string {
-    return this.needsConsent ? t('Program needs approval') : (titles[this.error.code] ?? t('Error'));
+    return this.needsConsent ? t('Program needs approval') : (titleByErrorCode[this.error.code] ?? t('Error'));
   }
 
   override item(): TreeItem {
     const item = new TreeItem(this.title);
-    item.description = withoutContext(this.error.message, this.context);
+    item.description = stripContextPrefix(this.error.message, this.context);
     item.iconPath = this.needsConsent
       ? new ThemeIcon('shield')
       : new ThemeIcon('error', new ThemeColor('list.errorForeground'));
@@ -55,12 +55,12 @@ export class ErrorRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return new CleanMarkdown().appendText(withLocalTimes(this.error.message));
+    return new SanitizedMarkdownString().appendText(withLocalTimes(this.error.message));
   }
 }
 
 /** Removes the context prefix from an error message, for places that already show the context. */
-export function withoutContext(message: string, context: string | undefined): string {
+export function stripContextPrefix(message: string, context: string | undefined): string {
   // Not translated: the engine's error messages start with this prefix.
   const prefix = `Context "${context}": `;
   return message.startsWith(prefix) ? message.slice(prefix.length) : message;

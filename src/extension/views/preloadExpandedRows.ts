@@ -15,7 +15,7 @@ export async function preloadExpandedRows(rows: readonly Row[], earlier: readonl
     const before = byId.get(idOf(row));
     isSame &&=
       before !== undefined && before === earlier[index] && row.serializeAppearance() === before.serializeAppearance();
-    if (before?.isLoaded !== true || before.isClosed) continue;
+    if (before?.isLoaded !== true || before.isCollapsed) continue;
     const isSameBelow = await preloadExpandedRows(await row.children(), await before.children());
     isSame &&= isSameBelow;
   }

@@ -7,7 +7,7 @@ const tooltipGraceMs = 10_000;
 
 /**
  * A row of a view. Its tree item is created when VS Code requests it. Its children are loaded when it is first
- * expanded, and cached until {@link forget} is called.
+ * expanded, and cached until {@link clearChildren} is called.
  */
 export abstract class Row implements CommandTarget {
   declare readonly context?: string;
@@ -26,7 +26,7 @@ export abstract class Row implements CommandTarget {
   /** Whether the rendered appearance is out of date, which can happen through the passage of time alone. */
   isOutdated = false;
   /** Whether the user has collapsed the row since expanding it. */
-  isClosed = false;
+  isCollapsed = false;
 
   constructor(readonly parent: Row | undefined) {}
 
@@ -66,9 +66,9 @@ export abstract class Row implements CommandTarget {
     return undefined;
   }
 
-  /** Returns the child rows or, if they fail to load, the row that {@link failure} creates. */
+  /** Returns the child rows or, if they fail to load, the row that {@link createFailureRow} creates. */
   children(): Promise<readonly Row[]> {
-    this.loaded ??= this.load().catch((error: unknown) => [this.failure(toBackupError(error))]);
+    this.loaded ??= this.load().catch((error: unknown) => [this.createFailureRow(toBackupError(error))]);
     return this.loaded;
   }
 
@@ -78,7 +78,7 @@ export abstract class Row implements CommandTarget {
   }
 
   /** Discards the cached children, so that the next call of {@link children} loads them again. */
-  forget(): void {
+  clearChildren(): void {
     this.loaded = undefined;
   }
 
@@ -87,7 +87,7 @@ export abstract class Row implements CommandTarget {
    *
    * @returns Whether the row must be rendered again.
    */
-  protected hasChangedBy(update: () => void): boolean {
+  protected applyAndCheckChanged(update: () => void): boolean {
     const before = this.appearance();
     update();
     const after = this.appearance();
@@ -96,8 +96,12 @@ export abstract class Row implements CommandTarget {
   }
 
   private get isTooltipOutdated(): boolean {
-    const { shownTooltip: told } = this;
-    return told !== undefined && performance.now() - told.at > tooltipGraceMs && this.tooltip()?.value !== told.text;
+    const { shownTooltip: lastTooltip } = this;
+    return (
+      lastTooltip !== undefined &&
+      performance.now() - lastTooltip.at > tooltipGraceMs &&
+      this.tooltip()?.value !== lastTooltip.text
+    );
   }
 
   /** Serializes the visible parts of the row. */
@@ -115,7 +119,7 @@ export abstract class Row implements CommandTarget {
     return Promise.resolve([]);
   }
 
-  protected failure(error: BackupError): Row {
+  protected createFailureRow(error: BackupError): Row {
     throw error;
   }
 }

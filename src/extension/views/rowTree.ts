@@ -29,7 +29,7 @@ export function createRowView(
   });
   // Track the selection separately, because the view's own list is incomplete while VS Code reloads the rows.
   view.onDidChangeSelection(({ selection }) => (tree.selected = selection));
-  tree.selectedNow = () => view.selection;
+  tree.getCurrentSelection = () => view.selection;
   return view;
 }
 
@@ -44,18 +44,18 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   /** The root rows that were last passed to VS Code. */
   private renderedRows: readonly Row[] = [];
   /** The root rows to pass next, if they were loaded before VS Code requested them. */
-  private ready: readonly Row[] | undefined;
+  private preloadedRoots: readonly Row[] | undefined;
   /** The rows that are selected in the view. */
   selected: readonly Row[] = [];
   /** Returns the selection as VS Code reports it, based on the rows that it currently has. */
-  selectedNow: () => readonly Row[] = () => [];
+  getCurrentSelection: () => readonly Row[] = () => [];
 
   /** @param roots Returns the root rows in order. */
   constructor(private readonly roots: () => Promise<readonly Row[]>) {}
 
   /** Renders a row and its expanded descendants again, or all rows if none is given. Rows keep their cached data. */
   redraw(row?: Row): void {
-    if (row === undefined) this.ready = undefined;
+    if (row === undefined) this.preloadedRoots = undefined;
     // If one of several selected rows is rendered alone, VS Code stops showing it as selected.
     const isOneOfSeveral = row !== undefined && this.selected.length > 1 && this.selected.includes(row);
     this.changes.fire(isOneOfSeveral ? row.parent : row);
@@ -69,8 +69,8 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   async reload(): Promise<void> {
     const run = this.reloadRunner.run(async () => {
       const rows = await this.readRoots();
-      if (await preloadExpandedRows(rows, this.ready ?? this.renderedRows)) return;
-      this.ready = rows;
+      if (await preloadExpandedRows(rows, this.preloadedRoots ?? this.renderedRows)) return;
+      this.preloadedRoots = rows;
       this.changes.fire(undefined);
     });
     // If another refresh is in progress, it also covers this one.
@@ -85,8 +85,8 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   getTreeItem(row: Row): Promise<TreeItem> {
     const rendered = this.lastRender.then(async () => {
       await this.yielder.yieldIfDue();
-      row.selectedWith = this.selectedNow;
-      return itemOf(row);
+      row.selectedWith = this.getCurrentSelection;
+      return renderSanitizedItem(row);
     });
     this.lastRender = rendered.catch(() => undefined);
     return rendered;
@@ -94,8 +94,8 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
 
   async getChildren(row?: Row): Promise<Row[]> {
     if (row !== undefined) return [...(await row.children())];
-    const rows = this.ready ?? (await this.readRoots());
-    this.ready = undefined;
+    const rows = this.preloadedRoots ?? (await this.readRoots());
+    this.preloadedRoots = undefined;
     this.renderedRows = rows;
     return [...rows];
   }
@@ -123,7 +123,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   }
 }
 
-function itemOf(row: Row): TreeItem {
+function renderSanitizedItem(row: Row): TreeItem {
   const item = row.renderItem();
   if (typeof item.label === 'string') item.label = sanitizeName(item.label);
   if (typeof item.description === 'string') item.description = sanitizeLine(withLocalTimes(item.description));

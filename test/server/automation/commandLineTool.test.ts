@@ -23,7 +23,7 @@ describe('the command-line tool', () => {
   beforeEach(() => writeContextFiles(folder(), { local: { url: server.url } }));
   after(() => server.stop());
 
-  function start(...args: string[]) {
+  function spawnCli(...args: string[]) {
     const env = { ...process.env, XDG_CONFIG_HOME: folder(), NATS_CONTEXT: 'local', PATH: folder('bin') };
     const child = spawn(process.execPath, [join(repositoryRoot, 'dist', 'cli.js'), ...args], { cwd: folder(), env });
     const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
@@ -31,7 +31,7 @@ describe('the command-line tool', () => {
   }
 
   async function runExpectingExit(expected: number, ...args: string[]) {
-    const { code, out, log } = await start(...args).ended;
+    const { code, out, log } = await spawnCli(...args).ended;
     assert.equal(code, expected, out + log);
     return { out, log };
   }
@@ -97,15 +97,15 @@ describe('the command-line tool', () => {
       try {
         writeContextFiles(folder(), { local: { url: relay.url } });
         const snapshotRequested = relay.dropRepliesAfter('STREAM.SNAPSHOT');
-        const { child, ended } = start('backup', '--stream', signal === 'SIGINT' ? 'ORDERS' : 'EVENTS');
+        const { child, ended } = spawnCli('backup', '--stream', signal === 'SIGINT' ? 'ORDERS' : 'EVENTS');
         await Promise.race([snapshotRequested, ended]);
         child.kill(signal);
         const { code, out } = await ended;
         assert.equal(code, 130);
         assert.match(out, /The backup was canceled\. Nothing was kept\./);
-        const left = readdirSync(folder(), { recursive: true, encoding: 'utf8' });
+        const remainingPaths = readdirSync(folder(), { recursive: true, encoding: 'utf8' });
         assert.deepEqual(
-          left.filter((path) => /partial|manifest/.test(path)),
+          remainingPaths.filter((path) => /partial|manifest/.test(path)),
           [],
         );
       } finally {

@@ -19,13 +19,13 @@ describe('a scheduled backup', () => {
   });
   after(() => server.stop());
 
-  const inNewWindow = () =>
+  const createScheduleInNewWindow = () =>
     new ScheduledBackup({ context: 'test', hours: 6, directory: folder('sets'), data: true }, folder('state'));
   const backUp = async (overrides: Partial<BackupRequest> = {}) =>
     (await runBackup(backupRequest(plainSettings(server.url), folder('sets'), overrides))).result;
 
   it('runs in only one of the windows that find it due', async () => {
-    const reports = await Promise.all([1, 2, 3].map(() => inNewWindow().runIfDue(backUp, signal)));
+    const reports = await Promise.all([1, 2, 3].map(() => createScheduleInNewWindow().runIfDue(backUp, signal)));
     assert.deepEqual(
       reports.flatMap((report) => report?.status ?? []),
       ['ok'],
@@ -38,16 +38,16 @@ describe('a scheduled backup', () => {
     await backUp({ streams: ['ORDERS'] });
     await backUp({ data: false });
     const { finished } = await readManifest(directory);
-    const schedule = inNewWindow();
-    assert.equal((await schedule.next()).due, Date.parse(finished) + 6 * 3_600_000);
+    const schedule = createScheduleInNewWindow();
+    assert.equal((await schedule.getNextBackup()).due, Date.parse(finished) + 6 * 3_600_000);
     rmSync(join(directory, 'data'), { recursive: true });
-    assert.equal((await schedule.next()).due, 0);
+    assert.equal((await schedule.getNextBackup()).due, 0);
   });
 
   it('is not immediately due again if its process crashes during the backup', async () => {
     let due = 0;
-    await inNewWindow().runIfDue(async () => {
-      ({ due } = await inNewWindow().next());
+    await createScheduleInNewWindow().runIfDue(async () => {
+      ({ due } = await createScheduleInNewWindow().getNextBackup());
       return await backUp();
     }, signal);
     assert.ok(due > Date.now());
@@ -56,21 +56,23 @@ describe('a scheduled backup', () => {
   it('is followed by a prune only if it succeeded', async () => {
     const retention = { keepLast: 1 };
     const run = (name: string, create: typeof backUp) =>
-      new ScheduledBackup({ ...inNewWindow().schedule, retention }, folder(name)).runIfDue(create, signal, () =>
-        Promise.reject(new Error('pruned')),
+      new ScheduledBackup({ ...createScheduleInNewWindow().schedule, retention }, folder(name)).runIfDue(
+        create,
+        signal,
+        () => Promise.reject(new Error('pruned')),
       );
     assert.equal((await run('first', () => Promise.reject(new Error('failed'))))?.prune, undefined);
     const report = await run('second', backUp);
     assert.deepEqual([report?.status, report?.prune?.status], ['ok', 'failed']);
-    assert.equal((await inNewWindow().next()).problem, undefined);
+    assert.equal((await createScheduleInNewWindow().getNextBackup()).problem, undefined);
   });
 
   it('pauses in all windows after a failure', async () => {
-    const failing = () => backUp({ settings: plainSettings('nats://127.0.0.1:1') });
-    const report = await inNewWindow().runIfDue(failing, signal);
+    const runFailingBackup = () => backUp({ settings: plainSettings('nats://127.0.0.1:1') });
+    const report = await createScheduleInNewWindow().runIfDue(runFailingBackup, signal);
     assert.equal(report?.status, 'failed');
-    assert.equal(await inNewWindow().runIfDue(backUp, signal), undefined);
-    const { due, attempt } = await inNewWindow().next();
+    assert.equal(await createScheduleInNewWindow().runIfDue(backUp, signal), undefined);
+    const { due, attempt } = await createScheduleInNewWindow().getNextBackup();
     assert.deepEqual(attempt, { ended: due - minRetryDelayMs, failures: 1, problem: report.summary });
   });
 });

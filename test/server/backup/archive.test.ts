@@ -6,11 +6,11 @@ import type { ConsumerInfo, NatsConnection, StreamConfig, StreamInfo } from 'nat
 import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
 import type { ArchiveSummary, ConsumerSnapshot } from '../../../src/engine/model';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import { natsCliOk } from '../../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { connectTestClient } from '../../support/servers/testClient';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
-import { failureOf, verify } from '../../unit/archive/verify';
+import { getVerificationErrorCode, verify } from '../../unit/archive/verify';
 
 /** Creates a stream that exercises one case of the archive format. */
 type CreateStream = (nc: NatsConnection, jsm: JetStreamManager) => Promise<void>;
@@ -24,18 +24,18 @@ async function publish(nc: NatsConnection, subject: (i: number) => string, count
 }
 
 /** Returns a partly compressible body: runs of text mixed with pseudorandom bytes. */
-function largeBody(size: number): Buffer {
+function createLargeBody(size: number): Buffer {
   return Buffer.from(Uint8Array.from({ length: size }, (_, i) => (i % 7 < 4 ? 97 : Math.imul(i, 2654435761) >>> 24)));
 }
 
-async function add(jsm: JetStreamManager, name: string, overrides: Partial<StreamConfig> = {}): Promise<void> {
+async function addStream(jsm: JetStreamManager, name: string, overrides: Partial<StreamConfig> = {}): Promise<void> {
   await jsm.streams.add({ name, subjects: [`${name}.>`], ...overrides });
 }
 
-const streams: Record<string, CreateStream> = {
-  EMPTY: (_, jsm) => add(jsm, 'EMPTY'),
+const streamFactories: Record<string, CreateStream> = {
+  EMPTY: (_, jsm) => addStream(jsm, 'EMPTY'),
   async HEADERS(nc, jsm) {
-    await add(jsm, 'HEADERS');
+    await addStream(jsm, 'HEADERS');
     const messageHeaders = headers();
     messageHeaders.append('Kind', 'one');
     messageHeaders.append('Kind', 'two');
@@ -43,22 +43,22 @@ const streams: Record<string, CreateStream> = {
     for (let i = 0; i < 300; i++) await js.publish('HEADERS.x', i % 3 === 0 ? '' : 'body', { headers: messageHeaders });
   },
   async DELETED(nc, jsm) {
-    await add(jsm, 'DELETED');
+    await addStream(jsm, 'DELETED');
     await publish(nc, () => 'DELETED.x', 500);
     for (const seq of [1, 2, 7, 100, 101, 499, 500]) await jsm.streams.deleteMessage('DELETED', seq, false);
   },
   async ERASED(nc, jsm) {
-    await add(jsm, 'ERASED');
+    await addStream(jsm, 'ERASED');
     await publish(nc, () => 'ERASED.x', 500);
     for (const seq of [1, 2, 7, 100, 101, 499, 500]) await jsm.streams.deleteMessage('ERASED', seq, true);
   },
   async PURGED(nc, jsm) {
-    await add(jsm, 'PURGED');
+    await addStream(jsm, 'PURGED');
     await publish(nc, () => 'PURGED.x', 50);
     await jsm.streams.purge('PURGED');
   },
   async PURGED_UP_TO(nc, jsm) {
-    await add(jsm, 'PURGED_UP_TO');
+    await addStream(jsm, 'PURGED_UP_TO');
     await publish(nc, (i) => `PURGED_UP_TO.${i % 3}`, 50);
     await jsm.streams.purge('PURGED_UP_TO', { filter: 'PURGED_UP_TO.1' });
     await jsm.streams.purge('PURGED_UP_TO', { seq: 20 });
@@ -71,27 +71,27 @@ const streams: Record<string, CreateStream> = {
     await bucket.purge('key4');
   },
   async LATEST(nc, jsm) {
-    await add(jsm, 'LATEST', { max_msgs_per_subject: 1 });
+    await addStream(jsm, 'LATEST', { max_msgs_per_subject: 1 });
     for (let i = 0; i < 3; i++) await publish(nc, (n) => `LATEST.${n % 400}`, 900);
   },
   async LIMITED(nc, jsm) {
-    await add(jsm, 'LIMITED', { max_msgs: 100, max_bytes: 1_000_000 });
-    await publish(nc, () => 'LIMITED.x', 3000, largeBody(3000));
+    await addStream(jsm, 'LIMITED', { max_msgs: 100, max_bytes: 1_000_000 });
+    await publish(nc, () => 'LIMITED.x', 3000, createLargeBody(3000));
   },
   async LARGE(nc, jsm) {
-    await add(jsm, 'LARGE');
-    await publish(nc, () => 'LARGE.x', 6000, largeBody(5000));
+    await addStream(jsm, 'LARGE');
+    await publish(nc, () => 'LARGE.x', 6000, createLargeBody(5000));
     for (const seq of [1, 2, 3, 50, 1500, 3000, 5999]) await jsm.streams.deleteMessage('LARGE', seq, false);
   },
   async QUEUE(nc, jsm) {
-    await add(jsm, 'QUEUE', { retention: RetentionPolicy.Workqueue });
+    await addStream(jsm, 'QUEUE', { retention: RetentionPolicy.Workqueue });
     await publish(nc, () => 'QUEUE.x', 200);
     await jsm.consumers.add('QUEUE', { durable_name: 'W', ack_policy: AckPolicy.Explicit });
-    const some = await (await nc.jetstream().consumers.get('QUEUE', 'W')).fetch({ max_messages: 60 });
-    for await (const message of some) if (message.seq % 5 !== 0) await message.ackAck();
+    const fetchedMessages = await (await nc.jetstream().consumers.get('QUEUE', 'W')).fetch({ max_messages: 60 });
+    for await (const message of fetchedMessages) if (message.seq % 5 !== 0) await message.ackAck();
   },
   async CONSUMERS(nc, jsm) {
-    await add(jsm, 'CONSUMERS');
+    await addStream(jsm, 'CONSUMERS');
     await publish(nc, (i) => `CONSUMERS.${i % 2}`, 300);
     const explicit = { ack_policy: AckPolicy.Explicit };
     await jsm.consumers.add('CONSUMERS', { durable_name: 'UNUSED', ...explicit });
@@ -101,8 +101,8 @@ const streams: Record<string, CreateStream> = {
     await jsm.consumers.add('CONSUMERS', { name: 'passing', inactive_threshold: 600e9, ...explicit });
     const js = nc.jetstream();
     for (const name of ['NEW', 'ALL', 'passing']) {
-      const some = await (await js.consumers.get('CONSUMERS', name)).fetch({ max_messages: 40 });
-      for await (const message of some) {
+      const fetchedMessages = await (await js.consumers.get('CONSUMERS', name)).fetch({ max_messages: 40 });
+      for await (const message of fetchedMessages) {
         if (message.seq % 3 === 0) await message.ackAck();
         else if (message.seq % 10 === 1 && message.info.redeliveryCount === 1) message.nak(3600_000);
       }
@@ -119,11 +119,11 @@ eachServerTiered('snapshot archives', (server, version) => {
   let nc: NatsConnection;
   let jsm: JetStreamManager;
 
-  const cli = (...args: string[]) => natsCliOk(['--server', server().url, ...args]);
+  const cli = (...args: string[]) => runNatsCliOrThrow(['--server', server().url, ...args]);
 
-  async function snapshot(stream: string, folder = stream): Promise<Buffer> {
+  async function backUpWithCli(stream: string, folder = stream): Promise<Buffer> {
     await cli('backup', 'stream', stream, temp(folder), '--no-progress');
-    return archiveIn(temp(folder));
+    return readArchiveInFolder(temp(folder));
   }
 
   before(async () => {
@@ -131,7 +131,7 @@ eachServerTiered('snapshot archives', (server, version) => {
     jsm = await nc.jetstreamManager();
     // The server removes the account's folder when its last stream is deleted, and creating a stream at that moment
     // fails. This stream keeps the folder in place.
-    await add(jsm, 'ALWAYS');
+    await addStream(jsm, 'ALWAYS');
   });
 
   after(async () => await nc.close());
@@ -140,52 +140,53 @@ eachServerTiered('snapshot archives', (server, version) => {
     for (const stream of await jsm.streams.names().next()) if (stream !== 'ALWAYS') await jsm.streams.delete(stream);
   });
 
-  for (const [stream, createStream] of Object.entries(streams)) {
+  for (const [stream, createStream] of Object.entries(streamFactories)) {
     it(`summarizes ${stream} to match the server state before the backup and after a restore`, async () => {
       await createStream(nc, jsm);
-      const live = await stateOf(jsm, stream);
-      const archive = await snapshot(stream);
+      const live = await readStreamState(jsm, stream);
+      const archive = await backUpWithCli(stream);
       const summary = await verify(archive, { stream, slice: 100_000 });
       assert.equal(summary.format, format);
       assert.equal(summary.exact, true);
       assert.deepEqual(summary.consumers.map(({ name }) => name).sort(), live.consumers.map(({ name }) => name).sort());
-      for (const consumer of live.consumers) compareConsumer(summary, consumer);
-      compareState(summary, live.info);
+      for (const consumer of live.consumers) assertConsumerMatches(summary, consumer);
+      assertStateMatches(summary, live.info);
       if (format === 'v1') assert.equal(summary.stream, stream);
       if (format === 'v1') assert.equal(summary.config?.['max_msgs'], live.info.config.max_msgs);
 
       await jsm.streams.delete(stream);
       await cli('backup', 'restore', 'stream', temp(stream), '--no-progress');
-      const restored = await stateOf(jsm, stream);
-      compareState(summary, restored.info);
-      for (const consumer of restored.consumers) compareConsumer(summary, consumer);
+      const restored = await readStreamState(jsm, stream);
+      assertStateMatches(summary, restored.info);
+      for (const consumer of restored.consumers) assertConsumerMatches(summary, consumer);
     });
   }
 
   it('detects truncation and changed bytes in a real archive', async () => {
-    await streams['CONSUMERS']!(nc, jsm);
-    const archive = await snapshot('CONSUMERS');
+    await streamFactories['CONSUMERS']!(nc, jsm);
+    const archive = await backUpWithCli('CONSUMERS');
     for (let size = 0; size < archive.length; size += 1 + (archive.length >> 6)) {
-      assert.equal(await failureOf(archive.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
+      assert.equal(await getVerificationErrorCode(archive.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
     }
-    const plain = decompress(archive);
+    const decompressed = decompress(archive);
     for (let at = 0; at < archive.length; at += 1 + (archive.length >> 6)) {
       const changed = Buffer.from(archive);
       changed[at]! ^= 0x55;
       // A changed byte can still decode to the same content, in which case the archive is valid.
-      if ((await failureOf(changed)) === undefined) assert.deepEqual(decompress(changed), plain, `byte ${at}`);
+      if ((await getVerificationErrorCode(changed)) === undefined)
+        assert.deepEqual(decompress(changed), decompressed, `byte ${at}`);
     }
   });
 
   it('verifies archives of a stream with concurrent publishes and deletes', async () => {
     // nats-server 2.9 aborts a snapshot if an entire block is removed while it runs, so no limit is set on that
     // version.
-    await add(jsm, 'LIVE', version.startsWith('2.9.') ? {} : { max_msgs: 4000 });
-    await publish(nc, () => 'LIVE.x', 4000, largeBody(3000));
-    const busy = new AbortController();
+    await addStream(jsm, 'LIVE', version.startsWith('2.9.') ? {} : { max_msgs: 4000 });
+    await publish(nc, () => 'LIVE.x', 4000, createLargeBody(3000));
+    const stopWriting = new AbortController();
     const writing = (async () => {
-      for (let seq = 2000; !busy.signal.aborted; seq++) {
-        await publish(nc, () => 'LIVE.y', 10, largeBody(500));
+      for (let seq = 2000; !stopWriting.signal.aborted; seq++) {
+        await publish(nc, () => 'LIVE.y', 10, createLargeBody(500));
         // The delete can fail: nats-server 2.9 rejects it during a snapshot, and the limit may have removed the message
         // already.
         await jsm.streams.deleteMessage('LIVE', seq, seq % 2 === 0).catch(() => false);
@@ -194,28 +195,28 @@ eachServerTiered('snapshot archives', (server, version) => {
     try {
       for (let i = 0; i < 5; i++) {
         const before = (await jsm.streams.info('LIVE')).state;
-        const summary = await verify(await snapshot('LIVE', `live${i}`), { stream: 'LIVE' });
+        const summary = await verify(await backUpWithCli('LIVE', `live${i}`), { stream: 'LIVE' });
         assert.ok(summary.lastSeq >= BigInt(before.last_seq), `${summary.lastSeq} >= ${before.last_seq}`);
         assert.ok(summary.messages > 3000, `${summary.messages} messages`);
       }
     } finally {
-      busy.abort();
+      stopWriting.abort();
       await writing;
     }
   });
 
   if (format === 'v2') {
     it('reads archives of memory streams', async () => {
-      await add(jsm, 'MEMORY', { storage: StorageType.Memory });
+      await addStream(jsm, 'MEMORY', { storage: StorageType.Memory });
       await publish(nc, (i) => `MEMORY.${i}`, 100);
       await jsm.consumers.add('MEMORY', { durable_name: 'C', ack_policy: AckPolicy.Explicit, mem_storage: true });
-      const { messages, lastSeq, consumers } = await verify(await snapshot('MEMORY'));
+      const { messages, lastSeq, consumers } = await verify(await backUpWithCli('MEMORY'));
       assert.deepEqual([messages, lastSeq, consumers.length], [100, 100n, 1]);
     });
 
     it('reads archives that the NATS CLI edited or recorded', async () => {
-      await streams['CONSUMERS']!(nc, jsm);
-      await snapshot('CONSUMERS');
+      await streamFactories['CONSUMERS']!(nc, jsm);
+      await backUpWithCli('CONSUMERS');
       await cli('backup', 'edit', temp('CONSUMERS'), temp('edited'), '--first-seq', '11', '--subject', 'CONSUMERS.1');
       await cli('backup', 'edit', temp('CONSUMERS'), temp('obfuscated'), '--obfuscate');
       await cli('sub', '--backup', temp('recorded'), '--stream', 'CONSUMERS', '--start-sequence', '1', '--count', '20');
@@ -225,7 +226,7 @@ eachServerTiered('snapshot archives', (server, version) => {
         ['recorded', 0],
       ] as const) {
         const info = JSON.parse(await cli('backup', 'info', temp(folder), '--json')) as Record<string, unknown>;
-        const summary = await verify(archiveIn(temp(folder)));
+        const summary = await verify(readArchiveInFolder(temp(folder)));
         assert.deepEqual(
           [summary.messages, Number(summary.firstSeq), summary.consumers.length],
           [info['messages'], info['first_seq'], consumers],
@@ -236,7 +237,7 @@ eachServerTiered('snapshot archives', (server, version) => {
   }
 });
 
-function archiveIn(folder: string): Buffer {
+function readArchiveInFolder(folder: string): Buffer {
   const file = readdirSync(folder).find((name) => name.startsWith('stream.'));
   return readFileSync(join(folder, file ?? 'no archive'));
 }
@@ -249,7 +250,7 @@ function decompress(archive: Uint8Array): Buffer {
   return Buffer.concat(parts);
 }
 
-async function stateOf(
+async function readStreamState(
   jsm: JetStreamManager,
   stream: string,
 ): Promise<{ info: StreamInfo; consumers: ConsumerInfo[] }> {
@@ -258,7 +259,7 @@ async function stateOf(
   return { info: await jsm.streams.info(stream), consumers };
 }
 
-function compareState(summary: ArchiveSummary, { state }: StreamInfo): void {
+function assertStateMatches(summary: ArchiveSummary, { state }: StreamInfo): void {
   const { messages, bytes, firstSeq, lastSeq } = summary;
   // The first sequence of an unused stream is 0 or 1, depending on the server version and how the stream was created.
   const first = lastSeq === 0n && state.first_seq === 1 ? 0 : state.first_seq;
@@ -268,17 +269,17 @@ function compareState(summary: ArchiveSummary, { state }: StreamInfo): void {
   );
 }
 
-function compareConsumer(summary: ArchiveSummary, info: ConsumerInfo): void {
+function assertConsumerMatches(summary: ArchiveSummary, info: ConsumerInfo): void {
   const found: ConsumerSnapshot | undefined = summary.consumers.find(({ name }) => name === info.name);
-  const pair = ({ consumer_seq, stream_seq }: { consumer_seq: number; stream_seq: number }) => ({
+  const toSequencePair = ({ consumer_seq, stream_seq }: { consumer_seq: number; stream_seq: number }) => ({
     consumer: BigInt(consumer_seq),
     stream: BigInt(stream_seq),
   });
   assert.deepEqual(
     found?.position,
     {
-      delivered: pair(info.delivered),
-      ackFloor: pair(info.ack_floor),
+      delivered: toSequencePair(info.delivered),
+      ackFloor: toSequencePair(info.ack_floor),
       ackPending: info.num_ack_pending,
       redelivered: info.num_redelivered,
     },

@@ -11,23 +11,24 @@ import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../src/eng
 import type { ConsumerConfig, StreamConfig } from '../../../src/engine/model';
 import { parseJson } from '../../../src/engine/util/json/losslessJson';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import { natsCliOk } from '../../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { connectTestClient } from '../../support/servers/testClient';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
-import { content, newSet } from '../../unit/backupSet/sampleSet';
+import { buildManifestContent, startSampleSet } from '../../unit/backupSet/sampleSet';
 
 eachServerTiered('backup folders', (server, version) => {
   const temp = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
   let nc: NatsConnection;
 
-  const cli = async (...args: string[]) => await natsCliOk(['--server', server().url, ...args]);
+  const cli = async (...args: string[]) => await runNatsCliOrThrow(['--server', server().url, ...args]);
 
   const requestApi = async (subject: string, body = '') =>
     parseJson((await nc.request(`$JS.API.${subject}`, body, { timeout: 5000 })).string()) as { config: StreamConfig };
 
-  const text = async (stream: string) => canonicalStreamConfig((await requestApi(`STREAM.INFO.${stream}`)).config);
+  const readCanonicalStreamConfig = async (stream: string) =>
+    canonicalStreamConfig((await requestApi(`STREAM.INFO.${stream}`)).config);
 
   async function addStream(name: string, overrides: object = {}): Promise<void> {
     const jsm = await nc.jetstreamManager();
@@ -36,7 +37,7 @@ eachServerTiered('backup folders', (server, version) => {
     await nc.jetstream().publish(`${name}.x`, 'body');
   }
 
-  async function deleteAll(): Promise<void> {
+  async function deleteAllStreams(): Promise<void> {
     const jsm = await nc.jetstreamManager();
     for await (const { config } of jsm.streams.list()) await jsm.streams.delete(config.name);
   }
@@ -57,7 +58,7 @@ eachServerTiered('backup folders', (server, version) => {
 
   after(async () => await nc.close());
 
-  afterEach(deleteAll);
+  afterEach(deleteAllStreams);
 
   it('reads a stream folder written by the NATS CLI', async () => {
     await addStream('ORDERS', { max_bytes: 5_000_000_000 });
@@ -90,18 +91,18 @@ eachServerTiered('backup folders', (server, version) => {
 
   it('writes a data folder that the NATS CLI can restore, even with unusual stream names', async () => {
     const names = ['ORDERS', 'orders', 'a:b', 'CON', 'A_consumer_B', 'x'.repeat(200)];
-    const set = await newSet(temp('backups'), names);
+    const set = await startSampleSet(temp('backups'), names);
     const before = new Map<string, string>();
     for (const [index, name] of names.entries()) {
       await addStream(name, { subjects: [`s${index}.>`, `${name}.x`] });
-      before.set(name, await text(name));
+      before.set(name, await readCanonicalStreamConfig(name));
       await cli('backup', 'stream', name, temp(`cli${index}`), '--no-progress');
       await addToSet(set, name, temp(`cli${index}`));
     }
-    const path = await set.finish(content(names));
-    await deleteAll();
+    const path = await set.finish(buildManifestContent(names));
+    await deleteAllStreams();
     await cli('backup', 'restore', 'account', join(path, 'data'));
-    for (const name of names) assert.equal(await text(name), before.get(name));
+    for (const name of names) assert.equal(await readCanonicalStreamConfig(name), before.get(name));
     assert.equal(readdirSync(join(path, 'data')).length, names.length);
     assert.ok(existsSync(join(path, 'data', 'a%3Ab', format === 'v2' ? 'stream.arc.s2' : 'stream.tar.s2')));
   });
@@ -110,19 +111,19 @@ eachServerTiered('backup folders', (server, version) => {
     await addStream('ORDERS', { max_age: 86_400_000_000_000, max_bytes: 5_000_000_000, description: 'a <b> & ü' });
     // Create the original consumer with the NATS CLI too, because the CLI adds its own `pause_until`.
     await cli('consumer', 'add', 'ORDERS', 'NEW', '--pull', '--filter', 'ORDERS.x', '--defaults');
-    const consumerText = async () => {
+    const readCanonicalConsumerConfig = async () => {
       const { config } = (await requestApi('CONSUMER.INFO.ORDERS.NEW')) as unknown as { config: ConsumerConfig };
       return canonicalConsumerConfig(config);
     };
-    const [stream, consumer] = [await text('ORDERS'), await consumerText()];
-    assert.equal(stream, await text('ORDERS'));
+    const [stream, consumer] = [await readCanonicalStreamConfig('ORDERS'), await readCanonicalConsumerConfig()];
+    assert.equal(stream, await readCanonicalStreamConfig('ORDERS'));
     assert.ok(!stream.includes('_nats.') && !consumer.includes('_nats.'));
     writeFileSync(temp('stream.json'), stream);
     writeFileSync(temp('consumer.json'), consumer);
-    await deleteAll();
+    await deleteAllStreams();
     await cli('stream', 'add', 'ORDERS', '--config', temp('stream.json'));
     await cli('consumer', 'add', 'ORDERS', 'NEW', '--config', temp('consumer.json'));
-    assert.equal(await text('ORDERS'), stream);
-    assert.equal(await consumerText(), consumer);
+    assert.equal(await readCanonicalStreamConfig('ORDERS'), stream);
+    assert.equal(await readCanonicalConsumerConfig(), consumer);
   });
 });

@@ -11,7 +11,7 @@ import { eachServer } from '../../support/servers/eachServer';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const backups = Number(process.env['JETSTREAM_TEST_BUSY_BACKUPS'] ?? 3);
+const backupCount = Number(process.env['JETSTREAM_TEST_BUSY_BACKUPS'] ?? 3);
 
 eachServer('backups of a bucket that is written all the time @full', (server, version) => {
   const folder = useTempDir();
@@ -29,7 +29,7 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
     })();
     try {
       await withNatsServer({ version }, async ({ url }) => {
-        for (let run = 0; run < backups; run += 1) {
+        for (let run = 0; run < backupCount; run += 1) {
           const { result } = await runBackup(
             backupRequest(plainSettings(server().url), folder(), { streams: [stream] }),
           );
@@ -50,28 +50,30 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
       stop.abort();
       await writing;
     }
-    console.log(`      ${backups} backups of ${stream}: ${JSON.stringify(totals)}`);
+    console.log(`      ${backupCount} backups of ${stream}: ${JSON.stringify(totals)}`);
     return totals;
   }
 
   it('contain every key', async function () {
-    this.timeout(waitTimeoutMs + backups * 10_000);
-    const keys = 40_000;
+    this.timeout(waitTimeoutMs + backupCount * 10_000);
+    const keyCount = 40_000;
     await withClient(server().url, async (nc) => {
       const kv = await nc.jetstream().views.kv('B', { history: 1 });
-      for (let id = 0; id < keys; id += 1) nc.publish(`$KV.B.key.${id}`, randomBytes(512));
+      for (let id = 0; id < keyCount; id += 1) nc.publish(`$KV.B.key.${id}`, randomBytes(512));
       await kv.put('key.0', 'stored after all the others');
       const { complete, lost } = await backUpUnderLoad(
         'KV_B',
         (iteration) => kv.put(`key.${iteration % 50}`, randomBytes(512)),
-        async (other) => keys - ((await (await other.jetstreamManager()).streams.info('KV_B')).state.num_subjects ?? 0),
+        async (restoredConnection) =>
+          keyCount -
+          ((await (await restoredConnection.jetstreamManager()).streams.info('KV_B')).state.num_subjects ?? 0),
       );
-      assert.deepEqual({ complete, lost }, { complete: backups, lost: 0 });
+      assert.deepEqual({ complete, lost }, { complete: backupCount, lost: 0 });
     });
   });
 
   it('contain every object with all its chunks', async function () {
-    this.timeout(waitTimeoutMs + backups * 10_000);
+    this.timeout(waitTimeoutMs + backupCount * 10_000);
     const names = Array.from({ length: 30 }, (_, id) => `object ${id}`);
     await withClient(server().url, async (nc) => {
       const store = await nc.jetstream().views.os('O');
@@ -79,10 +81,12 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
       const { complete, lost } = await backUpUnderLoad(
         'OBJ_O',
         (iteration) => store.putBlob({ name: `object ${iteration % 3}` }, randomBytes(1_000_000)),
-        async (other) => {
+        async (restoredConnection) => {
           const completeObjects = new Set<string>();
-          const { state } = await (await other.jetstreamManager()).streams.info('OBJ_O', { subjects_filter: '>' });
-          for (const { name, nuid, chunks } of await (await other.jetstream().views.os('O')).list()) {
+          const { state } = await (
+            await restoredConnection.jetstreamManager()
+          ).streams.info('OBJ_O', { subjects_filter: '>' });
+          for (const { name, nuid, chunks } of await (await restoredConnection.jetstream().views.os('O')).list()) {
             if (state.subjects?.[`$O.O.C.${nuid}`] === chunks) completeObjects.add(name);
           }
           return names.length - completeObjects.size;
@@ -90,7 +94,7 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
       );
       assert.equal(lost, 0);
       // 2.9.10 omits replaced objects, so its backups are reported as incomplete.
-      if (version !== '2.9.10') assert.equal(complete, backups);
+      if (version !== '2.9.10') assert.equal(complete, backupCount);
     });
   });
 });

@@ -15,14 +15,14 @@ import {
 } from 'nats';
 import { wereExpiredOrConsumed } from '../../../src/engine/jobs/backup/omittedSubjects';
 import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
-import { readBackups } from '../../support/engine/catalogRun';
+import { readRestorePoints } from '../../support/engine/catalogRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { BackupResult } from '../../../src/engine/results/runResults';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backUpWithPauses } from '../../support/engine/backUpWithPauses';
 import { backupRequest, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
-import { natsCliOk } from '../../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 
@@ -30,18 +30,18 @@ const version = '2.15.2';
 /** Number of filler messages. Exceeds what a server with two threads reads ahead while a snapshot is paused. */
 const fillerCount = 24;
 /** Settings for a user who can take snapshots but cannot read individual messages. */
-const blind = { credentials: { user: 'blind', password: 'blind' } };
-const filler = () => randomBytes(400_000);
+const snapshotOnlyUserSettings = { credentials: { user: 'blind', password: 'blind' } };
+const createFillerBody = () => randomBytes(400_000);
 
 /** Creates bucket B. Keys `hot.0` to `hot.4` follow enough filler that a snapshot reads them late. */
 async function createBucket(nc: NatsConnection, options: Partial<KvOptions> = {}, domain?: string): Promise<KV> {
   const kv = await nc.jetstream(domain === undefined ? {} : { domain }).views.kv('B', { history: 1, ...options });
-  for (let id = 0; id < fillerCount; id += 1) await kv.put(`filler.${id}`, filler());
-  await rewrite(kv, 'old');
+  for (let id = 0; id < fillerCount; id += 1) await kv.put(`filler.${id}`, createFillerBody());
+  await overwriteHotKeys(kv, 'old');
   return kv;
 }
 
-async function rewrite(kv: KV, value: string): Promise<void> {
+async function overwriteHotKeys(kv: KV, value: string): Promise<void> {
   for (let id = 0; id < 5; id += 1) await kv.put(`hot.${id}`, value);
 }
 
@@ -73,14 +73,14 @@ describe('a V2 snapshot during which messages are overwritten', () => {
   });
 
   /** Asserts that the NATS CLI accepts the backup, and that restoring it gives exactly the live stream. */
-  async function assertRestoresLiveStream(result: BackupResult, name = 'KV_B', by: 'cli' | 'engine' = 'cli') {
+  async function assertRestoresLiveStream(result: BackupResult, name = 'KV_B', restoreTool: 'cli' | 'engine' = 'cli') {
     assert.equal(reportBackup(result).status, 'ok', reportBackup(result).details.join('\n'));
     assert.match(result.streams[0]?.differsBecause ?? '', /extended to sequence|were removed/);
     const live = await readStream(server.url, name);
     const data = join(result.directory ?? '', 'data', name);
-    await natsCliOk(['backup', 'validate', data]);
+    await runNatsCliOrThrow(['backup', 'validate', data]);
     await withNatsServer({ version }, async ({ url }) => {
-      if (by === 'cli') await natsCliOk(['--server', url, 'backup', 'restore', 'stream', data]);
+      if (restoreTool === 'cli') await runNatsCliOrThrow(['--server', url, 'backup', 'restore', 'stream', data]);
       else {
         const [stream] = (await runRestore(restoreRequest(plainSettings(url), result.directory ?? ''))).result.streams;
         assert.deepEqual([stream?.outcome, stream?.compared], ['restored', 'equal']);
@@ -95,8 +95,8 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     const kv = await createBucket(nc);
     await (await nc.jetstreamManager()).consumers.add('KV_B', { durable_name: 'READER' });
     const { result } = await backUpWithPauses(request(), {
-      duringSnapshot: () => rewrite(kv, 'newer').then(() => kv.put('filler.1', 'was already in the snapshot')),
-      beforeTail: () => rewrite(kv, 'newest').then(() => kv.put('large', randomBytes(1_000_000))),
+      duringSnapshot: () => overwriteHotKeys(kv, 'newer').then(() => kv.put('filler.1', 'was already in the snapshot')),
+      beforeTail: () => overwriteHotKeys(kv, 'newest').then(() => kv.put('large', randomBytes(1_000_000))),
     });
     await assertRestoresLiveStream(result, 'KV_B', 'engine');
   });
@@ -104,7 +104,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
   it('applies the history limit and does not revive the values of a purged key @full', async () => {
     const kv = await createBucket(nc, { history: 2 });
     const duringSnapshot = async () => {
-      for (const value of ['2', '3', '4']) await rewrite(kv, value);
+      for (const value of ['2', '3', '4']) await overwriteHotKeys(kv, value);
       await kv.purge('filler.0');
       await kv.delete('filler.1');
       for (const value of ['2', '3']) await kv.put('filler.2', value);
@@ -114,7 +114,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
 
   it('completes a bucket in memory @full', async () => {
     const kv = await createBucket(nc, { storage: StorageType.Memory });
-    const { result } = await backUpWithPauses(request(), { duringSnapshot: () => rewrite(kv, 'new') });
+    const { result } = await backUpWithPauses(request(), { duringSnapshot: () => overwriteHotKeys(kv, 'new') });
     assert.equal(result.streams[0]?.messages, fillerCount + 5);
     await withNatsServer({ version }, async ({ url }) => {
       const [stream] = (await runRestore(restoreRequest(plainSettings(url), result.directory ?? ''))).result.streams;
@@ -125,7 +125,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
 
   it('drops everything before a rollup of the whole stream @full', async () => {
     await (await nc.jetstreamManager()).streams.add({ name: 'S', subjects: ['s.>'], allow_rollup_hdrs: true });
-    for (let id = 0; id < fillerCount; id += 1) await nc.jetstream().publish(`s.${id}`, filler());
+    for (let id = 0; id < fillerCount; id += 1) await nc.jetstream().publish(`s.${id}`, createFillerBody());
     const rollup = headers();
     rollup.set('Nats-Rollup', 'all');
     const duringSnapshot = () => nc.jetstream().publish('s.größe', 'sum', { headers: rollup });
@@ -134,11 +134,11 @@ describe('a V2 snapshot during which messages are overwritten', () => {
 
   it('keeps metadata and chunks consistent when objects are replaced, deleted and renamed @full', async () => {
     const store = await nc.jetstream().views.os('O');
-    for (const name of ['early', 'renamed', 'deleted']) await store.putBlob({ name }, filler());
+    for (const name of ['early', 'renamed', 'deleted']) await store.putBlob({ name }, createFillerBody());
     await store.putBlob({ name: 'half read' }, randomBytes(fillerCount * 400_000));
-    await store.putBlob({ name: 'late' }, filler());
+    await store.putBlob({ name: 'late' }, createFillerBody());
     const duringSnapshot = async () => {
-      for (const name of ['early', 'half read', 'late']) await store.putBlob({ name }, filler());
+      for (const name of ['early', 'half read', 'late']) await store.putBlob({ name }, createFillerBody());
       await store.delete('deleted');
       await store.update('renamed', { name: 'new name' });
       // Other clients purge the old metadata after a rename.
@@ -152,13 +152,18 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     const kv = await nc.jetstream().views.kv('B', { ttl: 3_600_000 });
     for (let id = 0; id < fillerCount; id += 1) await kv.put(`key.${id}`, 'value');
     const { config, state } = await (await nc.jetstreamManager()).streams.info('KV_B');
-    const snapshotOf = (firstSeq: bigint, messages: number) =>
+    const createSnapshot = (firstSeq: bigint, messages: number) =>
       ({ config, state, summary: { firstSeq, lastSeq: BigInt(fillerCount), messages } }) as never;
-    const after = (ms: number) => ({ lastTime: new Date(Date.parse(state.first_ts) + ms).toISOString() }) as never;
-    assert.equal(wereExpiredOrConsumed(snapshotOf(3n, fillerCount - 2), after(3_600_001)), true);
-    assert.equal(wereExpiredOrConsumed(snapshotOf(3n, fillerCount - 2), after(2000)), false, 'nothing has expired yet');
+    const createStateAfter = (ms: number) =>
+      ({ lastTime: new Date(Date.parse(state.first_ts) + ms).toISOString() }) as never;
+    assert.equal(wereExpiredOrConsumed(createSnapshot(3n, fillerCount - 2), createStateAfter(3_600_001)), true);
     assert.equal(
-      wereExpiredOrConsumed(snapshotOf(3n, fillerCount - 3), after(3_600_001)),
+      wereExpiredOrConsumed(createSnapshot(3n, fillerCount - 2), createStateAfter(2000)),
+      false,
+      'nothing has expired yet',
+    );
+    assert.equal(
+      wereExpiredOrConsumed(createSnapshot(3n, fillerCount - 3), createStateAfter(3_600_001)),
       false,
       'a later message is also missing',
     );
@@ -169,7 +174,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     const limits = { max_msgs: fillerCount, max_msgs_per_subject: 1, discard: DiscardPolicy.New };
     await jsm.streams.add({ name: 'S', subjects: ['s.*'], retention: RetentionPolicy.Workqueue, ...limits });
     await jsm.consumers.add('S', { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit });
-    for (let id = 1; id <= fillerCount; id += 1) await nc.jetstream().publish(`s.${id}`, filler());
+    for (let id = 1; id <= fillerCount; id += 1) await nc.jetstream().publish(`s.${id}`, createFillerBody());
     const replaceJob = async (seq: number) => {
       await jsm.streams.deleteMessage('S', seq, false);
       await nc.jetstream().publish(`s.new${seq}`, 'new');
@@ -183,27 +188,33 @@ describe('a V2 snapshot during which messages are overwritten', () => {
 
   it('is incomplete and does not count as a usable backup if the user cannot read messages', async () => {
     const kv = await createBucket(nc);
-    const duringSnapshot = () => rewrite(kv, 'new');
-    const { result } = await backUpWithPauses(request(blind), { duringSnapshot });
+    const duringSnapshot = () => overwriteHotKeys(kv, 'new');
+    const { result } = await backUpWithPauses(request(snapshotOnlyUserSettings), { duringSnapshot });
     assertIncomplete(result, /STREAM\.MSG\.GET\.KV_B/);
     assert.ok(result.directory);
-    assert.deepEqual([...(await readBackups(result.directory)).keys()], []);
+    assert.deepEqual([...(await readRestorePoints(result.directory)).keys()], []);
   });
 
   it('adds no messages from a recreated stream with the same name @full', async () => {
     const kv = await createBucket(nc);
     const beforeTail = async () => {
       await kv.destroy();
-      await rewrite(await createBucket(nc), 'of another bucket');
+      await overwriteHotKeys(await createBucket(nc), 'of another bucket');
     };
-    const { result } = await backUpWithPauses(request(), { duringSnapshot: () => rewrite(kv, 'new'), beforeTail });
+    const { result } = await backUpWithPauses(request(), {
+      duringSnapshot: () => overwriteHotKeys(kv, 'new'),
+      beforeTail,
+    });
     assertIncomplete(result, /recreated during the backup/);
   });
 
   it('keeps nothing if canceled while reading the tail of the stream @full', async () => {
     const kv = await createBucket(nc);
     const abort = new AbortController();
-    const actions = { duringSnapshot: () => rewrite(kv, 'new'), beforeTail: () => Promise.resolve(abort.abort()) };
+    const actions = {
+      duringSnapshot: () => overwriteHotKeys(kv, 'new'),
+      beforeTail: () => Promise.resolve(abort.abort()),
+    };
     const { result } = await backUpWithPauses(request(), actions, abort.signal);
     assert.deepEqual([result.streams[0]?.outcome, result.directory], ['cancelled', undefined]);
   });
@@ -218,7 +229,7 @@ describe('a busy bucket behind a leaf node @full', () => {
       return await withClient(link.settings.servers[0] ?? '', async (nc) => {
         const kv = await createBucket(nc, options, 'hub');
         const request = backupRequest(link.settings, folder('backups'));
-        return (await backUpWithPauses(request, { duringSnapshot: () => rewrite(kv, 'new') })).result;
+        return (await backUpWithPauses(request, { duringSnapshot: () => overwriteHotKeys(kv, 'new') })).result;
       });
     } finally {
       await link.stop();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
-import { emptyResult } from '../../../src/engine/jobs/backup/backupStreams';
+import { createEmptyStreamResult } from '../../../src/engine/jobs/backup/backupStreams';
 import { compareWithServer } from '../../../src/engine/jobs/backup/compareWithServer';
 import { ServerWatch } from '../../../src/engine/jobs/run/serverWatch';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
@@ -45,12 +45,12 @@ describe('comparison of a backup with the server state', () => {
       await createBigStream(server.url, { name: 'BIG', megabytes: 16 });
       const relay = await startRelay({ target: new URL(server.url).host, bytesPerSecond: 8 * megabyte });
       try {
-        const change = () =>
+        const purgeAndAddConsumer = () =>
           withClient(server.url, async (_, jsm) => {
             await jsm.streams.purge('BIG', { keep: 10 });
             await jsm.consumers.add('BIG', { durable_name: 'LATE', ack_policy: AckPolicy.Explicit });
           });
-        const changed = relay.passed(2 * megabyte).then(change);
+        const changed = relay.waitForBytes(2 * megabyte).then(purgeAndAddConsumer);
         const request = backupRequest(plainSettings(relay.url), folder(), { windowSize: megabyte });
         const { result, messages } = await runBackup(request);
         await changed;
@@ -66,8 +66,12 @@ describe('comparison of a backup with the server state', () => {
         assert.match(messages.join('\n'), new RegExp(`BIG: the backup contains ${stream.messages} of 512 messages`));
         await assertManifestMatches(result.directory, stream);
         const [entry] = (await readManifest(result.directory ?? '')).streams;
-        const late = (entry?.consumers ?? 0) + (entry?.missingConsumers.length ?? 0);
-        assert.equal(late, 1, 'a consumer created during the backup must be in the archive or the manifest');
+        const lateConsumerCount = (entry?.consumers ?? 0) + (entry?.missingConsumers.length ?? 0);
+        assert.equal(
+          lateConsumerCount,
+          1,
+          'a consumer created during the backup must be in the archive or the manifest',
+        );
       } finally {
         await relay.cut();
       }
@@ -106,13 +110,19 @@ describe('comparison of a backup with the server state', () => {
         const { config } = info;
         const compare = (messages: number) => {
           const snapshot = { summary: { ...summary, messages }, config, state: source.state ?? {} };
-          return compareWithServer(server, api, { info, result: emptyResult('BIG'), missingConsumers: [] }, true, {
-            ...snapshot,
-            chunks: 1,
-            seconds: 1,
-            files: [],
-            isFlushed: true,
-          });
+          return compareWithServer(
+            server,
+            api,
+            { info, result: createEmptyStreamResult('BIG'), missingConsumers: [] },
+            true,
+            {
+              ...snapshot,
+              chunks: 1,
+              seconds: 1,
+              files: [],
+              isFlushed: true,
+            },
+          );
         };
         assert.equal((await compare(summary.messages)).compared.compared, 'equal');
         await assert.rejects(compare(summary.messages - 1), { code: 'archiveMismatch' });

@@ -2,20 +2,25 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { eachServer } from '../../support/servers/eachServer';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
-import { natsCliOk } from '../../support/servers/natsCli';
-import { deleteStream, createSampleStreams, readStream, type ReadStream } from '../../support/streams/sampleStreams';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
+import {
+  deleteStream,
+  createSampleStreams,
+  readStream,
+  type RestorableStreamState,
+} from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const streams = ['EVENTS', 'KV_settings', 'ORDERS'];
 
 eachServer('backup compatibility with the NATS CLI', (server) => {
   const folder = useTempDir();
-  let original: ReadStream[];
+  let original: RestorableStreamState[];
 
   const settings = () => plainSettings(server().url);
-  const cli = (...args: string[]) => natsCliOk(['--server', server().url, 'backup', ...args]);
-  const readAll = () => Promise.all(streams.map((stream) => readStream(server().url, stream)));
-  const deleteAll = () => Promise.all(streams.map((stream) => deleteStream(server().url, stream)));
+  const cli = (...args: string[]) => runNatsCliOrThrow(['--server', server().url, 'backup', ...args]);
+  const readAllStreams = () => Promise.all(streams.map((stream) => readStream(server().url, stream)));
+  const deleteAllStreams = () => Promise.all(streams.map((stream) => deleteStream(server().url, stream)));
 
   async function backUp(): Promise<string> {
     const { result } = await runBackup(backupRequest(settings(), folder('backups')));
@@ -39,34 +44,34 @@ eachServer('backup compatibility with the NATS CLI', (server) => {
 
   before(async () => {
     await createSampleStreams(server().url);
-    original = await readAll();
+    original = await readAllStreams();
   });
 
   afterEach(async () => {
-    assert.deepEqual(await readAll(), original);
+    assert.deepEqual(await readAllStreams(), original);
   });
 
   it('lets the NATS CLI restore individual streams from a backup set', async () => {
     const set = await backUp();
-    await deleteAll();
+    await deleteAllStreams();
     for (const stream of streams) await cli('restore', 'stream', join(set, 'data', stream));
   });
 
   it('lets the NATS CLI restore an entire backup set', async () => {
     const set = await backUp();
-    await deleteAll();
+    await deleteAllStreams();
     await cli('restore', 'account', join(set, 'data'));
   });
 
   it('restores stream backups created by the NATS CLI', async () => {
     for (const stream of streams) await cli('stream', stream, folder(stream));
-    await deleteAll();
+    await deleteAllStreams();
     for (const stream of streams) await restoreWithEngine(folder(stream), 1);
   });
 
   it('restores an account backup created by the NATS CLI', async () => {
     await cli('account', '--force', folder('account'));
-    await deleteAll();
+    await deleteAllStreams();
     await restoreWithEngine(folder('account'), streams.length);
   });
 });

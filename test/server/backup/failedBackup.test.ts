@@ -31,7 +31,7 @@ function assertFailed(result: BackupResult, stream: string, code: ErrorCode, tex
 eachServerTiered('a backup that fails', (server, version) => {
   const folder = useTempDir();
   /** Defines a test for the newest server only, for behavior that does not depend on the server version. */
-  const itOnce = version === natsServerVersions.at(-1) ? it : () => undefined;
+  const itOnNewestServer = version === natsServerVersions.at(-1) ? it : () => undefined;
   let relay: Relay;
 
   before(() => createBigStream(server().url, { name: 'BIG', megabytes }));
@@ -50,14 +50,14 @@ eachServerTiered('a backup that fails', (server, version) => {
 
   it('reports a cancellation during the transfer', async () => {
     const cancel = new AbortController();
-    void relay.passed(bytesBeforeFault).then(() => cancel.abort());
+    void relay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
     const { result } = await runBackup(request(), cancel.signal);
     assertFailed(result, 'BIG', 'cancelled', /canceled/);
     assert.ok(relay.received < megabytes * 1024 * 1024);
     assertNothingKept(result);
   });
 
-  itOnce('keeps completed streams after a cancellation unless keepPartial is false', async () => {
+  itOnNewestServer('keeps completed streams after a cancellation unless keepPartial is false', async () => {
     await createBigStream(server().url, { name: 'SMALL', megabytes: 0.1 });
     for (const keepPartial of [true, false]) {
       const cancel = new AbortController();
@@ -77,15 +77,15 @@ eachServerTiered('a backup that fails', (server, version) => {
     }
   });
 
-  itOnce('reports a lost connection', async () => {
-    void relay.passed(bytesBeforeFault).then(() => relay.cut());
+  itOnNewestServer('reports a lost connection', async () => {
+    void relay.waitForBytes(bytesBeforeFault).then(() => relay.cut());
     const { result } = await runBackup(request());
     assertFailed(result, 'BIG', 'connectionLost', /connection to .* was lost in the middle/);
     assertNothingKept(result);
   });
 
-  itOnce('reports a stalled server', async () => {
-    void relay.passed(bytesBeforeFault).then(() => server().signal('SIGSTOP'));
+  itOnNewestServer('reports a stalled server', async () => {
+    void relay.waitForBytes(bytesBeforeFault).then(() => server().signal('SIGSTOP'));
     try {
       const { result } = await runBackup(request({ idleTimeoutMs: 1500 }));
       assertFailed(result, 'BIG', 'stalled', /sent nothing for 2 s in the middle/);
@@ -107,19 +107,23 @@ eachServerTiered('a backup that fails', (server, version) => {
   });
 
   if (canMount()) {
-    itOnce('reports a full disk and keeps nothing', async () => {
-      await withFullDisk(folder('small'), 8, async (small) => {
-        const full = await runBackup({ ...request(), settings: plainSettings(server().url), backupFolder: small });
-        assertFailed(full.result, 'BIG', 'diskFull', /full|space/i);
-        assert.equal(full.result.directory, undefined);
-        assert.deepEqual(readdirSync(small), []);
+    itOnNewestServer('reports a full disk and keeps nothing', async () => {
+      await withFullDisk(folder('small'), 8, async (smallDiskFolder) => {
+        const fullDiskRun = await runBackup({
+          ...request(),
+          settings: plainSettings(server().url),
+          backupFolder: smallDiskFolder,
+        });
+        assertFailed(fullDiskRun.result, 'BIG', 'diskFull', /full|space/i);
+        assert.equal(fullDiskRun.result.directory, undefined);
+        assert.deepEqual(readdirSync(smallDiskFolder), []);
       });
     });
   } else {
     console.log('    (a full disk is not tested: this machine does not allow mounting a small file system)');
   }
 
-  itOnce('rejects a folder that cannot be written to', async () => {
+  itOnNewestServer('rejects a folder that cannot be written to', async () => {
     writeFileSync(folder('file'), '');
     await assert.rejects(runBackup(request({ backupFolder: folder('file', 'below') })), {
       code: 'fileAccess',
@@ -129,17 +133,19 @@ eachServerTiered('a backup that fails', (server, version) => {
 
   it('reports a stream that was deleted during the backup', async () => {
     await createBigStream(server().url, { name: 'GOING', megabytes });
-    void relay.passed(bytesBeforeFault).then(() => withClient(server().url, (_, jsm) => jsm.streams.delete('GOING')));
+    void relay
+      .waitForBytes(bytesBeforeFault)
+      .then(() => withClient(server().url, (_, jsm) => jsm.streams.delete('GOING')));
     const { result } = await runBackup(request({ streams: ['GOING'], idleTimeoutMs: 3000 }));
     assertFailed(result, 'GOING', 'streamNotFound', /was deleted during the backup/);
     assertNothingKept(result);
   });
 
-  itOnce('reports a lost connection if the server is killed during the transfer', async () => {
+  itOnNewestServer('reports a lost connection if the server is killed during the transfer', async () => {
     await withNatsServer({ version }, async (serverToKill) => {
       await createBigStream(serverToKill.url, { name: 'BIG', megabytes });
       const link = await startRelay({ target: new URL(serverToKill.url).host, bytesPerSecond: relayBytesPerSecond });
-      void link.passed(bytesBeforeFault).then(() => serverToKill.signal('SIGKILL'));
+      void link.waitForBytes(bytesBeforeFault).then(() => serverToKill.signal('SIGKILL'));
       try {
         const { result } = await runBackup({ ...request(), settings: plainSettings(link.url) });
         assertFailed(result, 'BIG', 'connectionLost', /was lost in the middle/);

@@ -51,26 +51,26 @@ describe('memory usage of a transfer @full', () => {
 /** Backs up, verifies and restores the stream, checking the peak memory of each step. */
 async function runRoundTrip(server: NatsServer, folder: string, disk?: SlowDisk): Promise<void> {
   const settings = plainSettings(server.url);
-  const before = await stateOf(server);
+  const before = await readStreamState(server);
   const engine = new EngineProcess();
   try {
     const source = await backUp(engine, backupRequest(settings, folder), disk);
-    assertFlat(engine, 'backup');
+    assertPeakMemoryWithinLimit(engine, 'backup');
     const verified = await engine.verify({ source, parallel: 2, workerFile });
     assert.deepEqual([verified.whole, verified.problems], [true, []]);
-    assertFlat(engine, 'verification');
+    assertPeakMemoryWithinLimit(engine, 'verification');
     await deleteStream(server.url, 'BIG');
     const restored = await engine.restore(restoreRequest(settings, source));
     assert.deepEqual(
       restored.streams.map(({ name, outcome, differences, error }) => [name, outcome, differences, error?.message]),
       [['BIG', 'restored', [], undefined]],
     );
-    assertFlat(engine, 'restore');
-    assert.deepEqual(await stateOf(server), before);
+    assertPeakMemoryWithinLimit(engine, 'restore');
+    assert.deepEqual(await readStreamState(server), before);
   } finally {
     // Thaw first, because a process that is blocked on the frozen disk cannot exit.
     await disk?.thaw();
-    await engine.end();
+    await engine.kill();
   }
 }
 
@@ -92,37 +92,40 @@ async function backUp(engine: EngineProcess, request: BackupRequest, disk: SlowD
  * written.
  */
 async function throttleDisk(engine: EngineProcess, disk: SlowDisk, written: AbortSignal): Promise<void> {
-  await eventually(() => assert.ok(archiveSize(disk.folder) > 32 * 1024 * 1024));
+  await eventually(() => assert.ok(readPartialArchiveSize(disk.folder) > 32 * 1024 * 1024));
   await disk.freeze();
   // Wait for writes that started before the freeze to finish.
   await delay(300);
-  const [size, resident] = [archiveSize(disk.folder), engine.resident];
+  const [size, resident] = [readPartialArchiveSize(disk.folder), engine.residentMiB];
   engine.resetPeak();
   await delay(1000);
-  const grown = engine.peak - resident;
-  assert.equal(archiveSize(disk.folder), size, 'the archive grew while the disk was frozen');
+  const growthMiB = engine.peakResidentMiB - resident;
+  assert.equal(readPartialArchiveSize(disk.folder), size, 'the archive grew while the disk was frozen');
   await disk.thaw();
-  console.log(`    (while the disk was frozen: ${grown.toFixed(1)} MiB more)`);
-  assert.ok(grown < maxFrozenGrowthMiB, `memory grew while the disk was frozen: ${grown.toFixed(1)} MiB`);
+  console.log(`    (while the disk was frozen: ${growthMiB.toFixed(1)} MiB more)`);
+  assert.ok(growthMiB < maxFrozenGrowthMiB, `memory grew while the disk was frozen: ${growthMiB.toFixed(1)} MiB`);
   await disk.stutter(written);
 }
 
-function assertFlat(engine: EngineProcess, label: string): void {
-  console.log(`    (${label}: ${engine.peak.toFixed(0)} MiB)`);
-  assert.ok(engine.peak > 0, 'no memory usage was measured');
-  assert.ok(engine.peak < maxMemoryMiB, `the ${label} used ${engine.peak.toFixed(0)} MiB of memory`);
+function assertPeakMemoryWithinLimit(engine: EngineProcess, label: string): void {
+  console.log(`    (${label}: ${engine.peakResidentMiB.toFixed(0)} MiB)`);
+  assert.ok(engine.peakResidentMiB > 0, 'no memory usage was measured');
+  assert.ok(
+    engine.peakResidentMiB < maxMemoryMiB,
+    `the ${label} used ${engine.peakResidentMiB.toFixed(0)} MiB of memory`,
+  );
   engine.resetPeak();
 }
 
 /** Returns the size in bytes of the archive that is being written, or 0 if there is none. */
-function archiveSize(folder: string): number {
+function readPartialArchiveSize(folder: string): number {
   const file = readdirSync(folder, { recursive: true, encoding: 'utf8' }).find((name) =>
     /archive-\w+\.partial$/.test(name),
   );
   return file === undefined ? 0 : statSync(join(folder, file)).size;
 }
 
-async function stateOf(server: NatsServer) {
+async function readStreamState(server: NatsServer) {
   return await withClient(server.url, async (_, jsm) => {
     const { messages, bytes, first_seq, last_seq } = (await jsm.streams.info('BIG')).state;
     return { messages, bytes, first_seq, last_seq };

@@ -11,14 +11,14 @@ import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 import { createBigStream } from '../../support/streams/bigStream';
 
 /** Duration of the freeze. Exceeds the 5 s after which a server aborts a snapshot that is not acknowledged. */
-const frozenMs = 7000;
+const freezeDurationMs = 7000;
 /** Stream size. Exceeds the amount that is buffered while the disk is frozen. */
 const megabytes = 48;
 const bytesBeforeFreeze = 4 * 1024 * 1024;
 /** Relay throughput in bytes per second. Low enough that most of the data is still pending when the disk is frozen. */
 const relayBytesPerSecond = 16 * 1024 * 1024;
 
-const newest = [
+const newestVersionPerFormat = [
   natsServerVersions.filter((version) => !hasArchiveV2(version)).at(-1),
   natsServerVersions.filter(hasArchiveV2).at(-1),
 ].filter((version) => version !== undefined);
@@ -33,16 +33,16 @@ describe('a backup to a frozen disk @full', () => {
       console.log(`    (not tested: ${skipReason})`);
       this.skip();
     }
-    for (const version of newest) servers.push(await startNatsServer({ version }));
+    for (const version of newestVersionPerFormat) servers.push(await startNatsServer({ version }));
     await Promise.all(servers.map((server) => createBigStream(server.url, { name: 'BIG', megabytes })));
   });
   after(async () => {
     for (const server of servers) await server.stop();
   });
 
-  it(`survives a freeze of ${frozenMs / 1000} s on nats-server ${newest.join(' and ')}`, async () => {
+  it(`survives a freeze of ${freezeDurationMs / 1000} s on nats-server ${newestVersionPerFormat.join(' and ')}`, async () => {
     await withFrozenBackups(servers, undefined, async (disk, results) => {
-      await delay(frozenMs);
+      await delay(freezeDurationMs);
       await disk.thaw();
       for (const { streams } of await results) {
         assert.deepEqual(
@@ -56,13 +56,13 @@ describe('a backup to a frozen disk @full', () => {
   it('can be canceled while the disk is frozen and cleans up after the disk thaws', async () => {
     const cancel = new AbortController();
     await withFrozenBackups(servers, cancel.signal, async (disk, results) => {
-      const begin = performance.now();
+      const startTime = performance.now();
       cancel.abort();
       for (const { directory, streams } of await results) {
         const outcomes = streams.map(({ name, outcome, error }) => [name, outcome, error?.code]);
         assert.deepEqual([directory, outcomes], [undefined, [['BIG', 'cancelled', 'cancelled']]]);
       }
-      console.log(`    (${(performance.now() - begin).toFixed(0)} ms from the cancel to the results)`);
+      console.log(`    (${(performance.now() - startTime).toFixed(0)} ms from the cancel to the results)`);
       await disk.thaw();
       await eventually(() => assert.deepEqual(readdirSync(disk.folder), ['lost+found']));
     });
@@ -86,9 +86,9 @@ async function withFrozenBackups(
     const runs = relays.map(({ url }, index) =>
       runBackup(backupRequest(plainSettings(url, `server-${index}`), disk.folder), signal),
     );
-    const results = Promise.all(runs).then((ran) => ran.map(({ result }) => result));
+    const results = Promise.all(runs).then((completedRuns) => completedRuns.map(({ result }) => result));
     try {
-      await Promise.all(relays.map((relay) => relay.passed(bytesBeforeFreeze)));
+      await Promise.all(relays.map((relay) => relay.waitForBytes(bytesBeforeFreeze)));
       if (signal !== undefined) for (const server of servers) server.signal('SIGSTOP');
       await disk.freeze();
       for (const server of servers) server.signal('SIGCONT');

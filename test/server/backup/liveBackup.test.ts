@@ -26,7 +26,7 @@ interface Publisher {
 async function startPublisher(url: string, subject: string): Promise<Publisher> {
   let isRunning = true;
   let count = 0;
-  const work = withClient(url, async (nc) => {
+  const publishLoop = withClient(url, async (nc) => {
     while (isRunning) {
       await nc.jetstream().publish(subject, Buffer.alloc(2048, count % 256));
       count += 1;
@@ -38,7 +38,7 @@ async function startPublisher(url: string, subject: string): Promise<Publisher> 
     published: () => count,
     stop: async () => {
       isRunning = false;
-      await work;
+      await publishLoop;
     },
   };
 }

@@ -8,7 +8,7 @@ import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFil
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { takeSnapshot } from '../../../src/engine/nats/stream/snapshot';
-import { CollectedArchive } from '../../../src/engine/transfer/backup/collectedArchive';
+import { InMemoryArchiveSink } from '../../../src/engine/transfer/backup/inMemoryArchiveSink';
 import { inParallel } from '../../../src/engine/util/inParallel';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
@@ -18,7 +18,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { natsServerVersions } from '../../support/servers/tools';
 
 /** Number of streams by server version. On the newest server, the stream list spans more than one page. */
-const counts = new Map([
+const streamCountsByVersion = new Map([
   [natsServerVersions[0], 100],
   [natsServerVersions[1], 110],
   [natsServerVersions.at(-1), 320],
@@ -27,7 +27,7 @@ const counts = new Map([
 describe('many small streams in one account @full', () => {
   const folder = useTempDir();
 
-  for (const [version, count] of counts) {
+  for (const [version, count] of streamCountsByVersion) {
     if (version === undefined) continue;
     it(`are all backed up and all restored: ${count} on nats-server ${version}`, async () => {
       const names = Array.from({ length: count }, (_, index) => `S${String(index).padStart(3, '0')}`);
@@ -38,14 +38,14 @@ describe('many small streams in one account @full', () => {
         assert.deepEqual(failed, []);
         assert.deepEqual(
           run.result.streams.map(({ name, messages }) => [name, messages]),
-          names.map((name, index) => [name, messagesOf(index)]),
+          names.map((name, index) => [name, messageCountOf(index)]),
         );
         return run.result.directory ?? '';
       });
       const manifest = await readManifest(set);
       assert.deepEqual(
-        manifest.streams.map(({ name, folder: own, consumers }) => [name, own, consumers]),
-        names.map((name, index) => [name, name, consumersOf(index)]),
+        manifest.streams.map(({ name, folder: streamFolder, consumers }) => [name, streamFolder, consumers]),
+        names.map((name, index) => [name, name, consumerCountOf(index)]),
       );
       assert.deepEqual(readdirSync(`${set}/data`).sort(), names);
 
@@ -56,19 +56,25 @@ describe('many small streams in one account @full', () => {
           plan.streams.map(({ name }) => name),
           names,
         );
-        const wrong = result.streams.filter((each) => each.outcome !== 'restored' || each.differences.length > 0);
+        const failedRestores = result.streams.filter(
+          (each) => each.outcome !== 'restored' || each.differences.length > 0,
+        );
         // Include the end of the server log, which shows the cause if the server crashed.
-        assert.equal(wrong.length, 0, `${JSON.stringify(wrong.slice(0, 3))}\n${server.log().slice(-2000)}`);
+        assert.equal(
+          failedRestores.length,
+          0,
+          `${JSON.stringify(failedRestores.slice(0, 3))}\n${server.log().slice(-2000)}`,
+        );
         assert.deepEqual(
           result.streams.map(({ name, actual }) => [name, actual?.messages, actual?.consumers]),
-          names.map((name, index) => [name, messagesOf(index), consumersOf(index)]),
+          names.map((name, index) => [name, messageCountOf(index), consumerCountOf(index)]),
         );
-        const listed = await withClient(server.url, (_, jsm) => jsm.getAccountInfo());
-        assert.equal(listed.streams, count);
+        const accountInfo = await withClient(server.url, (_, jsm) => jsm.getAccountInfo());
+        assert.equal(accountInfo.streams, count);
         const { messages } = await readStream(server.url, names.at(-1) ?? '');
         assert.deepEqual(
           messages.map(({ body }) => Buffer.from(body, 'base64').toString()),
-          Array.from({ length: messagesOf(count - 1) }, (_, id) => `body ${id} of ${names.at(-1)}`),
+          Array.from({ length: messageCountOf(count - 1) }, (_, id) => `body ${id} of ${names.at(-1)}`),
         );
       });
     });
@@ -86,13 +92,13 @@ describe('many small streams in one account @full', () => {
         chunkSize: 1024,
         idleTimeoutMs: 10_000,
       };
-      const receive = async () => {
-        const archive = new CollectedArchive('ONE', () => undefined);
+      const receiveArchive = async () => {
+        const archive = new InMemoryArchiveSink('ONE', () => undefined);
         await takeSnapshot(connection, serverRules(version), request, archive);
         assert.ok(archive.bytes > 0);
         return new WeakRef(archive);
       };
-      const received = await receive();
+      const received = await receiveArchive();
       await eventually(() => {
         collectGarbage();
         // Avoid `assert.equal`: its error would hold a reference to the archive and prevent garbage collection.
@@ -127,12 +133,12 @@ function collectGarbage(): void {
 }
 
 /** Returns the message count for the stream at `index`. Every eleventh stream is empty. */
-function messagesOf(index: number): number {
+function messageCountOf(index: number): number {
   return index % 11;
 }
 
 /** Returns the consumer count for the stream at `index`: one for every eighth stream, two for every sixteenth. */
-function consumersOf(index: number): number {
+function consumerCountOf(index: number): number {
   return index % 16 === 0 ? 2 : index % 8 === 0 ? 1 : 0;
 }
 
@@ -140,10 +146,10 @@ async function createStreams(url: string, names: string[]): Promise<void> {
   await withClient(url, async (nc, jsm) => {
     await inParallel(names, 8, async (name, index) => {
       await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File });
-      for (let id = 0; id < messagesOf(index); id += 1) {
+      for (let id = 0; id < messageCountOf(index); id += 1) {
         await nc.jetstream().publish(`${name}.${id % 3}`, `body ${id} of ${name}`);
       }
-      for (let id = 0; id < consumersOf(index); id += 1) {
+      for (let id = 0; id < consumerCountOf(index); id += 1) {
         await jsm.consumers.add(name, { durable_name: `C${id}`, ack_policy: AckPolicy.Explicit });
       }
     });

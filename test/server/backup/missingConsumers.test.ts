@@ -38,9 +38,9 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     });
 
   /** Backs up, deletes and restores the stream. Returns the first sequence that the consumer delivers afterward. */
-  async function nextAfterRestore(
+  async function restoreAndReadNextSequence(
     name: string,
-    shouldKeepDeliverPolicy = serverRules(version).consumerResets,
+    shouldKeepDeliverPolicy = serverRules(version).supportsConsumerReset,
   ): Promise<number | undefined> {
     const { result } = await runBackup(backupRequest(settings(), folder('backups'), { streams: [name] }));
     assert.deepEqual(result.streams[0]?.missingConsumers, hasArchiveV2(version) ? [] : ['MEM']);
@@ -62,22 +62,22 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
 
   it('resumes after its last acknowledged message', async () => {
     await createStream({ name: 'PLAIN' });
-    assert.equal(await nextAfterRestore('PLAIN'), 11);
+    assert.equal(await restoreAndReadNextSequence('PLAIN'), 11);
   });
 
   it('resumes at the oldest message if a limit removed undelivered messages', async () => {
     await createStream({ name: 'LIMITED', max_msgs: 15 });
-    assert.equal(await nextAfterRestore('LIMITED'), 26);
+    assert.equal(await restoreAndReadNextSequence('LIMITED'), 26);
   });
 
   it('resumes with the remaining messages of a work queue', async () => {
     await createStream({ name: 'WORK', retention: RetentionPolicy.Workqueue });
-    assert.equal(await nextAfterRestore('WORK'), 11);
+    assert.equal(await restoreAndReadNextSequence('WORK'), 11);
   });
 
   it('resumes after its last acknowledged message in a stream with interest retention', async () => {
     await createStream({ name: 'INTEREST', retention: RetentionPolicy.Interest });
-    assert.equal(await nextAfterRestore('INTEREST'), 11);
+    assert.equal(await restoreAndReadNextSequence('INTEREST'), 11);
   });
 
   it('receives no messages older than itself if its deliver policy is new', async () => {
@@ -88,14 +88,14 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
       await jsm.consumers.add('NEWS', { durable_name: 'MEM', ...config });
       await nc.jetstream().publish('NEWS.41', 'body 41');
     });
-    assert.equal(await nextAfterRestore('NEWS', false), 41);
+    assert.equal(await restoreAndReadNextSequence('NEWS', false), 41);
   });
 
   /**
    * Restores 40 messages with a consumer that was created, and possibly used, after the snapshot. Returns the first
    * sequence that the consumer delivers.
    */
-  async function restoreWithLateConsumer(name: string, overrides: Partial<ConsumerConfig>, used: bigint) {
+  async function restoreWithLateConsumer(name: string, overrides: Partial<ConsumerConfig>, deliveredCount: bigint) {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File });
       for (let id = 1; id <= 40; id += 1) await nc.jetstream().publish(`${name}.${id}`, `body ${id}`);
@@ -106,9 +106,9 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     const { result: plan } = await finishRun(planRestore(request, neverAborted));
     const [planned] = plan.streams;
     assert.ok(planned?.upload);
-    const place = { consumer: used, stream: 40n };
+    const sequencePair = { consumer: deliveredCount, stream: 40n };
     const config = { durable_name: 'LATER', ack_policy: 'explicit', ...overrides };
-    const position = { delivered: place, ackFloor: place, ackPending: 0, redelivered: 0 };
+    const position = { delivered: sequencePair, ackFloor: sequencePair, ackPending: 0, redelivered: 0 };
     planned.expected.consumers = 1;
     planned.upload.source.missingConsumers = [{ name: 'LATER', config, position }];
     const [stream] = (await finishRun(uploadStreams(request, plan, neverAborted))).result.streams;

@@ -13,7 +13,7 @@ import {
   workerFile,
 } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import { natsCliOk } from '../../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import type { NatsServer } from '../../support/servers/natsServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -49,7 +49,7 @@ eachServerTiered('messages with malformed headers', (server) => {
     assert.equal(streams[0]?.outcome, 'backedUp', streams[0]?.error?.message);
     assert.equal((await verify(directory)).whole, true);
 
-    await natsCliOk(['--server', server().url, 'backup', 'stream', 'ODD', temp('cli'), '--no-progress']);
+    await runNatsCliOrThrow(['--server', server().url, 'backup', 'stream', 'ODD', temp('cli'), '--no-progress']);
     const { archives } = await verify(temp('cli'));
     assert.deepEqual(
       archives[0]?.problems.map(({ code }) => code),

@@ -17,39 +17,39 @@ import {
   runRestore,
   workerFile,
 } from '../../support/engine/engineRun';
-import { oldNatsBackup } from '../../support/servers/natsCli';
+import { backUpWithOldNatsCli } from '../../support/servers/natsCli';
 import { withNatsServer } from '../../support/servers/natsServer';
 import {
   deleteStream,
   createSampleStreams,
   readStream,
   withClient,
-  type ReadStream,
+  type RestorableStreamState,
 } from '../../support/streams/sampleStreams';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 
 const neverAborted = new AbortController().signal;
 const streams = ['EVENTS', 'KV_settings', 'ORDERS'];
-const oldest = natsServerVersions[0] ?? '';
+const oldestVersion = natsServerVersions[0] ?? '';
 /** Streams whose archives the tests arrange in legacy layouts. Only the configuration of the bucket is used. */
-const data = ['EVENTS', 'ORDERS'];
+const archivedStreams = ['EVENTS', 'ORDERS'];
 
 describe('old backups @full', () => {
-  const kept = useSuiteTempDir();
-  const original = new Map<string, ReadStream>();
+  const fixtureDir = useSuiteTempDir();
+  const original = new Map<string, RestorableStreamState>();
   /** Folder with a backup of the oldest server, written by the real legacy NATS CLI. */
-  const old = kept('old');
+  const legacyBackupFolder = fixtureDir('old');
   /** Returns the path of a stream's raw V1 archive from the oldest server. */
-  const raw = (stream: string) => kept('raw', 'data', stream, 'stream.tar.s2');
+  const rawArchivePath = (stream: string) => fixtureDir('raw', 'data', stream, 'stream.tar.s2');
 
   before(async () => {
-    await withNatsServer({ version: oldest }, async ({ url }) => {
+    await withNatsServer({ version: oldestVersion }, async ({ url }) => {
       await createSampleStreams(url);
       for (const stream of streams) original.set(stream, await readStream(url, stream));
-      await oldNatsBackup(url, old);
-      const { result } = await runBackup(backupRequest(plainSettings(url), kept('sets')));
-      renameSync(result.directory ?? '', kept('raw'));
+      await backUpWithOldNatsCli(url, legacyBackupFolder);
+      const { result } = await runBackup(backupRequest(plainSettings(url), fixtureDir('sets')));
+      renameSync(result.directory ?? '', fixtureDir('raw'));
     });
   });
 
@@ -93,7 +93,7 @@ describe('old backups @full', () => {
     });
 
     it('creates streams and consumers from the envelopes of the legacy NATS CLI', async () => {
-      const { created, problems } = await restoreConfiguration(old);
+      const { created, problems } = await restoreConfiguration(legacyBackupFolder);
       assert.deepEqual(created, [
         'create EVENTS/',
         'create KV_settings/',
@@ -105,13 +105,13 @@ describe('old backups @full', () => {
     });
 
     it('restores the data of the last stream, the only one with data in a flat folder', async () => {
-      const source = await inspectSource(old);
-      const last = source.streams.map(({ name }) => name);
-      assert.deepEqual([source.kind, last.length], ['flatFolder', 1]);
-      assert.deepEqual([...last, ...(source.configurationOnly ?? [])].sort(), streams);
-      await assertRestores(old, 1);
+      const source = await inspectSource(legacyBackupFolder);
+      const streamsWithData = source.streams.map(({ name }) => name);
+      assert.deepEqual([source.kind, streamsWithData.length], ['flatFolder', 1]);
+      assert.deepEqual([...streamsWithData, ...(source.configurationOnly ?? [])].sort(), streams);
+      await assertRestores(legacyBackupFolder, 1);
       const { plan: restorePlan } = await runRestore(
-        restoreRequest(settings(), old, { streams: source.configurationOnly ?? [] }),
+        restoreRequest(settings(), legacyBackupFolder, { streams: source.configurationOnly ?? [] }),
       );
       for (const { action, error } of restorePlan.streams) {
         assert.equal(action, 'refused');
@@ -122,45 +122,46 @@ describe('old backups @full', () => {
     it('accepts stream_*.tgz compressed with S2 or gzip, with or without a configuration file', async () => {
       mkdirSync(temp('tgz'));
       mkdirSync(temp('alone'));
-      for (const stream of data) copyFileSync(join(old, `stream_${stream}.json`), temp('tgz', `stream_${stream}.json`));
-      copyFileSync(join(old, 'stream_KV_settings.json'), temp('tgz', 'stream_KV_settings.json'));
-      copyFileSync(raw('EVENTS'), temp('tgz', 'stream_EVENTS.tgz'));
-      writeFileSync(temp('tgz', 'stream_ORDERS.tgz'), gzipSync(readDecompressedTar(raw('ORDERS'))));
-      await assertRestores(temp('tgz'), data.length);
-      for (const stream of data) await deleteStream(server().url, stream);
+      for (const stream of archivedStreams)
+        copyFileSync(join(legacyBackupFolder, `stream_${stream}.json`), temp('tgz', `stream_${stream}.json`));
+      copyFileSync(join(legacyBackupFolder, 'stream_KV_settings.json'), temp('tgz', 'stream_KV_settings.json'));
+      copyFileSync(rawArchivePath('EVENTS'), temp('tgz', 'stream_EVENTS.tgz'));
+      writeFileSync(temp('tgz', 'stream_ORDERS.tgz'), gzipSync(readDecompressedTar(rawArchivePath('ORDERS'))));
+      await assertRestores(temp('tgz'), archivedStreams.length);
+      for (const stream of archivedStreams) await deleteStream(server().url, stream);
       copyFileSync(temp('tgz', 'stream_ORDERS.tgz'), temp('alone', 'stream_ORDERS.tgz'));
-      copyFileSync(raw('EVENTS'), temp('alone', 'stream_EVENTS.tgz'));
-      await assertRestores(temp('alone'), data.length);
-      for (const stream of data) await deleteStream(server().url, stream);
+      copyFileSync(rawArchivePath('EVENTS'), temp('alone', 'stream_EVENTS.tgz'));
+      await assertRestores(temp('alone'), archivedStreams.length);
+      for (const stream of archivedStreams) await deleteStream(server().url, stream);
       await assertRestores(temp('alone', 'stream_ORDERS.tgz'), 1);
     });
 
     it('rejects an archive that is named after another stream', async () => {
       const source = temp('stream_X.tgz');
-      copyFileSync(raw('ORDERS'), source);
+      copyFileSync(rawArchivePath('ORDERS'), source);
       const { plan: restorePlan } = await runRestore(restoreRequest(settings(), source));
-      const named = /stream_X\.tgz is named for stream X, but it contains stream ORDERS/;
-      assert.match(restorePlan.streams[0]?.error?.message ?? '', named);
+      const nameMismatchPattern = /stream_X\.tgz is named for stream X, but it contains stream ORDERS/;
+      assert.match(restorePlan.streams[0]?.error?.message ?? '', nameMismatchPattern);
       const verified = await finishRun(verifyBackup({ source, parallel: 1, workerFile }, neverAborted));
-      assert.match(verified.result.archives[0]?.problems[0]?.message ?? '', named);
+      assert.match(verified.result.archives[0]?.problems[0]?.message ?? '', nameMismatchPattern);
     });
 
     it('accepts a gzip archive whose tar is padded with zeros', async () => {
-      const tar = readDecompressedTar(raw('ORDERS'));
+      const tar = readDecompressedTar(rawArchivePath('ORDERS'));
       const padded = Buffer.concat([tar, Buffer.alloc(-tar.length & 10239), Buffer.alloc(3 * 1024 * 1024)]);
       writeFileSync(temp('stream_ORDERS.tgz'), gzipSync(padded));
       await assertRestores(temp(), 1);
     });
 
     it('rejects damaged archives without uploading them', async () => {
-      const intactArchive = gzipSync(readDecompressedTar(raw('ORDERS')));
+      const intactArchive = gzipSync(readDecompressedTar(rawArchivePath('ORDERS')));
       const damages: [name: string, bytes: Buffer, code: string][] = [
         ['cut', intactArchive.subarray(0, intactArchive.length - 100), 'archiveTruncated'],
         ['flipped', flipBit(intactArchive, intactArchive.length >> 1), 'archiveDamaged'],
         ['checksum', flipBit(intactArchive, intactArchive.length - 6), 'archiveDamaged'],
-        ['short', gzipSync(readDecompressedTar(raw('ORDERS')).subarray(0, -2048)), 'archiveTruncated'],
+        ['short', gzipSync(readDecompressedTar(rawArchivePath('ORDERS')).subarray(0, -2048)), 'archiveTruncated'],
         ['empty', gzipSync(Buffer.alloc(0)), 'archiveTruncated'],
-        ['cut S2', readFileSync(raw('ORDERS')).subarray(0, -20), 'archiveTruncated'],
+        ['cut S2', readFileSync(rawArchivePath('ORDERS')).subarray(0, -20), 'archiveTruncated'],
         ['text', Buffer.from('no archive'), 'archiveDamaged'],
       ];
       for (const [name, bytes, code] of damages) {
@@ -174,25 +175,25 @@ describe('old backups @full', () => {
         const request = { source: temp(), parallel: 1, workerFile };
         assert.equal((await finishRun(verifyBackup(request, neverAborted))).result.whole, false, name);
       }
-      assert.deepEqual(await streamNames(server().url), []);
+      assert.deepEqual(await listStreamNames(server().url), []);
     });
 
     it('restores the configuration of consumers that exist only in the archive', async () => {
       mkdirSync(temp('alone'));
-      writeFileSync(temp('alone', 'stream_ORDERS.tgz'), gzipSync(readDecompressedTar(raw('ORDERS'))));
+      writeFileSync(temp('alone', 'stream_ORDERS.tgz'), gzipSync(readDecompressedTar(rawArchivePath('ORDERS'))));
       const expected = ['create ORDERS/', 'create ORDERS/DISPATCH', 'create ORDERS/NEW'];
       assert.deepEqual((await restoreConfiguration(temp('alone'))).created, expected);
       await deleteStream(server().url, 'ORDERS');
       mkdirSync(temp('data'));
       mkdirSync(temp('data', 'ORDERS'));
-      for (const file of readdirSync(kept('raw', 'data', 'ORDERS'))) {
-        copyFileSync(kept('raw', 'data', 'ORDERS', file), temp('data', 'ORDERS', file));
+      for (const file of readdirSync(fixtureDir('raw', 'data', 'ORDERS'))) {
+        copyFileSync(fixtureDir('raw', 'data', 'ORDERS', file), temp('data', 'ORDERS', file));
       }
       for (const source of [temp('data', 'ORDERS'), temp('data')]) {
         assert.deepEqual((await restoreConfiguration(source)).created, expected);
         await deleteStream(server().url, 'ORDERS');
       }
-      writeFileSync(temp('data', 'ORDERS', 'stream.tar.s2'), readFileSync(raw('ORDERS')).subarray(0, -20));
+      writeFileSync(temp('data', 'ORDERS', 'stream.tar.s2'), readFileSync(rawArchivePath('ORDERS')).subarray(0, -20));
       const { created, problems } = await restoreConfiguration(temp('data'));
       assert.deepEqual(created, expected.slice(0, 1));
       assert.match(problems.join(), /Cannot read the consumers of stream ORDERS from /);
@@ -202,10 +203,10 @@ describe('old backups @full', () => {
   eachServer('written by the legacy NATS CLI', (server, version) => {
     it('can be created and restored on every server version', async () => {
       await createSampleStreams(server().url);
-      const folder = kept(`old ${version}`);
-      await oldNatsBackup(server().url, folder);
-      const { streams: held } = await inspectSource(folder);
-      const [stream] = held;
+      const folder = fixtureDir(`old ${version}`);
+      await backUpWithOldNatsCli(server().url, folder);
+      const { streams: backedUpStreams } = await inspectSource(folder);
+      const [stream] = backedUpStreams;
       assert.ok(stream && existsSync(stream.archivePath ?? ''));
       const before = await readStream(server().url, stream.name);
       await deleteStream(server().url, stream.name);
@@ -237,6 +238,6 @@ function flipBit(bytes: Buffer, at: number): Buffer {
   return copy;
 }
 
-async function streamNames(url: string): Promise<string[]> {
+async function listStreamNames(url: string): Promise<string[]> {
   return await withClient(url, async (_, jsm) => (await jsm.streams.list().next()).map(({ config }) => config.name));
 }

@@ -11,7 +11,7 @@ const megabyte = 1024 * 1024;
 /**
  * Number of consumers, 100 KB each. Their total size exceeds what the server has in flight when the first ones arrive.
  */
-const consumers = 120;
+const consumerCount = 120;
 
 describe('a snapshot that the server aborts @full', () => {
   const folder = useTempDir();
@@ -21,7 +21,7 @@ describe('a snapshot that the server aborts @full', () => {
       await withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'USED', subjects: ['used'], storage: StorageType.File });
         await nc.jetstream().publish('used', 'body');
-        for (let id = 1; id <= consumers; id += 1) {
+        for (let id = 1; id <= consumerCount; id += 1) {
           const metadata = { text: randomBytes(50_000).toString('hex') };
           await jsm.consumers.add('USED', { durable_name: `C${id}`, ack_policy: AckPolicy.Explicit, metadata });
         }
@@ -29,10 +29,10 @@ describe('a snapshot that the server aborts @full', () => {
       const relay = await startRelay({ target: new URL(url).host, bytesPerSecond: 4 * megabyte });
       try {
         // The backup lists the consumers, including their metadata, before it starts the snapshot.
-        const listed = consumers * 100_000;
-        const deleted = relay.passed(listed + megabyte).then(() =>
+        const listingBytes = consumerCount * 100_000;
+        const deleted = relay.waitForBytes(listingBytes + megabyte).then(() =>
           withClient(url, async (_, jsm) => {
-            await jsm.consumers.delete('USED', `C${consumers}`);
+            await jsm.consumers.delete('USED', `C${consumerCount}`);
           }),
         );
         const request = backupRequest(plainSettings(relay.url), folder(), { windowSize: megabyte });

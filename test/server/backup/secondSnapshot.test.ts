@@ -16,7 +16,7 @@ describe('a backup of a stream that is already being backed up @full', () => {
       const relay = await startRelay({ target: `127.0.0.1:${server.port}`, bytesPerSecond: 5 * 1024 * 1024 });
       try {
         const first = runBackup(backupRequest(plainSettings(relay.url), temp('first')));
-        await relay.passed(1024 * 1024);
+        await relay.waitForBytes(1024 * 1024);
         const second = await runBackup(backupRequest(plainSettings(server.url), temp('second')));
         const outcomes = [await first, second].map(({ result }) => result.streams[0]?.outcome);
         assert.deepEqual(outcomes, ['backedUp', 'backedUp']);

@@ -12,7 +12,7 @@ import {
   workerFile,
   type CompletedRun,
 } from '../../support/engine/engineRun';
-import { natsCliOk } from '../../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { createSampleStreams } from '../../support/streams/sampleStreams';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
@@ -27,7 +27,7 @@ async function verify(source: string, abort = signal): Promise<CompletedRun<Veri
  * Corrupts the checksum of the first block, which follows the S2 stream header and the block header. Changing a data
  * byte is unreliable, because repetitive data can still decode to the same content.
  */
-function changeByte(bytes: Buffer): void {
+function corruptFirstChecksum(bytes: Buffer): void {
   bytes[14]! ^= 0x10;
 }
 
@@ -36,12 +36,12 @@ function problemsOf({ archives, problems }: VerifyResult): string[] {
   return all.map(({ file, code }) => `${file}: ${code}`);
 }
 
-function edit(file: string, change: (bytes: Buffer) => Buffer | void): void {
+function editFile(file: string, change: (bytes: Buffer) => Buffer | void): void {
   const bytes = readFileSync(file);
   writeFileSync(file, change(bytes) ?? bytes);
 }
 
-function replaceIn(file: string, from: string | RegExp, to: string): void {
+function replaceInFile(file: string, from: string | RegExp, to: string): void {
   const text = readFileSync(file, 'utf8');
   const changed = text.replace(from, to);
   assert.notEqual(changed, text, `${file} does not contain ${from}`);
@@ -50,7 +50,7 @@ function replaceIn(file: string, from: string | RegExp, to: string): void {
 
 eachServerTiered('verification', (server, version) => {
   const archive = hasArchiveV2(version) ? 'stream.arc.s2' : 'stream.tar.s2';
-  const other = hasArchiveV2(version) ? 'stream.tar.s2' : 'stream.arc.s2';
+  const otherFormatArchive = hasArchiveV2(version) ? 'stream.tar.s2' : 'stream.arc.s2';
   const fixtureDir = useSuiteTempDir();
   const temp = useTempDir();
   let set: string;
@@ -64,13 +64,13 @@ eachServerTiered('verification', (server, version) => {
     const { directory } = (await runBackup(request)).result;
     assert.ok(directory);
     set = directory;
-    const cli = (...args: string[]) => natsCliOk(['--server', server().url, ...args]);
+    const cli = (...args: string[]) => runNatsCliOrThrow(['--server', server().url, ...args]);
     await cli('backup', 'account', fixtureDir('account'), '--force');
     await cli('backup', 'stream', 'ORDERS', fixtureDir('orders'), '--no-progress');
   });
 
   /** Copies a backup folder so that a test can damage the copy. */
-  const copyOf = (folder: string): string => {
+  const copyBackupFolder = (folder: string): string => {
     cpSync(folder, temp('copy'), { recursive: true });
     return temp('copy');
   };
@@ -98,14 +98,17 @@ eachServerTiered('verification', (server, version) => {
     it('treats the data folder as the entire set and a stream folder as a single stream', async () => {
       const all = await verify(join(set, 'data'));
       assert.deepEqual([all.result.whole, all.result.source], [true, set]);
-      const one = await verify(join(set, 'data', 'ORDERS'));
-      assert.deepEqual([one.result.whole, one.result.archives.map(({ stream }) => stream)], [true, ['ORDERS']]);
+      const singleStreamRun = await verify(join(set, 'data', 'ORDERS'));
+      assert.deepEqual(
+        [singleStreamRun.result.whole, singleStreamRun.result.archives.map(({ stream }) => stream)],
+        [true, ['ORDERS']],
+      );
     });
 
     const damages: [name: string, damage: (set: string) => void, problems: string[]][] = [
       [
         'a byte changed in an archive',
-        (copy) => edit(join(copy, 'data/ORDERS', archive), changeByte),
+        (copy) => editFile(join(copy, 'data/ORDERS', archive), corruptFirstChecksum),
         [`data/ORDERS/${archive}: archiveDamaged`],
       ],
       [
@@ -125,17 +128,17 @@ eachServerTiered('verification', (server, version) => {
       ],
       [
         'a second archive',
-        (copy) => cpSync(join(copy, 'data/ORDERS', archive), join(copy, 'data/ORDERS', other)),
+        (copy) => cpSync(join(copy, 'data/ORDERS', archive), join(copy, 'data/ORDERS', otherFormatArchive)),
         ['data/ORDERS: notABackup'],
       ],
       [
         'backup.json edited',
-        (copy) => replaceIn(join(copy, 'data/ORDERS/backup.json'), 'orders.>', 'offers.>'),
+        (copy) => replaceInFile(join(copy, 'data/ORDERS/backup.json'), 'orders.>', 'offers.>'),
         ['data/ORDERS/backup.json: archiveMismatch'],
       ],
       [
         'a configuration file edited',
-        (copy) => replaceIn(join(copy, 'config/stream_ORDERS.json'), 'orders.>', 'offers.>'),
+        (copy) => replaceInFile(join(copy, 'config/stream_ORDERS.json'), 'orders.>', 'offers.>'),
         ['config/stream_ORDERS.json: archiveMismatch'],
       ],
       [
@@ -145,31 +148,31 @@ eachServerTiered('verification', (server, version) => {
       ],
       [
         'a message count edited in the manifest',
-        (copy) => replaceIn(join(copy, 'manifest.json'), '"messages": 500', '"messages": 501'),
+        (copy) => replaceInFile(join(copy, 'manifest.json'), '"messages": 500', '"messages": 501'),
         ['manifest.json: archiveMismatch'],
       ],
       [
         'a file removed from the manifest',
-        (copy) => replaceIn(join(copy, 'manifest.json'), /\{\s*"path": "config\/stream_ORDERS.json"[^}]*\},/, ''),
+        (copy) => replaceInFile(join(copy, 'manifest.json'), /\{\s*"path": "config\/stream_ORDERS.json"[^}]*\},/, ''),
         ['manifest.json: archiveMismatch'],
       ],
       [
         'a configuration file removed from both the disk and the manifest',
         (copy) => {
           rmSync(join(copy, 'config/stream_ORDERS_consumer_NEW.json'));
-          const listed = /\{\s*"path": "config\/stream_ORDERS_consumer_NEW.json"[^}]*\},/;
-          replaceIn(join(copy, 'manifest.json'), listed, '');
+          const manifestEntryPattern = /\{\s*"path": "config\/stream_ORDERS_consumer_NEW.json"[^}]*\},/;
+          replaceInFile(join(copy, 'manifest.json'), manifestEntryPattern, '');
         },
         ['manifest.json: archiveMismatch'],
       ],
       [
         'a stream removed from the manifest',
-        (copy) => replaceIn(join(copy, 'manifest.json'), '"outcome": "backedUp"', '"outcome": "failed"'),
+        (copy) => replaceInFile(join(copy, 'manifest.json'), '"outcome": "backedUp"', '"outcome": "failed"'),
         ['data/EVENTS: archiveMismatch'],
       ],
       [
         'a manifest that is not valid JSON',
-        (copy) => edit(join(copy, 'manifest.json'), (bytes) => bytes.subarray(1)),
+        (copy) => editFile(join(copy, 'manifest.json'), (bytes) => bytes.subarray(1)),
         ['manifest.json: archiveDamaged'],
       ],
       [
@@ -183,7 +186,7 @@ eachServerTiered('verification', (server, version) => {
     ];
     for (const [name, damage, problems] of damages) {
       it(`finds ${name}`, async () => {
-        const copy = copyOf(set);
+        const copy = copyBackupFolder(set);
         damage(copy);
         const { result, events } = await verify(copy);
         assert.equal(result.whole, false);
@@ -215,12 +218,12 @@ eachServerTiered('verification', (server, version) => {
     const damages: [name: string, damage: (account: string) => void, problems: string[]][] = [
       [
         'a byte changed in an archive',
-        (copy) => edit(join(copy, 'ORDERS', archive), changeByte),
+        (copy) => editFile(join(copy, 'ORDERS', archive), corruptFirstChecksum),
         [`ORDERS/${archive}: archiveDamaged`],
       ],
       [
         'a truncated archive',
-        (copy) => edit(join(copy, 'ORDERS', archive), (bytes) => bytes.subarray(0, bytes.length - 5)),
+        (copy) => editFile(join(copy, 'ORDERS', archive), (bytes) => bytes.subarray(0, bytes.length - 5)),
         [`ORDERS/${archive}: archiveTruncated`],
       ],
       [
@@ -263,7 +266,7 @@ eachServerTiered('verification', (server, version) => {
     ];
     for (const [name, damage, problems] of damages) {
       it(`finds ${name}`, async () => {
-        const copy = copyOf(fixtureDir('account'));
+        const copy = copyBackupFolder(fixtureDir('account'));
         damage(copy);
         const { result } = await verify(copy);
         assert.deepEqual(problemsOf(result), problems);
@@ -272,7 +275,7 @@ eachServerTiered('verification', (server, version) => {
     }
 
     it('warns about a file that prevents the NATS CLI from restoring the account', async () => {
-      const copy = copyOf(fixtureDir('account'));
+      const copy = copyBackupFolder(fixtureDir('account'));
       writeFileSync(join(copy, 'README.md'), 'mine');
       const { result, messages } = await verify(copy);
       assert.equal(result.whole, true);
@@ -283,8 +286,8 @@ eachServerTiered('verification', (server, version) => {
     });
 
     it('detects the archive format from the content, not the file name', async () => {
-      const copy = copyOf(fixtureDir('orders'));
-      renameSync(join(copy, archive), join(copy, other));
+      const copy = copyBackupFolder(fixtureDir('orders'));
+      renameSync(join(copy, archive), join(copy, otherFormatArchive));
       const { result } = await verify(copy);
       assert.equal(result.whole, true);
       assert.equal(result.archives[0]?.format, hasArchiveV2(version) ? 'v2' : 'v1');
@@ -292,8 +295,8 @@ eachServerTiered('verification', (server, version) => {
 
     if (hasArchiveV2(version)) {
       it('verifies a backup from which the NATS CLI removed messages', async () => {
-        await natsCliOk(['backup', 'edit', fixtureDir('orders'), temp('edited'), '--first-seq', '100']);
-        await natsCliOk([
+        await runNatsCliOrThrow(['backup', 'edit', fixtureDir('orders'), temp('edited'), '--first-seq', '100']);
+        await runNatsCliOrThrow([
           'backup',
           'edit',
           fixtureDir('orders'),
@@ -325,7 +328,7 @@ eachServerTiered('verification', (server, version) => {
           '--count',
           '54',
         ];
-        await natsCliOk(args);
+        await runNatsCliOrThrow(args);
         const { result } = await verify(temp('recorded'));
         assert.deepEqual(problemsOf(result), []);
         assert.equal(result.archives[0]?.messages, 54);

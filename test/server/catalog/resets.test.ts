@@ -11,7 +11,7 @@ import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { flipBit } from '../../support/disk/flipBit';
 import { useTempDir } from '../../support/disk/tempDir';
-import { deletedBy, readBackups, runPrune } from '../../support/engine/catalogRun';
+import { deletedSetDirectories, readRestorePoints, runPrune } from '../../support/engine/catalogRun';
 import {
   backupRequest,
   finishRun,
@@ -36,7 +36,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     withClient(url, async (nc) => {
       await Promise.all(Array.from({ length: count }, (_, id) => nc.jetstream().publish(name, `order ${id}`)));
     });
-  async function create(count: number, config: Partial<StreamConfig> = {}, url = server().url): Promise<void> {
+  async function recreateStream(count: number, config: Partial<StreamConfig> = {}, url = server().url): Promise<void> {
     const { name = 'ORDERS' } = config;
     await withClient(url, async (_, jsm) => {
       await jsm.streams.delete(name).catch(() => undefined);
@@ -44,7 +44,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     });
     await publish(count, name, url);
   }
-  const deleteAll = () =>
+  const deleteAllStreams = () =>
     withClient(server().url, async (_, jsm) => {
       for await (const name of jsm.streams.names()) await jsm.streams.delete(name);
     });
@@ -53,7 +53,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     return { ...result, directory: result.directory ?? '' };
   }
   async function assess() {
-    const request = { settings: plainSettings(server().url), backups: await readBackups(temp()) };
+    const request = { settings: plainSettings(server().url), backups: await readRestorePoints(temp()) };
     return (await finishRun(assessRecovery(request, neverAborted))).result;
   }
   async function status() {
@@ -67,68 +67,68 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   const replaceWith = async (source: string) =>
     await runReplace(await planReplace(server().url, 'ORDERS', { source, safetyFolder: temp() }));
 
-  afterEach(deleteAll);
+  afterEach(deleteAllStreams);
 
   it('keeps reporting a wiped stream, and its last good backup, until the reset is accepted', async () => {
-    await create(500);
-    const good = await backUp();
-    await create(0);
+    await recreateStream(500);
+    const goodBackup = await backUp();
+    await recreateStream(0);
     const [first, second, third] = [await backUp(), await backUp(), await backUp()];
-    const { status: exit, details } = reportBackup(first);
-    assert.equal(exit, 'ok');
+    const { status: backupStatus, details } = reportBackup(first);
+    assert.equal(backupStatus, 'ok');
     assert.match(details[0] ?? '', /^Stream ORDERS was reset: it ends at sequence 0, .* has 500 messages/);
-    assert.deepEqual([first.resets?.[0]?.directory, second.resets], [good.directory, undefined]);
-    assert.deepEqual(await status(), ['behindBackup', good.directory]);
-    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 3 })), []);
+    assert.deepEqual([first.resets?.[0]?.directory, second.resets], [goodBackup.directory, undefined]);
+    assert.deepEqual(await status(), ['behindBackup', goodBackup.directory]);
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 3 })), []);
 
     await acceptResets(await readCatalog(temp(), 'test'), new Map([['ORDERS', undefined]]));
     assert.deepEqual(await status(), ['healthy', third.directory]);
-    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 3 })), [good.directory]);
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 3 })), [goodBackup.directory]);
   });
 
   it('accepts a reset that only the live stream shows', async () => {
-    await create(20);
-    const good = await backUp();
-    await create(3);
+    await recreateStream(20);
+    const goodBackup = await backUp();
+    await recreateStream(3);
     const [stream] = (await assess()).streams;
     assert.equal(stream?.verdict, 'behindBackup');
     await acceptResets(await readCatalog(temp(), 'test'), new Map([['ORDERS', stream.holds]]));
-    assert.deepEqual(await status(), ['healthy', good.directory]);
+    assert.deepEqual(await status(), ['healthy', goodBackup.directory]);
     assert.equal((await backUp()).resets, undefined);
   });
 
   it('does not treat the safety backup of a repair, or an earlier empty backup, as the latest backup', async () => {
-    await create(500);
-    const good = await backUp();
-    await create(0);
+    await recreateStream(500);
+    const goodBackup = await backUp();
+    await recreateStream(0);
     await backUp();
-    const { replaced } = await replaceWith(good.directory);
-    assert.deepEqual(await status(), ['healthy', good.directory]);
-    assert.deepEqual(deletedBy(await runPrune(temp(), { daily: 1 })), []);
+    const { replaced } = await replaceWith(goodBackup.directory);
+    assert.deepEqual(await status(), ['healthy', goodBackup.directory]);
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { daily: 1 })), []);
     assert.ok(existsSync(replaced?.savedIn ?? ''));
     assert.equal((await backUp()).resets, undefined);
   });
 
   it('closes a reset that another tool repaired', async () => {
-    await create(20);
-    const good = await backUp();
-    await create(0);
+    await recreateStream(20);
+    const goodBackup = await backUp();
+    await recreateStream(0);
     await backUp();
-    await deleteAll();
-    await runRestore(restoreRequest(plainSettings(server().url), good.directory));
-    assert.deepEqual(await status(), ['healthy', good.directory]);
+    await deleteAllStreams();
+    await runRestore(restoreRequest(plainSettings(server().url), goodBackup.directory));
+    assert.deepEqual(await status(), ['healthy', goodBackup.directory]);
   });
 
-  const confirmed: Record<string, (older: string) => Promise<unknown>> = {
+  const confirmedChanges: Record<string, (older: string) => Promise<unknown>> = {
     'a replace with an older backup': replaceWith,
     'a purge': () => remove({ kind: 'messages' }),
     'a purge without a backup': () => remove({ kind: 'messages' }, false),
-    'a deletion': () => remove({ kind: 'stream' }).then(() => create(1)),
-    'a deletion without a backup': () => remove({ kind: 'stream' }, false).then(() => create(1)),
+    'a deletion': () => remove({ kind: 'stream' }).then(() => recreateStream(1)),
+    'a deletion without a backup': () => remove({ kind: 'stream' }, false).then(() => recreateStream(1)),
   };
-  for (const [what, change] of Object.entries(confirmed)) {
-    it(`does not report ${what} that the user confirmed as a reset`, async () => {
-      await create(10);
+  for (const [changeDescription, change] of Object.entries(confirmedChanges)) {
+    it(`does not report ${changeDescription} that the user confirmed as a reset`, async () => {
+      await recreateStream(10);
       const older = await backUp();
       await publish(10);
       const newer = await backUp();
@@ -139,7 +139,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   }
 
   it('reports a purge by another client', async () => {
-    await create(20);
+    await recreateStream(20);
     await backUp();
     await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
     assert.match((await backUp()).resets?.[0]?.reason ?? '', /none of the 20 messages/);
@@ -147,7 +147,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
 
   for (const operation of ['a verification', 'a restore plan']) {
     it(`remembers damage that ${operation} found`, async () => {
-      await create(500);
+      await recreateStream(500);
       const [intact, damaged] = [await backUp(), await backUp()];
       const source = damaged.directory;
       flipBit(source, 'ORDERS');
@@ -159,7 +159,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
           planRestore(restoreRequest(plainSettings(server().url), source, { existing: 'replace' }), neverAborted),
         );
       assert.deepEqual(await status(), ['healthy', intact.directory]);
-      assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 })), []);
+      assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), []);
       flipBit(source, 'ORDERS');
       assert.equal(await verify(), true);
       assert.deepEqual(await status(), ['healthy', source]);
@@ -167,13 +167,13 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   }
 
   it('reports a missing stream once, and keeps its last backup', async () => {
-    await create(5);
-    await create(5, { name: 'OLD' });
+    await recreateStream(5);
+    await recreateStream(5, { name: 'OLD' });
     const last = await backUp();
     await withClient(server().url, (_, jsm) => jsm.streams.delete('OLD'));
     const [first, second] = [await backUp(), await backUp()];
     assert.deepEqual([first.missingStreams, first.resets, second.missingStreams], [['OLD'], undefined, undefined]);
-    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 })), [first.directory]);
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), [first.directory]);
     const report = await assess();
     assert.deepEqual(
       [report.onlyInBackups?.[0]?.lastVerifiedBackup.directory, findOpenResets(report)],
@@ -182,9 +182,9 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   });
 
   it('reports the loss of all streams as a reset', async () => {
-    await create(5);
+    await recreateStream(5);
     await backUp();
-    await deleteAll();
+    await deleteAllStreams();
     assert.deepEqual(
       (await backUp()).resets?.map(({ stream, reason }) => [stream, reason]),
       [['ORDERS', 'it no longer exists']],
@@ -196,7 +196,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   });
 
   it('rejects a restore from a set that has no messages', async () => {
-    await create(5);
+    await recreateStream(5);
     const { directory = '' } = (await runBackup(backupRequest(plainSettings(server().url), temp(), { data: false })))
       .result;
     await assert.rejects(runRestore(restoreRequest(plainSettings(server().url), directory)), {
@@ -206,30 +206,33 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   });
 
   it('offers the safety backup of a deleted stream that has no other backup', async () => {
-    await create(5);
+    await recreateStream(5);
     const [deleted] = (await remove({ kind: 'stream' })).result.streams;
     const { directory, safety } = (await assess()).onlyInBackups?.[0]?.lastVerifiedBackup ?? {};
     assert.deepEqual([directory, safety], [deleted?.savedIn, 'delete']);
   });
 
   it('finds no reset after drained queues, limits, overwritten keys, a restart and a move to another server', async () => {
-    const [old, moved] = await Promise.all([startNatsServer({ version }), startNatsServer({ version })]);
+    const [originalServer, targetServer] = await Promise.all([
+      startNatsServer({ version }),
+      startNatsServer({ version }),
+    ]);
     let restarted: NatsServer | undefined;
     try {
-      await create(50, {}, old.url);
-      await create(50, { name: 'QUEUE', retention: RetentionPolicy.Workqueue }, old.url);
-      await create(50, { name: 'RING', max_msgs: 50, discard: DiscardPolicy.Old }, old.url);
+      await recreateStream(50, {}, originalServer.url);
+      await recreateStream(50, { name: 'QUEUE', retention: RetentionPolicy.Workqueue }, originalServer.url);
+      await recreateStream(50, { name: 'RING', max_msgs: 50, discard: DiscardPolicy.Old }, originalServer.url);
       const putKeys = () =>
-        withClient(old.url, async (nc) => {
+        withClient(originalServer.url, async (nc) => {
           const kv = await nc.jetstream().views.kv('SETTINGS');
           for (let key = 0; key < 20; key += 1) await kv.put(`key${key}`, 'value');
         });
       await putKeys();
-      await create(50, { name: 'BRIEF' }, old.url);
-      const results = [await backUp(old.url)];
-      await publish(200, 'RING', old.url);
+      await recreateStream(50, { name: 'BRIEF' }, originalServer.url);
+      const results = [await backUp(originalServer.url)];
+      await publish(200, 'RING', originalServer.url);
       await putKeys();
-      await withClient(old.url, async (nc, jsm) => {
+      await withClient(originalServer.url, async (nc, jsm) => {
         await jsm.streams.update('BRIEF', { max_age: nanos(200), duplicate_window: nanos(100) });
         await jsm.consumers.add('QUEUE', { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
         const consumer = await nc.jetstream().consumers.get('QUEUE', 'worker');
@@ -238,25 +241,25 @@ eachServerTiered('the catalog of real backups', (server, version) => {
           await eventually(async () => assert.equal((await jsm.streams.info(name)).state.messages, 0));
         }
       });
-      results.push(await backUp(old.url));
-      await old.end();
-      restarted = await old.restart();
-      const last = await backUp(old.url);
-      await runRestore(restoreRequest(plainSettings(moved.url), last.directory));
-      results.push(last, await backUp(moved.url));
+      results.push(await backUp(originalServer.url));
+      await originalServer.end();
+      restarted = await originalServer.restart();
+      const last = await backUp(originalServer.url);
+      await runRestore(restoreRequest(plainSettings(targetServer.url), last.directory));
+      results.push(last, await backUp(targetServer.url));
       assert.deepEqual(
         results.map(({ streams, resets }) => [streams.length, resets]),
         Array(4).fill([5, undefined]),
       );
 
-      await create(80, {}, moved.url);
+      await recreateStream(80, {}, targetServer.url);
       assert.deepEqual(
-        (await backUp(moved.url)).resets?.map(({ stream }) => stream),
+        (await backUp(targetServer.url)).resets?.map(({ stream }) => stream),
         ['ORDERS'],
       );
     } finally {
       await restarted?.stop();
-      await Promise.all([old.stop(), moved.stop()]);
+      await Promise.all([originalServer.stop(), targetServer.stop()]);
     }
   });
 });

@@ -35,28 +35,30 @@ describe('release fixtures', () => {
 
 for (const { folder, record } of fixtures) {
   describe(`files written by ${record.commit} from nats-server ${record.serverVersion}`, () => {
-    const copy = useFixtureCopy(folder);
+    const pathInCopy = useFixtureCopy(folder);
 
     it('are checked in completely, byte for byte', () => {
       const message = 'A file is missing or changed. Fixtures contain .gitignore files, so add them with --force.';
-      assert.equal(hashFolder(copy()), record.sha256, message);
+      assert.equal(hashFolder(pathInCopy()), record.sha256, message);
     });
 
     it('are all found by a search for backups', async () => {
       const found: string[] = [];
-      for await (const backup of findBackups(copy())) found.push(...describeFound(backup));
+      for await (const backup of findBackups(pathInCopy())) found.push(...describeFoundBackup(backup));
       const describeItem = ({ kind, path, streams }: StoredItem): string => {
         const messages = streams.flatMap((name) => record.streams[name]?.messages ?? []).length;
-        if (kind === 'set') return `set ${copy(path)} with ${messages} messages`;
-        if (kind === 'tgz') return `flatFolder ${copy(path, '..')}`;
-        return `${kind === 'configurationFolder' ? kind : 'undo'} ${copy(path)}`;
+        if (kind === 'set') return `set ${pathInCopy(path)} with ${messages} messages`;
+        if (kind === 'tgz') return `flatFolder ${pathInCopy(path, '..')}`;
+        return `${kind === 'configurationFolder' ? kind : 'undo'} ${pathInCopy(path)}`;
       };
       assert.deepEqual(found.sort(), record.items.map(describeItem).sort());
     });
 
     for (const { title, kind, path, streams } of record.items.filter(({ kind }) => kind === 'set' || kind === 'tgz')) {
       it(`pass verification: ${title}`, async () => {
-        const { result } = await finishRun(verifyBackup({ source: copy(path), parallel: 1, workerFile }, neverAborted));
+        const { result } = await finishRun(
+          verifyBackup({ source: pathInCopy(path), parallel: 1, workerFile }, neverAborted),
+        );
         assert.deepEqual([result.problems, result.notBackedUp, result.whole], [[], [], true]);
         // Verification labels a standalone archive with the escaped name from its file name.
         const names = result.archives.map(({ stream }) => (kind === 'tgz' ? decodeURIComponent(stream) : stream));
@@ -69,7 +71,7 @@ for (const { folder, record } of fixtures) {
       it('still report the failed attempt of a schedule', async () => {
         // An attempt with a future timestamp is ignored, so the test must not depend on the real clock.
         const now = mock.method(Date, 'now', () => recordedAt);
-        const next = new ScheduledBackup(schedule, copy(path)).next();
+        const next = new ScheduledBackup(schedule, pathInCopy(path)).getNextBackup();
         const { attempt } = await next.finally(() => now.mock.restore());
         assert.deepEqual([attempt?.failures, attempt?.problem], [1, problem]);
       });
@@ -77,7 +79,7 @@ for (const { folder, record } of fixtures) {
   });
 }
 
-function describeFound(backup: FoundBackup): string[] {
+function describeFoundBackup(backup: FoundBackup): string[] {
   if (backup.kind === 'set') return [`set ${backup.path} with ${backup.summary.messages} messages`];
   if (backup.kind === 'undoFolder') return backup.saved.map((name) => `undo ${join(backup.path, name)}`);
   return [`${backup.kind} ${backup.path}`];

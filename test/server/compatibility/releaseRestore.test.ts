@@ -19,12 +19,12 @@ for (const { folder, record } of readFixtures()) {
 
   for (const version of targets) {
     describe(`files written by ${commit} from nats-server ${serverVersion}, on nats-server ${version}`, () => {
-      const copy = useFixtureCopy(folder);
+      const pathInCopy = useFixtureCopy(folder);
 
       for (const { title, path, streams, configurations } of items.filter(({ streams }) => streams.length > 0)) {
         it(`restore every message and consumer position: ${title}`, () =>
           withNatsServer({ version }, async ({ url }) => {
-            const { result } = await runRestore(restoreRequest(plainSettings(url), copy(path), { parallel: 1 }));
+            const { result } = await runRestore(restoreRequest(plainSettings(url), pathInCopy(path), { parallel: 1 }));
             assert.deepEqual(
               result.streams.map(({ name, outcome, error, differences }) => [name, outcome, error, differences]).sort(),
               streams.map((name) => [name, 'restored', undefined, []]),
@@ -40,11 +40,12 @@ for (const { folder, record } of readFixtures()) {
           withNatsServer({ version }, async ({ url }) => {
             if (item.kind === 'undo') await createChangedConfigurations(url, record, item);
             const settings = plainSettings(url);
-            const request = { settings, source: copy(item.path), updateStreams: true, workerFile };
+            const request = { settings, source: pathInCopy(item.path), updateStreams: true, workerFile };
             const { result: plan } = await finishRun(planConfiguration(request, neverAborted));
-            const apply = { settings, confirmed: [], undoFolder: copy('newUndo') };
-            const { problems, failed, applied } = (await finishRun(applyConfiguration(apply, plan, neverAborted)))
-              .result;
+            const applyRequest = { settings, confirmed: [], undoFolder: pathInCopy('newUndo') };
+            const { problems, failed, applied } = (
+              await finishRun(applyConfiguration(applyRequest, plan, neverAborted))
+            ).result;
             assert.deepEqual([problems, failed], [[], []]);
             assert.deepEqual(
               applied.map(({ action }) => action),

@@ -6,9 +6,9 @@ import { createPausedSubject } from '../../../src/engine/config/names/pausedSubj
 import type { RestoreConfigurationResult } from '../../../src/engine/results/configurationResults';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
-import { withUpdates, type ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
+import { withUpdateStreams, type ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { isAtLeast } from '../../../src/engine/util/serverVersion';
+import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
@@ -20,12 +20,12 @@ const neverAborted = new AbortController().signal;
 eachServerTiered('applyConfiguration', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
-  const jsm = <T>(body: (jsm: JetStreamManager) => Promise<T>) =>
+  const withManager = <T>(body: (withManager: JetStreamManager) => Promise<T>) =>
     withClient(server().url, (_, manager) => body(manager));
-  const file = (name: string) => temp('config', `stream_${name}.json`);
-  const edit = (name: string, change: object) => {
-    const config = JSON.parse(readFileSync(file(name), 'utf8')) as object;
-    writeFileSync(file(name), JSON.stringify({ ...config, ...change }));
+  const configFilePath = (name: string) => temp('config', `stream_${name}.json`);
+  const editConfigFile = (name: string, change: object) => {
+    const config = JSON.parse(readFileSync(configFilePath(name), 'utf8')) as object;
+    writeFileSync(configFilePath(name), JSON.stringify({ ...config, ...change }));
   };
   const backUp = () =>
     finishRun(backupConfiguration({ settings: settings(), directory: temp('config') }, neverAborted));
@@ -41,24 +41,24 @@ eachServerTiered('applyConfiguration', (server, version) => {
     const request = { settings: settings(), confirmed, undoFolder: temp('undo') };
     return (await finishRun(applyConfiguration(request, configurationPlan, signal))).result;
   };
-  const failures = ({ failed }: RestoreConfigurationResult) =>
+  const failuresOf = ({ failed }: RestoreConfigurationResult) =>
     failed.map(({ stream, consumer, error }) => [consumer ?? stream, error.code]);
 
   beforeEach(() =>
-    jsm(async (manager) => {
+    withManager(async (manager) => {
       // Retry, because a server can reply `error creating store` right after a stream of the same name was deleted.
       await eventually(() => manager.streams.add({ name: 'ORDERS', subjects: ['orders.>'] }));
       await manager.consumers.add('ORDERS', { durable_name: 'NEW', ack_policy: AckPolicy.Explicit });
     }),
   );
   afterEach(() =>
-    jsm(async (manager) => {
+    withManager(async (manager) => {
       for (const { config } of await manager.streams.list().next()) await manager.streams.delete(config.name);
     }),
   );
 
   it('creates origins before the streams that mirror or source them', async () => {
-    await jsm(async (manager) => {
+    await withManager(async (manager) => {
       await manager.streams.add({ name: 'A_MIRROR', mirror: { name: 'ORDERS' } });
       await manager.streams.add({ name: 'B_SOURCED', sources: [{ name: 'A_MIRROR' }, { name: 'ORDERS' }] });
       await backUp();
@@ -69,37 +69,44 @@ eachServerTiered('applyConfiguration', (server, version) => {
       preview.items.map(({ change }) => change.consumer ?? change.stream),
       ['ORDERS', 'A_MIRROR', 'B_SOURCED', 'NEW'],
     );
-    const done = await apply(preview);
-    assert.deepEqual([done.applied.length, failures(done)], [4, []]);
+    const applyResult = await apply(preview);
+    assert.deepEqual([applyResult.applied.length, failuresOf(applyResult)], [4, []]);
     assert.deepEqual((await backUp()).result.written, []);
   });
 
   it('updates consumers only if updateStreams is enabled, and can undo the update', async () => {
     await backUp();
-    edit('ORDERS_consumer_NEW', { ack_wait: 60_000_000_000, description: 'slow' });
-    const left = await apply(await plan(false));
-    assert.deepEqual(left.applied, []);
-    const done = await apply(await plan());
-    assert.deepEqual(done.applied, [
+    editConfigFile('ORDERS_consumer_NEW', { ack_wait: 60_000_000_000, description: 'slow' });
+    const resultWithoutUpdates = await apply(await plan(false));
+    assert.deepEqual(resultWithoutUpdates.applied, []);
+    const applyResult = await apply(await plan());
+    assert.deepEqual(applyResult.applied, [
       { kind: 'consumer', stream: 'ORDERS', consumer: 'NEW', action: 'update', differences: [] },
     ]);
-    assert.equal((await jsm((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait, 60_000_000_000);
-    const undo = { settings: settings(), source: done.saved ?? '', updateStreams: true, workerFile };
+    assert.equal(
+      (await withManager((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait,
+      60_000_000_000,
+    );
+    const undo = { settings: settings(), source: applyResult.saved ?? '', updateStreams: true, workerFile };
     const undone = await apply((await finishRun(planConfiguration(undo, neverAborted))).result);
     assert.equal(undone.applied.length, 1);
-    assert.equal((await jsm((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait, 30_000_000_000);
+    assert.equal(
+      (await withManager((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait,
+      30_000_000_000,
+    );
   });
 
   it('saves no undo file that would restore the placeholder subject of an interrupted replace', async () => {
-    await jsm((manager) => manager.streams.add({ name: 'OTHER', subjects: ['other'] }));
+    await withManager((manager) => manager.streams.add({ name: 'OTHER', subjects: ['other'] }));
     await backUp();
-    const pause = () => jsm((manager) => manager.streams.update('ORDERS', { subjects: [createPausedSubject()] }));
-    await pause();
-    const alone = await apply(await plan());
-    assert.deepEqual([alone.applied.length, alone.saved], [1, undefined]);
+    const setPausedSubject = () =>
+      withManager((manager) => manager.streams.update('ORDERS', { subjects: [createPausedSubject()] }));
+    await setPausedSubject();
+    const singleStreamResult = await apply(await plan());
+    assert.deepEqual([singleStreamResult.applied.length, singleStreamResult.saved], [1, undefined]);
 
-    await pause();
-    edit('OTHER', { subjects: ['changed'] });
+    await setPausedSubject();
+    editConfigFile('OTHER', { subjects: ['changed'] });
     const { saved = '' } = await apply(await plan());
     const undo = { settings: settings(), source: saved, updateStreams: true, workerFile };
     const undone = await apply((await finishRun(planConfiguration(undo, neverAborted))).result);
@@ -107,22 +114,22 @@ eachServerTiered('applyConfiguration', (server, version) => {
       undone.applied.map(({ stream }) => stream),
       ['OTHER'],
     );
-    assert.deepEqual((await jsm((manager) => manager.streams.info('ORDERS'))).config.subjects, ['orders.>']);
+    assert.deepEqual((await withManager((manager) => manager.streams.info('ORDERS'))).config.subjects, ['orders.>']);
   });
 
   it('reports a field that the server ignores', async () => {
     await backUp();
-    edit('ORDERS', { compression: 's2', description: 'compressed' });
-    const done = await apply(await plan());
-    assert.deepEqual(failures(done), []);
-    const kept = isAtLeast(version, 10);
+    editConfigFile('ORDERS', { compression: 's2', description: 'compressed' });
+    const applyResult = await apply(await plan());
+    assert.deepEqual(failuresOf(applyResult), []);
+    const supportsCompression = isServerVersionAtLeast(version, 10);
     assert.deepEqual(
-      done.applied[0]?.differences.map(({ field, sent }) => [field, sent]),
-      kept ? [] : [['compression', 's2']],
+      applyResult.applied[0]?.differences.map(({ field, sent }) => [field, sent]),
+      supportsCompression ? [] : [['compression', 's2']],
     );
-    const [planned] = done.plan.filter(({ kind }) => kind === 'stream');
+    const [planned] = applyResult.plan.filter(({ kind }) => kind === 'stream');
     assert.deepEqual(planned?.changes.map(({ field, verdict }) => [field, verdict]).sort(), [
-      ['compression', kept ? 'applies' : 'ignored'],
+      ['compression', supportsCompression ? 'applies' : 'ignored'],
       ['description', 'applies'],
     ]);
   });
@@ -132,74 +139,74 @@ eachServerTiered('applyConfiguration', (server, version) => {
       for (let id = 0; id < 20; id += 1) await nc.jetstream().publish('orders.new', `order ${id}`);
     });
     await backUp();
-    edit('ORDERS', { max_msgs: 5 });
+    editConfigFile('ORDERS', { max_msgs: 5 });
     const preview = await plan();
     const [change] = preview.items.map((item) => item.change).filter(({ kind }) => kind === 'stream');
     assert.deepEqual([change?.deletes?.messages, change?.deletes?.exact], [15, true]);
     for (const confirmed of [[], ['NEW'], ['orders']]) {
-      assert.deepEqual(failures(await apply(preview, confirmed)), [['ORDERS', 'confirmationRequired']]);
+      assert.deepEqual(failuresOf(await apply(preview, confirmed)), [['ORDERS', 'confirmationRequired']]);
     }
-    assert.equal((await jsm((manager) => manager.streams.info('ORDERS'))).state.messages, 20);
-    const done = await apply(preview, ['ORDERS']);
-    assert.deepEqual(failures(done), []);
-    assert.equal((await jsm((manager) => manager.streams.info('ORDERS'))).state.messages, 5);
+    assert.equal((await withManager((manager) => manager.streams.info('ORDERS'))).state.messages, 20);
+    const applyResult = await apply(preview, ['ORDERS']);
+    assert.deepEqual(failuresOf(applyResult), []);
+    assert.equal((await withManager((manager) => manager.streams.info('ORDERS'))).state.messages, 5);
   });
 
   it('does not overwrite a change made after the plan was created', async () => {
     await backUp();
-    edit('ORDERS', { max_msgs: 500 });
-    edit('ORDERS_consumer_NEW', { ack_wait: 60_000_000_000 });
+    editConfigFile('ORDERS', { max_msgs: 500 });
+    editConfigFile('ORDERS_consumer_NEW', { ack_wait: 60_000_000_000 });
     const preview = await plan();
-    await jsm((manager) => manager.streams.update('ORDERS', { description: 'meanwhile' }));
-    const done = await apply(preview);
-    assert.deepEqual(failures(done), [['ORDERS', 'changedMeanwhile']]);
+    await withManager((manager) => manager.streams.update('ORDERS', { description: 'meanwhile' }));
+    const applyResult = await apply(preview);
+    assert.deepEqual(failuresOf(applyResult), [['ORDERS', 'changedMeanwhile']]);
     assert.deepEqual(
-      done.applied.map(({ consumer }) => consumer),
+      applyResult.applied.map(({ consumer }) => consumer),
       ['NEW'],
     );
-    const { config } = await jsm((manager) => manager.streams.info('ORDERS'));
+    const { config } = await withManager((manager) => manager.streams.info('ORDERS'));
     assert.deepEqual([config.description, config.max_msgs], ['meanwhile', -1]);
   });
 
   it('continues after a failure and reports unreadable files', async () => {
     await backUp();
-    await jsm((manager) => manager.streams.delete('ORDERS'));
-    writeFileSync(file('BROKEN'), '{ "name": "BROKEN",');
-    writeFileSync(file('TAKEN'), JSON.stringify({ name: 'TAKEN', subjects: ['orders.new'] }));
+    await withManager((manager) => manager.streams.delete('ORDERS'));
+    writeFileSync(configFilePath('BROKEN'), '{ "name": "BROKEN",');
+    writeFileSync(configFilePath('TAKEN'), JSON.stringify({ name: 'TAKEN', subjects: ['orders.new'] }));
     const preview = await plan();
-    const done = await apply(preview);
+    const applyResult = await apply(preview);
     assert.deepEqual(
-      done.problems.map(({ file: path, line }) => [path, line]),
-      [[file('BROKEN'), 1]],
+      applyResult.problems.map(({ file: path, line }) => [path, line]),
+      [[configFilePath('BROKEN'), 1]],
     );
-    assert.deepEqual(failures(done), [['TAKEN', 'notSupported']]);
-    assert.match(done.failed[0]?.error.message ?? '', /orders\.new.*ORDERS/);
-    assert.equal(done.applied.length, 2);
-    rmSync(file('BROKEN'));
+    assert.deepEqual(failuresOf(applyResult), [['TAKEN', 'notSupported']]);
+    assert.match(applyResult.failed[0]?.error.message ?? '', /orders\.new.*ORDERS/);
+    assert.equal(applyResult.applied.length, 2);
+    rmSync(configFilePath('BROKEN'));
   });
 
   it('changes nothing after cancellation', async () => {
     await backUp();
-    edit('ORDERS', { max_msgs: 500 });
+    editConfigFile('ORDERS', { max_msgs: 500 });
     const controller = new AbortController();
     const preview = await plan();
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
     const run = applyConfiguration(request, preview, controller.signal);
     controller.abort();
     await assert.rejects(finishRun(run), { code: 'cancelled' });
-    assert.equal((await jsm((manager) => manager.streams.info('ORDERS'))).config.max_msgs, -1);
+    assert.equal((await withManager((manager) => manager.streams.info('ORDERS'))).config.max_msgs, -1);
   });
 
   it('only creates missing items if updates are disabled', async () => {
     await backUp();
-    edit('ORDERS', { max_msgs: 500 });
-    await jsm((manager) => manager.consumers.delete('ORDERS', 'NEW'));
-    const done = await apply(withUpdates(await plan(), false));
+    editConfigFile('ORDERS', { max_msgs: 500 });
+    await withManager((manager) => manager.consumers.delete('ORDERS', 'NEW'));
+    const applyResult = await apply(withUpdateStreams(await plan(), false));
     assert.deepEqual(
-      done.applied.map(({ consumer, action }) => [consumer, action]),
+      applyResult.applied.map(({ consumer, action }) => [consumer, action]),
       [['NEW', 'create']],
     );
-    assert.equal(done.saved, undefined);
-    assert.equal((await jsm((manager) => manager.streams.info('ORDERS'))).config.max_msgs, -1);
+    assert.equal(applyResult.saved, undefined);
+    assert.equal((await withManager((manager) => manager.streams.info('ORDERS'))).config.max_msgs, -1);
   });
 });

@@ -26,9 +26,12 @@ const neverAborted = new AbortController().signal;
 eachServerTiered('changes between planning and applying', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
-  const apply = async (plan: ConfigurationPlan, to = settings(), confirmed: string[] = []) =>
-    (await finishRun(applyConfiguration({ settings: to, confirmed, undoFolder: temp('undo') }, plan, neverAborted)))
-      .result;
+  const apply = async (plan: ConfigurationPlan, targetSettings = settings(), confirmed: string[] = []) =>
+    (
+      await finishRun(
+        applyConfiguration({ settings: targetSettings, confirmed, undoFolder: temp('undo') }, plan, neverAborted),
+      )
+    ).result;
   const planFrom = async (source: string) =>
     (
       await finishRun(
@@ -41,25 +44,28 @@ eachServerTiered('changes between planning and applying', (server, version) => {
     return temp('config');
   };
 
-  let other: NatsServer;
+  let otherServer: NatsServer;
   before(async () => {
-    other = await startNatsServer({ version });
+    otherServer = await startNatsServer({ version });
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] }));
   });
-  after(() => other.stop());
+  after(() => otherServer.stop());
 
   it('rejects a plan if the context connects to a different server', async () => {
     const folder = await exportAll();
-    const sets = (await runBackup(backupRequest(settings(), temp('sets')))).result.directory ?? '';
+    const setFolder = (await runBackup(backupRequest(settings(), temp('sets')))).result.directory ?? '';
     await deleteStream(server().url, 'ORDERS');
     const plan = await planFrom(folder);
-    const data = (await finishRun(planRestore(restoreRequest(settings(), sets), neverAborted))).result;
-    const otherSettings = plainSettings(other.url);
+    const restorePlan = (await finishRun(planRestore(restoreRequest(settings(), setFolder), neverAborted))).result;
+    const otherSettings = plainSettings(otherServer.url);
     await assert.rejects(apply(plan, otherSettings), { code: 'changedMeanwhile' });
-    await assert.rejects(finishRun(uploadStreams(restoreRequest(otherSettings, sets), data, neverAborted)), {
-      code: 'changedMeanwhile',
-    });
-    await withClient(other.url, async (_, jsm) => {
+    await assert.rejects(
+      finishRun(uploadStreams(restoreRequest(otherSettings, setFolder), restorePlan, neverAborted)),
+      {
+        code: 'changedMeanwhile',
+      },
+    );
+    await withClient(otherServer.url, async (_, jsm) => {
       assert.deepEqual(await jsm.streams.names().next(), []);
     });
     assert.equal((await apply(plan)).applied.length, 1);

@@ -17,7 +17,7 @@ import {
 } from '../../../src/engine/jobs/configuration/compare/compareLive';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
-import { natsCliOk } from '../../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { deleteStream, createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
@@ -30,29 +30,29 @@ function statesOf({ pairs }: { pairs: { compared: ComparedConfiguration<string> 
   });
 }
 
-const everything = ['EVENTS', 'KV_settings', 'ORDERS', 'ORDERS/DISPATCH', 'ORDERS/NEW'];
+const allConfigurationNames = ['EVENTS', 'KV_settings', 'ORDERS', 'ORDERS/DISPATCH', 'ORDERS/NEW'];
 
 eachServerTiered('configuration comparison', (server) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
-  const withLive = async (
+  const compareWithLive = async (
     source: string,
     overrides: Partial<CompareConfigurationRequest> = {},
   ): Promise<LiveComparison> =>
     (await finishRun(compareConfiguration({ settings: settings(), source, workerFile, ...overrides }, neverAborted)))
       .result;
-  const backups = async (left: ComparedBackup, right: ComparedBackup): Promise<BackupComparison> =>
+  const compareTwoBackups = async (left: ComparedBackup, right: ComparedBackup): Promise<BackupComparison> =>
     (await finishRun(compareBackups({ left, right, workerFile }, neverAborted))).result;
-  const exported = async (): Promise<string> => {
+  const exportConfiguration = async (): Promise<string> => {
     const request = { settings: settings(), directory: temp('config') };
     const { result } = await finishRun(backupConfiguration(request, neverAborted));
     assert.deepEqual(result.failed, []);
     return temp('config');
   };
-  const edit = (file: string, search: RegExp, by: string) => {
+  const replaceInFile = (file: string, search: RegExp, replacement: string) => {
     const text = readFileSync(file, 'utf8');
     assert.match(text, search);
-    writeFileSync(file, text.replace(search, by));
+    writeFileSync(file, text.replace(search, replacement));
   };
 
   beforeEach(() => createSampleStreams(server().url));
@@ -63,18 +63,18 @@ eachServerTiered('configuration comparison', (server) => {
   );
 
   it('finds no differences right after an export, regardless of file formatting', async () => {
-    const folder = await exported();
-    const first = await withLive(folder);
+    const folder = await exportConfiguration();
+    const first = await compareWithLive(folder);
     assert.deepEqual(
       statesOf(first),
-      everything.map((name) => `${name} same`),
+      allConfigurationNames.map((name) => `${name} same`),
     );
     assert.deepEqual(first.problems, []);
     const orders = join(folder, 'stream_ORDERS.json');
     writeFileSync(orders, JSON.stringify(JSON.parse(readFileSync(orders, 'utf8')), undefined, '\t'));
     assert.deepEqual(
-      statesOf(await withLive(folder)),
-      everything.map((name) => `${name} same`),
+      statesOf(await compareWithLive(folder)),
+      allConfigurationNames.map((name) => `${name} same`),
     );
   });
 
@@ -87,14 +87,14 @@ eachServerTiered('configuration comparison', (server) => {
         '{"durable_name": "DISPATCH",\r\n "max_deliver": 5,\r\n "ack_policy": "explicit"}\r\n',
     };
     for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text);
-    const { pairs } = await withLive(folder, { streams: ['ORDERS'] });
+    const { pairs } = await compareWithLive(folder, { streams: ['ORDERS'] });
     assert.deepEqual(statesOf({ pairs }), ['ORDERS same', 'ORDERS/DISPATCH same', 'ORDERS/NEW onlyLive']);
     const formatted = pairs.flatMap(({ left, right, server: facts }) =>
       left && right ? [formatToMatch(right.kind, right.config, readFileSync(left.file, 'utf8'), facts)] : [],
     );
     assert.deepEqual(formatted, Object.values(texts));
     await withClient(server().url, (_, jsm) => jsm.consumers.update('ORDERS', 'DISPATCH', { max_ack_pending: 7 }));
-    const [, dispatch] = (await withLive(folder, { streams: ['ORDERS'] })).pairs;
+    const [, dispatch] = (await compareWithLive(folder, { streams: ['ORDERS'] })).pairs;
     assert.deepEqual(dispatch?.compared.changes, [{ field: 'max_ack_pending', from: 1000, to: 7 }]);
     assert.ok(dispatch?.right);
     assert.equal(
@@ -104,10 +104,10 @@ eachServerTiered('configuration comparison', (server) => {
   });
 
   it('reports each differing field from backup to live, including integers above 2^53', async () => {
-    const folder = await exported();
-    edit(join(folder, 'stream_ORDERS.json'), /"max_msgs": -1/, '"max_msgs": 9007199254740993');
-    edit(join(folder, 'stream_ORDERS_consumer_DISPATCH.json'), /"max_deliver": 5/, '"max_deliver": 7');
-    const { pairs } = await withLive(folder);
+    const folder = await exportConfiguration();
+    replaceInFile(join(folder, 'stream_ORDERS.json'), /"max_msgs": -1/, '"max_msgs": 9007199254740993');
+    replaceInFile(join(folder, 'stream_ORDERS_consumer_DISPATCH.json'), /"max_deliver": 5/, '"max_deliver": 7');
+    const { pairs } = await compareWithLive(folder);
     assert.deepEqual(
       pairs.flatMap(({ compared }) => (compared.state === 'same' ? [] : [compared])),
       [
@@ -129,7 +129,7 @@ eachServerTiered('configuration comparison', (server) => {
   });
 
   it('reports streams and consumers that exist on only one side', async () => {
-    const folder = await exported();
+    const folder = await exportConfiguration();
     await deleteStream(server().url, 'EVENTS');
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.add({ name: 'ADDED', subjects: ['added'], retention: RetentionPolicy.Workqueue });
@@ -137,7 +137,7 @@ eachServerTiered('configuration comparison', (server) => {
       await jsm.consumers.delete('ORDERS', 'NEW');
       await jsm.consumers.add('ORDERS', { durable_name: 'LATER', ack_policy: AckPolicy.Explicit });
     });
-    assert.deepEqual(statesOf(await withLive(folder)), [
+    assert.deepEqual(statesOf(await compareWithLive(folder)), [
       'ADDED onlyLive',
       'ADDED/NEW onlyLive',
       'EVENTS onlyInBackup',
@@ -147,64 +147,64 @@ eachServerTiered('configuration comparison', (server) => {
       'ORDERS/LATER onlyLive',
       'ORDERS/NEW onlyInBackup',
     ]);
-    assert.deepEqual(statesOf(await withLive(folder, { streams: ['ADDED', 'EVENTS'] })), [
+    assert.deepEqual(statesOf(await compareWithLive(folder, { streams: ['ADDED', 'EVENTS'] })), [
       'ADDED onlyLive',
       'ADDED/NEW onlyLive',
       'EVENTS onlyInBackup',
     ]);
-    assert.deepEqual(statesOf(await withLive(folder, { streams: ['ORDERS'], consumer: 'LATER' })), [
+    assert.deepEqual(statesOf(await compareWithLive(folder, { streams: ['ORDERS'], consumer: 'LATER' })), [
       'ORDERS/LATER onlyLive',
     ]);
-    assert.deepEqual(statesOf(await withLive(join(folder, 'stream_EVENTS.json'))), ['EVENTS onlyInBackup']);
-    assert.deepEqual(statesOf(await withLive(join(folder, 'stream_ORDERS.json'))), ['ORDERS same']);
-    assert.deepEqual(statesOf(await withLive(join(folder, 'stream_ORDERS_consumer_NEW.json'))), [
+    assert.deepEqual(statesOf(await compareWithLive(join(folder, 'stream_EVENTS.json'))), ['EVENTS onlyInBackup']);
+    assert.deepEqual(statesOf(await compareWithLive(join(folder, 'stream_ORDERS.json'))), ['ORDERS same']);
+    assert.deepEqual(statesOf(await compareWithLive(join(folder, 'stream_ORDERS_consumer_NEW.json'))), [
       'ORDERS/NEW onlyInBackup',
     ]);
   });
 
   it('reports invalid files and still compares the others', async () => {
-    const folder = await exported();
+    const folder = await exportConfiguration();
     writeFileSync(join(folder, 'stream_EVENTS.json'), '{\n  "name": "EVENTS",\n');
-    const { pairs, problems } = await withLive(folder);
+    const { pairs, problems } = await compareWithLive(folder);
     assert.deepEqual(
       problems.map(({ file, code }) => ({ file, code })),
       [{ file: join(folder, 'stream_EVENTS.json'), code: 'notABackup' }],
     );
-    const others = everything.filter((name) => name !== 'EVENTS').map((name) => `${name} same`);
-    assert.deepEqual(statesOf({ pairs }), others);
+    const otherStates = allConfigurationNames.filter((name) => name !== 'EVENTS').map((name) => `${name} same`);
+    assert.deepEqual(statesOf({ pairs }), otherStates);
     const accountSet = (await runBackup(backupRequest(settings(), temp(), { data: false }))).result.directory ?? '';
-    assert.deepEqual(statesOf(await backups({ source: accountSet }, { source: folder })), others);
-    assert.deepEqual(statesOf(await backups({ source: folder }, { source: accountSet })), others);
+    assert.deepEqual(statesOf(await compareTwoBackups({ source: accountSet }, { source: folder })), otherStates);
+    assert.deepEqual(statesOf(await compareTwoBackups({ source: folder }, { source: accountSet })), otherStates);
     writeFileSync(join(folder, 'stream_ORDERS_consumer_NEW.json'), '{');
     assert.deepEqual(
-      statesOf(await withLive(folder)),
-      others.filter((state) => !state.startsWith('ORDERS/NEW')),
+      statesOf(await compareWithLive(folder)),
+      otherStates.filter((state) => !state.startsWith('ORDERS/NEW')),
     );
     rmSync(folder, { recursive: true });
     mkdirSync(folder);
-    await assert.rejects(withLive(folder), { code: 'notABackup' });
+    await assert.rejects(compareWithLive(folder), { code: 'notABackup' });
   });
 
   it('compares backup sets with the server and with each other, within the streams that each set covers', async () => {
     const accountSet = (await runBackup(backupRequest(settings(), temp(), { data: false }))).result.directory ?? '';
-    const some =
+    const eventsOnlySet =
       (await runBackup(backupRequest(settings(), temp('some'), { streams: ['EVENTS'] }))).result.directory ?? '';
-    const folder = await exported();
-    edit(join(folder, 'stream_EVENTS.json'), /"max_age": 0/, '"max_age": 3600000000000');
+    const folder = await exportConfiguration();
+    replaceInFile(join(folder, 'stream_EVENTS.json'), /"max_age": 0/, '"max_age": 3600000000000');
     assert.deepEqual(
-      statesOf(await withLive(accountSet)),
-      everything.map((name) => `${name} same`),
+      statesOf(await compareWithLive(accountSet)),
+      allConfigurationNames.map((name) => `${name} same`),
     );
-    assert.deepEqual(statesOf(await withLive(some)), ['EVENTS same']);
-    assert.deepEqual(statesOf(await backups({ source: some }, { source: accountSet })), [
+    assert.deepEqual(statesOf(await compareWithLive(eventsOnlySet)), ['EVENTS same']);
+    assert.deepEqual(statesOf(await compareTwoBackups({ source: eventsOnlySet }, { source: accountSet })), [
       'EVENTS same',
-      ...everything.slice(1).map((name) => `${name} notInLeft`),
+      ...allConfigurationNames.slice(1).map((name) => `${name} notInLeft`),
     ]);
     await deleteStream(server().url, 'KV_settings');
     const later = (await runBackup(backupRequest(settings(), temp('later'), { data: false }))).result.directory ?? '';
-    const between = statesOf(await backups({ source: accountSet }, { source: later }));
-    assert.ok(between.includes('KV_settings onlyLeft'), between.join());
-    const { pairs } = await backups(
+    const statesBetweenSets = statesOf(await compareTwoBackups({ source: accountSet }, { source: later }));
+    assert.ok(statesBetweenSets.includes('KV_settings onlyLeft'), statesBetweenSets.join());
+    const { pairs } = await compareTwoBackups(
       { source: accountSet, streams: ['EVENTS'] },
       { source: folder, streams: ['EVENTS'] },
     );
@@ -220,18 +220,22 @@ eachServerTiered('configuration comparison', (server) => {
       ],
     );
     const files = ['stream_EVENTS.json', 'stream_ORDERS.json'].map((name) => ({ source: join(folder, name) }));
-    const two = await backups(files[0] ?? { source: '' }, files[1] ?? { source: '' });
-    assert.deepEqual(statesOf(two), ['EVENTS differs']);
-    assert.ok(two.pairs[0]?.compared.changes.some(({ field }) => field === 'subjects'));
+    const fileComparison = await compareTwoBackups(files[0] ?? { source: '' }, files[1] ?? { source: '' });
+    assert.deepEqual(statesOf(fileComparison), ['EVENTS differs']);
+    assert.ok(fileComparison.pairs[0]?.compared.changes.some(({ field }) => field === 'subjects'));
   });
 
   it('reads a NATS CLI backup folder, including the consumers in its archive', async () => {
     const folder = temp('cli');
-    await natsCliOk(['--server', server().url, 'backup', 'stream', 'ORDERS', folder]);
+    await runNatsCliOrThrow(['--server', server().url, 'backup', 'stream', 'ORDERS', folder]);
     // The NATS CLI omits some fields that have their default value.
-    assert.deepEqual(statesOf(await withLive(folder)), ['ORDERS same', 'ORDERS/DISPATCH same', 'ORDERS/NEW same']);
+    assert.deepEqual(statesOf(await compareWithLive(folder)), [
+      'ORDERS same',
+      'ORDERS/DISPATCH same',
+      'ORDERS/NEW same',
+    ]);
     await withClient(server().url, (_, jsm) => jsm.consumers.update('ORDERS', 'DISPATCH', { max_deliver: 9 }));
-    const { pairs } = await withLive(folder);
+    const { pairs } = await compareWithLive(folder);
     assert.deepEqual(
       pairs.flatMap(({ compared }) => compared.changes),
       [{ field: 'max_deliver', from: 5, to: 9 }],

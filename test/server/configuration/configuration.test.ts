@@ -63,7 +63,7 @@ eachServerTiered('configuration backup and restore', (server) => {
       'stream_ORDERS_consumer_DISPATCH.json',
       'stream_ORDERS_consumer_NEW.json',
     ]);
-    const before = readAll(folder);
+    const before = readFolderFiles(folder);
     assert.deepEqual((await backUp(folder)).written, []);
     for (const stream of ['EVENTS', 'KV_settings', 'ORDERS']) await deleteStream(server().url, stream);
     const restored = await restore(folder);
@@ -74,7 +74,7 @@ eachServerTiered('configuration backup and restore', (server) => {
       [],
     );
     assert.deepEqual((await backUp(folder)).written, []);
-    assert.deepEqual(readAll(folder), before);
+    assert.deepEqual(readFolderFiles(folder), before);
   });
 
   it('reports the files of deleted streams and consumers, and on request removes only those it wrote', async () => {
@@ -88,26 +88,26 @@ eachServerTiered('configuration backup and restore', (server) => {
       await jsm.streams.delete('GONE');
       await jsm.streams.delete('EDITED');
     });
-    const others = { 'stream_other.json': '{ "tool": "another" }', 'notes.txt': 'mine' };
+    const unrelatedFiles = { 'stream_other.json': '{ "tool": "another" }', 'notes.txt': 'mine' };
     const edited = readFileSync(join(folder, 'stream_EDITED.json'), 'utf8').trim();
-    for (const [name, text] of Object.entries({ ...others, 'stream_EDITED.json': edited })) {
+    for (const [name, text] of Object.entries({ ...unrelatedFiles, 'stream_EDITED.json': edited })) {
       writeFileSync(join(folder, name), text);
     }
     const orphaned = ['stream_EDITED_consumer_c.json', 'stream_GONE.json', 'stream_GONE_consumer_c.json'];
     const reported = (await backUp(folder)).gone;
     assert.deepEqual(namesOf(reported), orphaned);
     assert.deepEqual((await backUp(folder, { streams: ['ORDERS'] })).gone, []);
-    const before = readAll(folder);
+    const before = readFolderFiles(folder);
     const removed = await backUp(folder, { removeGone: reported });
     assert.deepEqual([removed.gone, removed.removed], [[], orphaned]);
-    const kept = readAll(removed.replaced ?? '');
+    const kept = readFolderFiles(removed.replaced ?? '');
     for (const name of orphaned) assert.equal(kept[name], before[name]);
-    const left = readAll(folder);
+    const left = readFolderFiles(folder);
     assert.deepEqual(
       Object.keys(left).filter((name) => orphaned.includes(name)),
       [],
     );
-    for (const [name, text] of Object.entries(others)) assert.equal(left[name], text);
+    for (const [name, text] of Object.entries(unrelatedFiles)) assert.equal(left[name], text);
     assert.equal(left['stream_EDITED.json'], edited);
   });
 
@@ -134,8 +134,8 @@ eachServerTiered('configuration backup and restore', (server) => {
     const file = (name: string) => join(folder, name);
     const edited = readFileSync(file('stream_ORDERS.json'), 'utf8').replace('"max_msgs": -1', '"max_msgs": 77');
     writeFileSync(file('stream_ORDERS.json'), edited);
-    const other = '{ "name": "ANOTHER", "subjects": ["another"] }';
-    writeFileSync(file('stream_EVENTS.json'), other);
+    const otherStreamJson = '{ "name": "ANOTHER", "subjects": ["another"] }';
+    writeFileSync(file('stream_EVENTS.json'), otherStreamJson);
     rmSync(file('stream_KV_settings.json'));
     execFileSync('mkfifo', [file('stream_KV_settings.json')]);
     writeFileSync(file('stream_ORDERS_consumer_NEW.json'), ' '.repeat(2 * 1024 * 1024));
@@ -147,8 +147,8 @@ eachServerTiered('configuration backup and restore', (server) => {
       ['ORDERS', 'notABackup'],
     ]);
     assert.equal(dirname(replaced), undoFolderOf(temp(), 'test'));
-    assert.deepEqual(readAll(replaced), { 'stream_ORDERS.json': edited });
-    assert.equal(readFileSync(file('stream_EVENTS.json'), 'utf8'), other);
+    assert.deepEqual(readFolderFiles(replaced), { 'stream_ORDERS.json': edited });
+    assert.equal(readFileSync(file('stream_EVENTS.json'), 'utf8'), otherStreamJson);
   });
 
   it('updates a differing stream only with updateStreams, and saves the previous configuration', async () => {
@@ -215,13 +215,13 @@ eachServerTiered('configuration backup and restore', (server) => {
         ['NOT_THERE', 'refused', []],
       ],
     );
-    const done = await apply(plan);
+    const applyResult = await apply(plan);
     assert.deepEqual(
-      done.applied.map(({ stream }) => stream),
+      applyResult.applied.map(({ stream }) => stream),
       ['EVENTS', 'ORDERS'],
     );
     assert.deepEqual(
-      done.failed.map(({ stream, error }) => [stream, error.code]),
+      applyResult.failed.map(({ stream, error }) => [stream, error.code]),
       [['NOT_THERE', 'streamNotFound']],
     );
     await withClient(server().url, async (_, jsm) => {
@@ -236,6 +236,6 @@ function namesOf(files: readonly { name: string }[]): string[] {
   return files.map(({ name }) => name);
 }
 
-function readAll(folder: string): Record<string, string> {
+function readFolderFiles(folder: string): Record<string, string> {
   return Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
 }

@@ -21,7 +21,7 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     const request = { settings: plainSettings(server().url), directory: temp('config'), ...overrides };
     return (await finishRun(backupConfiguration(request, neverAborted))).result;
   };
-  const jsm = <T>(body: (jsm: JetStreamManager) => Promise<T>) =>
+  const withManager = <T>(body: (withManager: JetStreamManager) => Promise<T>) =>
     withClient(server().url, (_, manager) => body(manager));
   /** Lists the configurations in a folder as `stream[/consumer]`. */
   const listConfigurations = async (path = temp('config')) => {
@@ -29,10 +29,10 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     assert.deepEqual(problems, []);
     return configurations.map((each) => (each.kind === 'stream' ? each.stream : `${each.stream}/${each.consumer}`));
   };
-  const file = (name: string) => temp('config', name);
+  const configFilePath = (name: string) => temp('config', name);
 
   before(() =>
-    jsm(async (manager) => {
+    withManager(async (manager) => {
       await manager.streams.add({ name: 'ORDERS', subjects: ['orders.>'] });
       await manager.consumers.add('ORDERS', { durable_name: 'NEW', ack_policy: AckPolicy.Explicit });
     }),
@@ -44,46 +44,52 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
   });
 
   it('treats files with CRLF line endings as unchanged, including those of deleted streams', async () => {
-    await jsm((manager) => manager.streams.add({ name: 'LEFT', subjects: ['left'] }));
+    await withManager((manager) => manager.streams.add({ name: 'LEFT', subjects: ['left'] }));
     const { written } = await backUp();
-    await jsm((manager) => manager.streams.delete('LEFT'));
-    for (const name of written) writeFileSync(file(name), readFileSync(file(name), 'utf8').replaceAll('\n', '\r\n'));
-    const again = await backUp();
-    assert.deepEqual([again.written, again.replaced], [[], undefined]);
+    await withManager((manager) => manager.streams.delete('LEFT'));
+    for (const name of written)
+      writeFileSync(configFilePath(name), readFileSync(configFilePath(name), 'utf8').replaceAll('\n', '\r\n'));
+    const secondExport = await backUp();
+    assert.deepEqual([secondExport.written, secondExport.replaced], [[], undefined]);
     assert.deepEqual(
-      again.gone.map(({ name }) => name),
+      secondExport.gone.map(({ name }) => name),
       ['stream_LEFT.json'],
     );
   });
 
   it('keeps a restorable copy of an overwritten or removed consumer file', async () => {
-    await jsm((manager) => manager.consumers.add('ORDERS', { durable_name: 'OLD', ack_policy: AckPolicy.Explicit }));
+    await withManager((manager) =>
+      manager.consumers.add('ORDERS', { durable_name: 'OLD', ack_policy: AckPolicy.Explicit }),
+    );
     await backUp();
-    const edited = readFileSync(file('stream_ORDERS_consumer_NEW.json'), 'utf8').replace('30000000000', '60000000000');
-    writeFileSync(file('stream_ORDERS_consumer_NEW.json'), edited);
-    const replacing = await backUp();
-    assert.deepEqual(replacing.written, ['stream_ORDERS_consumer_NEW.json']);
-    assert.deepEqual(await listConfigurations(replacing.replaced), ['ORDERS', 'ORDERS/NEW']);
-    await jsm((manager) => manager.consumers.delete('ORDERS', 'OLD'));
-    const removing = await backUp({ removeGone: (await backUp()).gone });
-    assert.deepEqual(removing.removed, ['stream_ORDERS_consumer_OLD.json']);
-    assert.deepEqual(await listConfigurations(removing.replaced), ['ORDERS', 'ORDERS/OLD']);
-    await jsm(async (manager) => {
+    const edited = readFileSync(configFilePath('stream_ORDERS_consumer_NEW.json'), 'utf8').replace(
+      '30000000000',
+      '60000000000',
+    );
+    writeFileSync(configFilePath('stream_ORDERS_consumer_NEW.json'), edited);
+    const overwriteResult = await backUp();
+    assert.deepEqual(overwriteResult.written, ['stream_ORDERS_consumer_NEW.json']);
+    assert.deepEqual(await listConfigurations(overwriteResult.replaced), ['ORDERS', 'ORDERS/NEW']);
+    await withManager((manager) => manager.consumers.delete('ORDERS', 'OLD'));
+    const removalResult = await backUp({ removeGone: (await backUp()).gone });
+    assert.deepEqual(removalResult.removed, ['stream_ORDERS_consumer_OLD.json']);
+    assert.deepEqual(await listConfigurations(removalResult.replaced), ['ORDERS', 'ORDERS/OLD']);
+    await withManager(async (manager) => {
       await manager.streams.add({ name: 'LOST', subjects: ['lost'] });
       await manager.consumers.add('LOST', { durable_name: 'C', ack_policy: AckPolicy.Explicit });
       await backUp();
       await manager.streams.delete('LOST');
     });
     const { gone } = await backUp();
-    const both = await backUp({ removeGone: gone });
-    assert.deepEqual(await listConfigurations(both.replaced), ['LOST', 'LOST/C']);
+    const streamRemovalResult = await backUp({ removeGone: gone });
+    assert.deepEqual(await listConfigurations(streamRemovalResult.replaced), ['LOST', 'LOST/C']);
   });
 
   it('keeps one file per stream and consumer if names differ only in case', async () => {
     const consumer = { ack_policy: AckPolicy.Explicit };
     await backUp();
     const before = readdirSync(temp('config'));
-    await jsm(async (manager) => {
+    await withManager(async (manager) => {
       await manager.streams.add({ name: 'orders', subjects: ['small'] });
       await manager.consumers.add('orders', { durable_name: 'NEW', ...consumer });
       await manager.consumers.add('ORDERS', { durable_name: 'new', ...consumer });
@@ -94,7 +100,7 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     await backUp();
     assert.deepEqual(await listConfigurations(), ['ORDERS', 'ORDERS/NEW', 'ORDERS/new', 'orders', 'orders/NEW']);
     assert.deepEqual((await backUp()).written, []);
-    await jsm(async (manager) => {
+    await withManager(async (manager) => {
       await manager.streams.delete('orders');
       await manager.consumers.delete('ORDERS', 'new');
     });

@@ -7,11 +7,11 @@ import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply
 import { compareConfiguration } from '../../../src/engine/jobs/configuration/compare/compareLive';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { isAtLeast } from '../../../src/engine/util/serverVersion';
+import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import { natsCliOk } from '../../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
@@ -19,7 +19,7 @@ const neverAborted = new AbortController().signal;
 eachServerTiered('configuration files written by a user or another tool', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
-  const write = (name: string, text: string | object) => {
+  const writeConfigFile = (name: string, text: string | object) => {
     mkdirSync(temp('config'), { recursive: true });
     writeFileSync(temp('config', name), typeof text === 'string' ? text : JSON.stringify(text));
   };
@@ -31,15 +31,21 @@ eachServerTiered('configuration files written by a user or another tool', (serve
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
     return (await finishRun(applyConfiguration(request, planned, neverAborted))).result;
   };
-  const actions = ({ items }: ConfigurationPlan) =>
+  const actionsOf = ({ items }: ConfigurationPlan) =>
     items.map(({ change }) => `${change.consumer ?? change.stream} ${change.action}`);
 
   it('accepts null for unset fields', async () => {
-    write('stream_NULLS.json', { name: 'NULLS', subjects: ['nulls'], mirror: null, sources: null, placement: null });
+    writeConfigFile('stream_NULLS.json', {
+      name: 'NULLS',
+      subjects: ['nulls'],
+      mirror: null,
+      sources: null,
+      placement: null,
+    });
     const planned = await plan();
-    assert.deepEqual(actions(planned), ['NULLS create']);
+    assert.deepEqual(actionsOf(planned), ['NULLS create']);
     assert.deepEqual((await apply(planned)).failed, []);
-    assert.deepEqual(actions(await plan()), ['NULLS unchanged']);
+    assert.deepEqual(actionsOf(await plan()), ['NULLS unchanged']);
   });
 
   it('accepts the JSON output of nats stream info and nats consumer info', async () => {
@@ -47,27 +53,27 @@ eachServerTiered('configuration files written by a user or another tool', (serve
       await jsm.streams.add({ name: 'TOLD', subjects: ['told'] });
       await jsm.consumers.add('TOLD', { durable_name: 'C', ack_policy: AckPolicy.Explicit });
     });
-    const print = (...args: string[]) => natsCliOk(['--server', server().url, ...args, '-j']);
-    write('told.json', await print('stream', 'info', 'TOLD'));
-    write('consumer.json', await print('consumer', 'info', 'TOLD', 'C'));
-    assert.deepEqual(actions(await plan()), ['TOLD unchanged', 'C unchanged']);
+    const runCliWithJson = (...args: string[]) => runNatsCliOrThrow(['--server', server().url, ...args, '-j']);
+    writeConfigFile('told.json', await runCliWithJson('stream', 'info', 'TOLD'));
+    writeConfigFile('consumer.json', await runCliWithJson('consumer', 'info', 'TOLD', 'C'));
+    assert.deepEqual(actionsOf(await plan()), ['TOLD unchanged', 'C unchanged']);
     await withClient(server().url, (_, jsm) => jsm.consumers.delete('TOLD', 'C'));
-    const done = await apply(await plan());
-    assert.deepEqual([done.applied.length, done.failed], [1, []]);
+    const applyResult = await apply(await plan());
+    assert.deepEqual([applyResult.applied.length, applyResult.failed], [1, []]);
   });
 
   it('finds no difference if a file omits fields that the server inherits from a stream', async () => {
-    const limits = isAtLeast(version, 10) ? { consumer_limits: { max_ack_pending: 50 } } : {};
+    const limits = isServerVersionAtLeast(version, 10) ? { consumer_limits: { max_ack_pending: 50 } } : {};
     const files = {
       'stream_LIMITED.json': { name: 'LIMITED', ...limits },
       'stream_LIMITED_consumer_C.json': { durable_name: 'C', ack_policy: 'explicit' },
       'stream_MIRROR.json': { name: 'MIRROR', mirror: { name: 'ORIGIN' } },
       'stream_ORIGIN.json': { name: 'ORIGIN', allow_direct: true },
     };
-    for (const [name, content] of Object.entries(files)) write(name, content);
-    const done = await apply(await plan());
+    for (const [name, content] of Object.entries(files)) writeConfigFile(name, content);
+    const applyResult = await apply(await plan());
     assert.deepEqual(
-      done.applied.map(({ differences }) => differences),
+      applyResult.applied.map(({ differences }) => differences),
       [[], [], [], []],
     );
     assert.deepEqual(
@@ -79,11 +85,11 @@ eachServerTiered('configuration files written by a user or another tool', (serve
       const request = { settings: settings(), source, streams, workerFile };
       const { pairs } = (await finishRun(compareConfiguration(request, neverAborted))).result;
       assert.ok(pairs.some(({ left, right }) => left !== undefined && right !== undefined));
-      for (const { compared, left, right, server: facts } of pairs) {
+      for (const { compared, left, right, server: serverFacts } of pairs) {
         if (left === undefined || right === undefined) continue;
         assert.deepEqual([compared.state, compared.changes], ['same', []], left.file);
         const text = readFileSync(left.file, 'utf8');
-        assert.equal(formatToMatch(right.kind, right.config, text, facts), text);
+        assert.equal(formatToMatch(right.kind, right.config, text, serverFacts), text);
       }
     }
   });

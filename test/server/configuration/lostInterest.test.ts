@@ -7,7 +7,7 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import type { ConsumerConfig, JsonObject } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { isAtLeast } from '../../../src/engine/util/serverVersion';
+import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
@@ -33,22 +33,22 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
   });
 
   const stream = { name: 'S', subjects: ['S.*'], retention: 'interest' };
-  const consumer = (name: string, overrides: JsonObject = {}): ConsumerConfig => ({
+  const createConsumerConfig = (name: string, overrides: JsonObject = {}): ConsumerConfig => ({
     durable_name: name,
     ack_policy: 'explicit',
     ...overrides,
   });
-  const messages = async () => (await api.streamInfo('S')).state.messages;
+  const readMessageCount = async () => (await api.streamInfo('S')).state.messages;
 
-  async function fill(...consumers: string[]): Promise<void> {
+  async function createFilledStream(...consumers: string[]): Promise<void> {
     await eventually(() => api.createStream(stream));
-    for (const name of consumers) await api.createConsumer('S', consumer(name));
+    for (const name of consumers) await api.createConsumer('S', createConsumerConfig(name));
     await withClient(server().url, async (nc) => {
       for (let id = 0; id < 10; id += 1) await nc.jetstream().publish(id % 2 === 0 ? 'S.a' : 'S.b');
     });
   }
 
-  async function planOf(...consumers: ConsumerConfig[]): Promise<ConfigurationPlan> {
+  async function planConsumers(...consumers: ConsumerConfig[]): Promise<ConfigurationPlan> {
     const source = temp('config');
     rmSync(source, { recursive: true, force: true });
     mkdirSync(source);
@@ -71,44 +71,44 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
   }
 
   it('counts the messages that a narrower filter deletes, and requires confirmation', async () => {
-    await fill('C');
-    const plan = await planOf(consumer('C', { filter_subject: 'S.a' }));
-    if (isAtLeast(version, 10)) {
+    await createFilledStream('C');
+    const plan = await planConsumers(createConsumerConfig('C', { filter_subject: 'S.a' }));
+    if (isServerVersionAtLeast(version, 10)) {
       assert.deepEqual(predictedDeletions(plan), [['C', 5, true]]);
       assert.deepEqual(await apply(plan), ['C confirmationRequired']);
     } else assert.deepEqual(predictedDeletions(plan), []);
-    assert.equal(await messages(), 10);
+    assert.equal(await readMessageCount(), 10);
     assert.deepEqual(await apply(plan, 'S'), []);
-    const remaining = isAtLeast(version, 10) ? 5 : 10;
-    await eventually(async () => assert.equal(await messages(), remaining));
+    const remaining = isServerVersionAtLeast(version, 10) ? 5 : 10;
+    await eventually(async () => assert.equal(await readMessageCount(), remaining));
   });
 
   it('counts messages once if two consumers drop the same subject', async function () {
-    if (!isAtLeast(version, 10)) this.skip();
-    await fill('A', 'B');
-    const narrow = { filter_subject: 'S.a' };
-    assert.deepEqual(predictedDeletions(await planOf(consumer('A', narrow))), []);
-    const plan = await planOf(consumer('A', narrow), consumer('B', narrow));
+    if (!isServerVersionAtLeast(version, 10)) this.skip();
+    await createFilledStream('A', 'B');
+    const narrowFilter = { filter_subject: 'S.a' };
+    assert.deepEqual(predictedDeletions(await planConsumers(createConsumerConfig('A', narrowFilter))), []);
+    const plan = await planConsumers(createConsumerConfig('A', narrowFilter), createConsumerConfig('B', narrowFilter));
     assert.deepEqual(predictedDeletions(plan), [['B', 5, true]]);
     assert.deepEqual(await apply(plan), ['B confirmationRequired']);
-    assert.equal(await messages(), 10);
+    assert.equal(await readMessageCount(), 10);
   });
 
   it('recounts the messages immediately before sending a change', async function () {
-    if (!isAtLeast(version, 10)) this.skip();
-    await fill('A', 'B');
-    const plan = await planOf(consumer('A', { filter_subject: 'S.a' }));
-    await api.updateConsumer('S', consumer('B', { filter_subject: 'S.a' }));
+    if (!isServerVersionAtLeast(version, 10)) this.skip();
+    await createFilledStream('A', 'B');
+    const plan = await planConsumers(createConsumerConfig('A', { filter_subject: 'S.a' }));
+    await api.updateConsumer('S', createConsumerConfig('B', { filter_subject: 'S.a' }));
     assert.deepEqual(await apply(plan), ['A confirmationRequired']);
-    assert.equal(await messages(), 10);
+    assert.equal(await readMessageCount(), 10);
   });
 
   it('counts the messages that are lost when inactive_threshold deletes the consumer', async () => {
-    await fill('C');
-    const plan = await planOf(consumer('C', { inactive_threshold: 100_000_000 }));
+    await createFilledStream('C');
+    const plan = await planConsumers(createConsumerConfig('C', { inactive_threshold: 100_000_000 }));
     assert.deepEqual(predictedDeletions(plan), [['C', 10, true]]);
     assert.deepEqual(await apply(plan), ['C confirmationRequired']);
     assert.deepEqual(await apply(plan, 'S'), []);
-    await eventually(async () => assert.equal(await messages(), 0));
+    await eventually(async () => assert.equal(await readMessageCount(), 0));
   });
 });

@@ -14,16 +14,16 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { assertNonBlocking } from '../../support/vscode/threadLoad';
 
 const neverAborted = new AbortController().signal;
-const streams = 2000;
+const streamCount = 2000;
 /** Every tenth stream has a durable consumer. */
-const consumers = streams / 10;
+const consumerCount = streamCount / 10;
 
-eachServer(`the configuration of ${streams} streams @full`, (server) => {
+eachServer(`the configuration of ${streamCount} streams @full`, (server) => {
   const temp = useTempDir();
 
   it('is exported, deleted, restored and exported again to the same bytes', async () => {
     const settings = plainSettings(server().url);
-    const numbers = Array.from({ length: streams }, (_, index) => index);
+    const numbers = Array.from({ length: streamCount }, (_, index) => index);
     await withClient(server().url, async (_, jsm) => {
       await inParallel(numbers, 32, async (number) => {
         const name = `S${number}`;
@@ -34,8 +34,8 @@ eachServer(`the configuration of ${streams} streams @full`, (server) => {
     });
     const backUp = async () =>
       (await finishRun(backupConfiguration({ settings, directory: temp('config') }, neverAborted))).result;
-    assert.deepEqual((await backUp()).written.length, streams + consumers);
-    const bytes = digestOf(temp('config'));
+    assert.deepEqual((await backUp()).written.length, streamCount + consumerCount);
+    const firstExportHash = hashFolderContent(temp('config'));
     assert.deepEqual((await backUp()).written, []);
     await withClient(server().url, async (_, jsm) => {
       await inParallel(numbers, 32, (number) => jsm.streams.delete(`S${number}`));
@@ -49,24 +49,24 @@ eachServer(`the configuration of ${streams} streams @full`, (server) => {
     const run = applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, neverAborted);
     const { applied, failed } = (await finishRun(run)).result;
     assert.deepEqual(failed, []);
-    assert.equal(applied.length, streams + consumers);
+    assert.equal(applied.length, streamCount + consumerCount);
     assert.deepEqual((await backUp()).written, []);
-    assert.equal(digestOf(temp('config')), bytes);
-    const again = (await finishRun(planConfiguration(request, neverAborted))).result;
+    assert.equal(hashFolderContent(temp('config')), firstExportHash);
+    const secondPlan = (await finishRun(planConfiguration(request, neverAborted))).result;
     assert.deepEqual(
-      again.items.filter(({ change }) => change.action !== 'unchanged').map(({ change }) => change),
+      secondPlan.items.filter(({ change }) => change.action !== 'unchanged').map(({ change }) => change),
       [],
     );
-    const changes = { ...request, updateStreams: true, overrides: { config: { description: 'reviewed' } } };
-    const all = await assertNonBlocking('planning a change of each', () =>
-      finishRun(planConfiguration(changes, neverAborted)),
+    const bulkUpdateRequest = { ...request, updateStreams: true, overrides: { config: { description: 'reviewed' } } };
+    const bulkUpdateRun = await assertNonBlocking('planning a change of each', () =>
+      finishRun(planConfiguration(bulkUpdateRequest, neverAborted)),
     );
-    assert.equal(all.result.items.filter(({ change }) => change.action === 'update').length, streams);
-    assert.ok(all.result.asked.questions >= streams);
+    assert.equal(bulkUpdateRun.result.items.filter(({ change }) => change.action === 'update').length, streamCount);
+    assert.ok(bulkUpdateRun.result.asked.questions >= streamCount);
   });
 });
 
-function digestOf(folder: string): string {
+function hashFolderContent(folder: string): string {
   const hash = createHash('sha256');
   for (const name of readdirSync(folder).sort()) hash.update(name).update(readFileSync(join(folder, name)));
   return hash.digest('hex');

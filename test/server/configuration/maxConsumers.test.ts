@@ -4,7 +4,7 @@ import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { isAtLeast } from '../../../src/engine/util/serverVersion';
+import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eachServerTiered } from '../../support/servers/eachServer';
@@ -21,7 +21,7 @@ eachServerTiered(
     const temp = useTempDir();
     const settingsOf = (user: string) => ({ ...plainSettings(server().url), credentials: { user, password: 'x' } });
 
-    async function planOf(user: string, count: number) {
+    async function planConsumers(user: string, count: number) {
       writeFileSync(temp('stream_S.json'), JSON.stringify({ name: 'S', storage: 'memory' }));
       for (let number = 0; number < count; number += 1) {
         const consumer = { durable_name: `C${number}`, ack_policy: 'explicit', mem_storage: true };
@@ -36,9 +36,11 @@ eachServerTiered(
       try {
         await api.createStream({ name: 'S', storage: 'memory' });
         // Before 2.10 this request can create only a durable consumer.
-        const own = isAtLeast(version, 10) ? { name: 'OWN', inactive_threshold: 600e9 } : { durable_name: 'OWN' };
-        await api.createConsumer('S', { ...own, ack_policy: 'explicit' });
-        const { items } = await planOf('FEW', 4);
+        const clientConsumerConfig = isServerVersionAtLeast(version, 10)
+          ? { name: 'OWN', inactive_threshold: 600e9 }
+          : { durable_name: 'OWN' };
+        await api.createConsumer('S', { ...clientConsumerConfig, ack_policy: 'explicit' });
+        const { items } = await planConsumers('FEW', 4);
         const actions = items.filter(({ change }) => change.kind === 'consumer').map(({ change }) => change.action);
         assert.deepEqual(actions, ['create', 'create', 'refused', 'refused']);
       } finally {
@@ -47,13 +49,15 @@ eachServerTiered(
     });
 
     it('warns about consumers above the default limit of 1,000 from 2.15 on', async () => {
-      const plan = await planOf('MANY', 1002);
-      const warned = plan.items.flatMap(({ change }) => (change.warnings.length > 0 ? [change.consumer] : []));
-      assert.equal(warned.length, isAtLeast(version, 15) ? 2 : 0);
-      if (!isAtLeast(version, 15)) return;
+      const plan = await planConsumers('MANY', 1002);
+      const consumersWithWarnings = plan.items.flatMap(({ change }) =>
+        change.warnings.length > 0 ? [change.consumer] : [],
+      );
+      assert.equal(consumersWithWarnings.length, isServerVersionAtLeast(version, 15) ? 2 : 0);
+      if (!isServerVersionAtLeast(version, 15)) return;
       const request = { settings: settingsOf('MANY'), confirmed: [], undoFolder: temp('undo') };
       const { failed } = (await finishRun(applyConfiguration(request, plan, neverAborted))).result;
-      assert.equal(failed.length, warned.length);
+      assert.equal(failed.length, consumersWithWarnings.length);
       assert.match(failed[0]?.error.message ?? '', /10026/);
     });
   },

@@ -5,7 +5,7 @@ import { countMessagesAtRisk } from '../../../src/engine/jobs/configuration/plan
 import type { MessagesAtStake } from '../../../src/engine/results/configurationResults';
 import type { StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { isAtLeast } from '../../../src/engine/util/serverVersion';
+import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
@@ -17,7 +17,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 const neverAborted = new AbortController().signal;
 const subjects = ['S.>'];
 /** Sequences that are deleted from the interior of the stream, which has 100 messages on 7 subjects. */
-const deleted = [3, 4, 50, 77];
+const deletedSequences = [3, 4, 50, 77];
 
 eachServerTiered('messagesAtStake', (server, version) => {
   const temp = useTempDir();
@@ -30,12 +30,12 @@ eachServerTiered('messagesAtStake', (server, version) => {
     for (const name of await api.streamNames()) await api.deleteStream(name);
   });
 
-  async function fill(config: Partial<StreamConfig>, count = 100): Promise<void> {
+  async function createFilledStream(config: Partial<StreamConfig>, count = 100): Promise<void> {
     // Retry, because a server can reply `error creating store` right after a stream of the same name was deleted.
     await eventually(() => api.createStream({ name: 'S', subjects, ...config }));
     await publish(count);
     await withClient(server().url, async (_, jsm) => {
-      for (const seq of deleted.filter((each) => each <= count)) await jsm.streams.deleteMessage('S', seq);
+      for (const seq of deletedSequences.filter((each) => each <= count)) await jsm.streams.deleteMessage('S', seq);
     });
   }
 
@@ -75,14 +75,14 @@ eachServerTiered('messagesAtStake', (server, version) => {
     change: Partial<StreamConfig>,
     expected: number,
   ): Promise<void> {
-    await fill(config);
+    await createFilledStream(config);
     const { predicted, removed } = await applyChange(change);
     assert.equal(removed, expected);
     assert.equal(predicted?.messages ?? 0, expected, predicted?.reason);
     if (expected > 0) assert.equal(predicted?.exact, true);
   }
 
-  const storedCount = 100 - deleted.length;
+  const storedCount = 100 - deletedSequences.length;
   for (const storage of ['file', 'memory'] as const) {
     describe(`with ${storage} storage`, () => {
       it('counts the messages above max_msgs', () =>
@@ -95,11 +95,11 @@ eachServerTiered('messagesAtStake', (server, version) => {
         assertExactPrediction(
           { storage, discard: 'new' },
           { max_msgs: 10 },
-          isAtLeast(version, 10) ? 0 : storedCount - 10,
+          isServerVersionAtLeast(version, 10) ? 0 : storedCount - 10,
         ));
 
       it('counts the messages that discard "new" kept if discard changes to "old"', async () => {
-        await fill({ storage, discard: 'new' });
+        await createFilledStream({ storage, discard: 'new' });
         const first = await applyChange({ max_msgs: 10 });
         const second = await applyChange({ max_msgs: 10, discard: 'old' });
         assert.equal(first.removed + second.removed, storedCount - 10);
@@ -110,9 +110,9 @@ eachServerTiered('messagesAtStake', (server, version) => {
         assertExactPrediction({ storage, max_msgs_per_subject: 50 }, { max_msgs_per_subject: 2 }, storedCount - 14));
 
       it('counts the messages above a newly set max_msgs_per_subject, which servers before 2.12 delete on later publishes', async () => {
-        if (isAtLeast(version, 12))
+        if (isServerVersionAtLeast(version, 12))
           return await assertExactPrediction({ storage }, { max_msgs_per_subject: 2 }, storedCount - 14);
-        await fill({ storage });
+        await createFilledStream({ storage });
         const { predicted, removed } = await applyChange({ max_msgs_per_subject: 2 });
         assert.equal(removed, 0);
         assert.equal(predicted?.messages, storedCount - 14);
@@ -125,21 +125,21 @@ eachServerTiered('messagesAtStake', (server, version) => {
       });
 
       it('sends no request if the stream info is sufficient', async () => {
-        await fill({ storage, max_msgs_per_subject: 500 });
+        await createFilledStream({ storage, max_msgs_per_subject: 500 });
         const info = await api.streamInfo('S');
-        const closed = await JetStreamApi.open(await connectForRun(plainSettings(server().url), neverAborted));
-        await closed.connection.close();
+        const closedApi = await JetStreamApi.open(await connectForRun(plainSettings(server().url), neverAborted));
+        await closedApi.connection.close();
         const predict = (change: Partial<StreamConfig>) =>
-          countMessagesAtRisk(closed, info, { ...info.config, ...change });
+          countMessagesAtRisk(closedApi, info, { ...info.config, ...change });
         assert.equal((await predict({ max_msgs: 10 }))?.exact, true);
         assert.equal((await predict({ max_bytes: 10 }))?.exact, false);
-        const none = { max_age: 3600e9, max_msgs_per_subject: storedCount };
-        assert.equal(await predict(none), undefined);
+        const harmlessChange = { max_age: 3600e9, max_msgs_per_subject: storedCount };
+        assert.equal(await predict(harmlessChange), undefined);
         assert.match((await predict({ max_msgs_per_subject: 1 }))?.reason ?? '', /counting failed/);
       });
 
       it('estimates the messages above max_bytes', async () => {
-        await fill({ storage });
+        await createFilledStream({ storage });
         const { bytes } = (await api.streamInfo('S')).state;
         const { predicted, removed } = await applyChange({ max_bytes: Math.floor(bytes / 2) });
         assert.equal(predicted?.exact, false);
@@ -151,13 +151,13 @@ eachServerTiered('messagesAtStake', (server, version) => {
       });
 
       it('counts all messages from 2.14 on if a stream without consumers changes to interest retention, which 2.9 rejects', async () => {
-        if (isAtLeast(version, 10))
+        if (isServerVersionAtLeast(version, 10))
           return await assertExactPrediction(
             { storage },
             { retention: 'interest' },
-            isAtLeast(version, 14) ? storedCount : 0,
+            isServerVersionAtLeast(version, 14) ? storedCount : 0,
           );
-        await fill({ storage });
+        await createFilledStream({ storage });
         await assert.rejects(applyChange({ retention: 'interest' }), { serverCode: 10052 });
         assert.equal(await awaitStableCount(storedCount), storedCount);
       });
@@ -175,7 +175,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
   }
 
   it('counts the messages above a newly set max_msgs_per_subject that servers before 2.12 delete on restart', async function () {
-    if (isAtLeast(version, 12)) this.skip();
+    if (isServerVersionAtLeast(version, 12)) this.skip();
     const storeDirectory = temp('store');
     const config: StreamConfig = { name: 'S', subjects };
     const messages = async (body: (serverApi: JetStreamApi, url: string) => Promise<void>) =>
@@ -206,7 +206,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
     // The age limit falls between the two batches. On a slow machine the newer batch can expire too, so retry with a
     // longer pause.
     for (let pause = 3000; ; pause *= 2) {
-      await fill({}, 60);
+      await createFilledStream({}, 60);
       await setTimeout(pause);
       const published = Date.now();
       await publish(40);
@@ -225,7 +225,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
   });
 
   it('returns an upper bound if several limits are lowered together', async () => {
-    await fill({ max_msgs_per_subject: 50 });
+    await createFilledStream({ max_msgs_per_subject: 50 });
     const { predicted, removed } = await applyChange({ max_msgs: 50, max_msgs_per_subject: 5 });
     assert.equal(predicted?.exact, false);
     assert.ok(
@@ -235,7 +235,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
   });
 
   it('estimates the messages that all consumers have acknowledged if retention changes to interest', async () => {
-    await fill({});
+    await createFilledStream({});
     await withClient(server().url, async (nc, jsm) => {
       await jsm.consumers.add('S', { durable_name: 'C', ack_policy: 'all' as never });
       const consumer = await nc.jetstream().consumers.get('S', 'C');
@@ -243,7 +243,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
         if (message.info.streamSequence >= 32) await message.ackAck();
       }
     });
-    if (!isAtLeast(version, 10))
+    if (!isServerVersionAtLeast(version, 10))
       return await assert.rejects(applyChange({ retention: 'interest' }), { serverCode: 10052 });
     const { predicted, removed } = await applyChange({ retention: 'interest' });
     assert.equal(predicted?.exact, false);

@@ -32,27 +32,33 @@ describe(`configuration plans while one server of a nats-server ${version} clust
   before(async () => {
     cluster = await startCluster({ version });
     const { servers } = cluster;
-    const first = await JetStreamApi.open(await connectForRun(plainSettings(cluster.url), neverAborted));
-    const { cluster: home } = await first.createStream({ name: names.alone, subjects: ['alone'] });
-    await eventually(() => first.createConsumer(names.alone, consumer('C')));
-    const victim = home?.leader ?? '';
+    const setupApi = await JetStreamApi.open(await connectForRun(plainSettings(cluster.url), neverAborted));
+    const { cluster: initialPlacement } = await setupApi.createStream({ name: names.alone, subjects: ['alone'] });
+    await eventually(() => setupApi.createConsumer(names.alone, createConsumerConfig('C')));
+    const serverToKill = initialPlacement?.leader ?? '';
     names.pair = await createUntilPlaced(
-      (name) => first.createStream({ name: `PAIR${name}`, subjects: [`pair.${name}`], num_replicas: 2 }),
-      ({ cluster: at }) => [at?.leader, ...(at?.replicas ?? []).map((each) => each.name)].includes(victim),
+      (name) => setupApi.createStream({ name: `PAIR${name}`, subjects: [`pair.${name}`], num_replicas: 2 }),
+      ({ cluster: placement }) =>
+        [placement?.leader, ...(placement?.replicas ?? []).map((each) => each.name)].includes(serverToKill),
     ).then(({ config }) => config.name);
-    await first.createStream({ name: names.three, subjects: ['three'], num_replicas: 3 });
-    const create = (name: string) =>
-      eventually(() => first.createConsumer(names.three, { ...consumer(`C${name}`), num_replicas: 1 }));
-    names.lost = (await createUntilPlaced(create, ({ cluster: at }) => at?.leader === victim)).name;
-    names.found = (
+    await setupApi.createStream({ name: names.three, subjects: ['three'], num_replicas: 3 });
+    const createSingleReplicaConsumer = (name: string) =>
+      eventually(() => setupApi.createConsumer(names.three, { ...createConsumerConfig(`C${name}`), num_replicas: 1 }));
+    names.lost = (
       await createUntilPlaced(
-        (name) => create(`X${name}`),
-        ({ cluster: at }) => at?.leader !== victim,
+        createSingleReplicaConsumer,
+        ({ cluster: placement }) => placement?.leader === serverToKill,
       )
     ).name;
-    await first.connection.close();
+    names.found = (
+      await createUntilPlaced(
+        (name) => createSingleReplicaConsumer(`X${name}`),
+        ({ cluster: placement }) => placement?.leader !== serverToKill,
+      )
+    ).name;
+    await setupApi.connection.close();
 
-    const index = Number(victim.slice(1)) - 1;
+    const index = Number(serverToKill.slice(1)) - 1;
     settings = plainSettings(servers[(index + 1) % servers.length]?.url ?? '');
     await backUp();
     for (const file of readdirSync(temp('config'))) {
@@ -67,8 +73,8 @@ describe(`configuration plans while one server of a nats-server ${version} clust
       const pair = streams.find(({ config }) => config.name === names.pair);
       assert.equal(pair?.cluster?.leader ?? '', '');
       const leader = streams.find(({ config }) => config.name === names.three)?.cluster?.leader;
-      assert.ok(leader !== undefined && leader !== victim);
-      assert.deepEqual((await api.consumerListing(names.three)).missing.includes(names.lost), true);
+      assert.ok(leader !== undefined && leader !== serverToKill);
+      assert.deepEqual((await api.readConsumerListing(names.three)).missing.includes(names.lost), true);
     });
   });
   after(async () => {
@@ -76,17 +82,17 @@ describe(`configuration plans while one server of a nats-server ${version} clust
     await cluster?.stop();
   });
 
-  function consumer(durable: string) {
+  function createConsumerConfig(durable: string) {
     return { durable_name: durable, ack_policy: 'explicit' };
   }
 
   /** Creates streams or consumers until one has the required placement, because the cluster chooses the servers. */
   async function createUntilPlaced<T>(
-    create: (name: string) => Promise<T>,
+    createSingleReplicaConsumer: (name: string) => Promise<T>,
     hasPlacement: (result: T) => boolean,
   ): Promise<T> {
     for (let id = 0; id < 30; id += 1) {
-      const result = await create(String(id));
+      const result = await createSingleReplicaConsumer(String(id));
       if (hasPlacement(result)) return result;
     }
     throw new Error('none of 30 attempts had the required placement');
@@ -98,7 +104,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
     const request = { settings, source: temp('config'), updateStreams: true, workerFile };
     return (await finishRun(planConfiguration(request, neverAborted))).result;
   };
-  const itemOf = (result: ConfigurationPlan, stream: string, durable?: string) =>
+  const findPlannedChange = (result: ConfigurationPlan, stream: string, durable?: string) =>
     result.items.find(({ change }) => change.stream === stream && change.consumer === durable)?.change;
 
   it('rejects unreachable streams and consumers with a cause and advice, and plans the rest', async () => {
@@ -109,14 +115,14 @@ describe(`configuration plans while one server of a nats-server ${version} clust
       ['without leader', names.pair, undefined, /has no leader.* Start its other servers \(n\d/],
       ['consumer offline', names.three, names.lost, /^Consumer C\d+ of stream THREE: no server replied/],
     ];
-    for (const [what, stream, durable, text] of rejected) {
-      const item = itemOf(result, stream, durable);
-      assert.equal(item?.action, 'refused', what);
+    for (const [caseName, stream, durable, text] of rejected) {
+      const item = findPlannedChange(result, stream, durable);
+      assert.equal(item?.action, 'refused', caseName);
       assert.equal(item.error?.code, 'timeout');
       assert.match(item.error.message, text);
     }
-    assert.equal(itemOf(result, names.three)?.action, 'update');
-    assert.equal(itemOf(result, names.three, names.found)?.action, 'update');
+    assert.equal(findPlannedChange(result, names.three)?.action, 'update');
+    assert.equal(findPlannedChange(result, names.three, names.found)?.action, 'update');
     await assert.rejects(api.updateStream({ name: names.alone, subjects: ['alone'], description: 'x' }));
   });
 

@@ -9,7 +9,7 @@ import { writeStreamFolder } from '../../support/streams/streamFolder';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
-const command = '$JS.API.STREAM.DELETE.VICTIM';
+const deleteCommandSubject = '$JS.API.STREAM.DELETE.VICTIM';
 
 /**
  * A server executes an empty message on a JetStream API subject as a command, even if the server itself published it.
@@ -17,8 +17,13 @@ const command = '$JS.API.STREAM.DELETE.VICTIM';
 eachServerTiered('backups that would make the server publish commands', (server, version) => {
   const folder = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
-  const streams = () => withClient(server().url, async (_, jsm) => (await jsm.streams.names().next()).sort());
-  const push = { durable_name: 'C', deliver_subject: command, ack_policy: 'none', deliver_policy: 'all' };
+  const listStreamNames = () => withClient(server().url, async (_, jsm) => (await jsm.streams.names().next()).sort());
+  const pushConsumerConfig = {
+    durable_name: 'C',
+    deliver_subject: deleteCommandSubject,
+    ack_policy: 'none',
+    deliver_policy: 'all',
+  };
 
   beforeEach(() =>
     withClient(server().url, async (nc, jsm) => {
@@ -33,13 +38,13 @@ eachServerTiered('backups that would make the server publish commands', (server,
   async function assertRejected(backup: Parameters<typeof writeStreamFolder>[1], field: RegExp): Promise<void> {
     const source = await writeStreamFolder(folder('S'), backup);
     const { plan } = await runRestore(restoreRequest(plainSettings(server().url), source));
-    assert.deepEqual(await streams(), ['ORIGIN', 'VICTIM']);
+    assert.deepEqual(await listStreamNames(), ['ORIGIN', 'VICTIM']);
     assert.equal(plan.streams[0]?.action, 'refused');
     assert.match(plan.streams[0].error?.message ?? '', field);
   }
 
   it('rejects a stream that republishes sourced messages to an API subject', async () => {
-    const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: command } };
+    const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: deleteCommandSubject } };
     await assertRejected(
       { format, config },
       /Stream S: its republish\.dest would .*VICTIM, where messages run as commands/,
@@ -47,7 +52,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
   });
 
   it('rejects a push consumer that delivers to an API subject', async () => {
-    const consumers = [{ name: 'C', config: push }];
+    const consumers = [{ name: 'C', config: pushConsumerConfig }];
     const config = { name: 'S', subjects: ['s'] };
     await assertRejected({ format, config, subjects: ['s'], consumers }, /Consumer C of stream S: its deliver_subject/);
   });
@@ -56,7 +61,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.update('VICTIM', { subjects: ['victim'], allow_rollup_hdrs: true });
     });
-    const consumers = [{ name: 'C', config: { ...push, deliver_subject: 'victim' } }];
+    const consumers = [{ name: 'C', config: { ...pushConsumerConfig, deliver_subject: 'victim' } }];
     const config = { name: 'S', subjects: ['s'] };
     const reason =
       /Consumer C of stream S could delete all messages in stream VICTIM\. It publishes to victim, and VICTIM listens on that subject/;
@@ -66,7 +71,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
   it('rejects a configuration file of a push consumer that delivers to an API subject', async () => {
     mkdirSync(folder('config'));
     writeFileSync(folder('config', 'stream_ORIGIN.json'), '{"name":"ORIGIN","subjects":["origin"]}');
-    writeFileSync(folder('config', 'stream_ORIGIN_consumer_C.json'), JSON.stringify(push));
+    writeFileSync(folder('config', 'stream_ORIGIN_consumer_C.json'), JSON.stringify(pushConsumerConfig));
     const settings = plainSettings(server().url);
     const request = { settings, source: folder('config'), updateStreams: true, workerFile };
     const { result } = await finishRun(planConfiguration(request, new AbortController().signal));
@@ -86,7 +91,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
   });
 
   it('warns about a push consumer that delivers into another stream', async () => {
-    const consumers = [{ name: 'C', config: { ...push, deliver_subject: 'victim' } }];
+    const consumers = [{ name: 'C', config: { ...pushConsumerConfig, deliver_subject: 'victim' } }];
     const config = { name: 'S', subjects: ['s'] };
     const source = await writeStreamFolder(folder('S'), { format, config, subjects: ['s'], consumers });
     const { plan } = await runRestore(restoreRequest(plainSettings(server().url), source));

@@ -16,14 +16,14 @@ const neverAborted = new AbortController().signal;
 const allFiles = ['stream_A.json', 'stream_A_consumer_C.json', 'stream_B.json'];
 
 /** Returns the reply that the engine receives, given the API subject without its prefix and the server's reply. */
-type Rewrite = (subject: string, reply: Record<string, unknown>) => object;
+type ReplyRewriter = (subject: string, reply: Record<string, unknown>) => object;
 
-const hideStreams: Rewrite = (subject, reply) =>
+const hideStreams: ReplyRewriter = (subject, reply) =>
   ['STREAM.LIST', 'STREAM.NAMES'].includes(subject) ? { ...reply, total: 0, streams: [] } : reply;
 
 eachServerTiered('a configuration backup with removeGone: true', (server) => {
   const temp = useTempDir();
-  const files = (folder = temp('config')): string[] => readdirSync(folder).sort();
+  const listFiles = (folder = temp('config')): string[] => readdirSync(folder).sort();
   const backUp = async (overrides: Partial<BackupConfigurationRequest> = {}): Promise<BackupConfigurationResult> => {
     const request = {
       settings: plainSettings(server().url),
@@ -33,9 +33,9 @@ eachServerTiered('a configuration backup with removeGone: true', (server) => {
     };
     return (await finishRun(backupConfiguration(request, neverAborted))).result;
   };
-  const backUpThrough = (rewrite: Rewrite): Promise<BackupConfigurationResult> =>
+  const backUpThroughProxy = (rewrite: ReplyRewriter): Promise<BackupConfigurationResult> =>
     withClient(server().url, async (nc) => {
-      nc.subscribe('proxy.>', { callback: (_, message) => void forward(nc, message, rewrite) });
+      nc.subscribe('proxy.>', { callback: (_, message) => void forwardApiRequest(nc, message, rewrite) });
       await nc.flush();
       return await backUp({ settings: { ...plainSettings(server().url), apiPrefix: 'proxy' } });
     });
@@ -54,7 +54,7 @@ eachServerTiered('a configuration backup with removeGone: true', (server) => {
     await deleteStream(server().url, 'A');
     const { removed, gone, failed, replaced } = await backUp();
     assert.deepEqual([removed, gone, failed], [['stream_A.json', 'stream_A_consumer_C.json'], [], []]);
-    assert.deepEqual([files(), files(replaced)], [['stream_B.json', 'stream_KEPT.json'], removed]);
+    assert.deepEqual([listFiles(), listFiles(replaced)], [['stream_B.json', 'stream_KEPT.json'], removed]);
   });
 
   it('removes the file of a deleted consumer', async () => {
@@ -65,16 +65,16 @@ eachServerTiered('a configuration backup with removeGone: true', (server) => {
   it('keeps the files of streams that were not requested', async () => {
     for (const name of ['A', 'B']) await deleteStream(server().url, name);
     assert.deepEqual((await backUp({ streams: ['B'] })).removed, ['stream_B.json']);
-    assert.deepEqual(files(), ['stream_A.json', 'stream_A_consumer_C.json']);
+    assert.deepEqual(listFiles(), ['stream_A.json', 'stream_A_consumer_C.json']);
   });
 
   it('keeps the files of streams that are missing from the listing but still exist', async () => {
-    const { removed, gone, failed } = await backUpThrough(hideStreams);
-    assert.deepEqual([removed, gone, failed, files()], [[], [], [], allFiles]);
+    const { removed, gone, failed } = await backUpThroughProxy(hideStreams);
+    assert.deepEqual([removed, gone, failed, listFiles()], [[], [], [], allFiles]);
   });
 
   it('keeps the file of a consumer that is missing from the listing but still exists', async () => {
-    const { removed, gone } = await backUpThrough((subject, reply) =>
+    const { removed, gone } = await backUpThroughProxy((subject, reply) =>
       subject === 'CONSUMER.LIST.A' ? { ...reply, total: 0, consumers: [] } : reply,
     );
     assert.deepEqual([removed, gone], [[], []]);
@@ -82,10 +82,10 @@ eachServerTiered('a configuration backup with removeGone: true', (server) => {
 
   it('keeps the files and reports a failure if the server cannot confirm the deletion', async () => {
     const error = { code: 500, err_code: 10118, description: 'stream is offline' };
-    const { removed, gone, failed } = await backUpThrough((subject, reply) =>
+    const { removed, gone, failed } = await backUpThroughProxy((subject, reply) =>
       subject === 'STREAM.INFO.A' ? { error } : hideStreams(subject, reply),
     );
-    assert.deepEqual([removed, files()], [[], allFiles]);
+    assert.deepEqual([removed, listFiles()], [[], allFiles]);
     assert.deepEqual(
       [gone.map(({ name }) => name), failed.map(({ stream, consumer }) => [stream, consumer])],
       [
@@ -99,7 +99,7 @@ eachServerTiered('a configuration backup with removeGone: true', (server) => {
   });
 });
 
-async function forward(nc: NatsConnection, message: Msg, rewrite: Rewrite): Promise<void> {
+async function forwardApiRequest(nc: NatsConnection, message: Msg, rewrite: ReplyRewriter): Promise<void> {
   const subject = message.subject.slice('proxy.'.length);
   const reply = await nc.request(`$JS.API.${subject}`, message.data, { timeout: waitTimeoutMs });
   message.respond(JSON.stringify(rewrite(subject, reply.json())));

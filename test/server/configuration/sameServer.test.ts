@@ -25,7 +25,7 @@ const neverAborted = new AbortController().signal;
 for (const version of natsServerVersions) {
   describe(`the server identity check of a plan on nats-server ${version}`, () => {
     const temp = useTempDir();
-    const planNew = async (settings: ConnectionSettings): Promise<ConfigurationPlan> => {
+    const planNewStream = async (settings: ConnectionSettings): Promise<ConfigurationPlan> => {
       const source = temp('stream_NEW.json');
       writeFileSync(source, JSON.stringify({ name: 'NEW', subjects: ['new'] }));
       return (await finishRun(planConfiguration({ settings, source, updateStreams: true, workerFile }, neverAborted)))
@@ -37,38 +37,41 @@ for (const version of natsServerVersions) {
 
     it('accepts the same server after a restart and rejects another server at the same address', async () => {
       const storeDirectory = temp('store');
-      const planned = await startNatsServer({ version, storeDirectory });
-      const { port, url } = planned;
+      const originalServer = await startNatsServer({ version, storeDirectory });
+      const { port, url } = originalServer;
       const settings = plainSettings(url);
       const addStreams = (...names: string[]) =>
         withClient(url, async (_, jsm) => {
           for (const name of names) await jsm.streams.add({ name });
         });
-      let sets: string;
-      let plan, data;
+      let setFolder: string;
+      let plan, restorePlan;
       try {
         await addStreams('ORDERS', 'LOST');
-        sets = (await runBackup(backupRequest(settings, temp('sets')))).result.directory ?? '';
+        setFolder = (await runBackup(backupRequest(settings, temp('sets')))).result.directory ?? '';
         await deleteStream(url, 'LOST');
-        plan = await planNew(settings);
-        data = (await finishRun(planRestore(restoreRequest(settings, sets, { streams: ['LOST'] }), neverAborted)))
-          .result;
+        plan = await planNewStream(settings);
+        restorePlan = (
+          await finishRun(planRestore(restoreRequest(settings, setFolder, { streams: ['LOST'] }), neverAborted))
+        ).result;
       } finally {
-        await planned.stop();
+        await originalServer.stop();
       }
       await withNatsServer({ version, port }, async () => {
         await addStreams('ORDERS');
         const expectedError = { code: 'changedMeanwhile', message: /ORDERS/ };
         await assert.rejects(apply(settings, plan), expectedError);
         await assert.rejects(
-          finishRun(uploadStreams(restoreRequest(settings, sets), data, neverAborted)),
+          finishRun(uploadStreams(restoreRequest(settings, setFolder), restorePlan, neverAborted)),
           expectedError,
         );
         assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), ['ORDERS']);
       });
       await withNatsServer({ version, port, storeDirectory }, async () => {
         assert.equal((await apply(settings, plan)).applied.length, 1);
-        const { streams } = (await finishRun(uploadStreams(restoreRequest(settings, sets), data, neverAborted))).result;
+        const { streams } = (
+          await finishRun(uploadStreams(restoreRequest(settings, setFolder), restorePlan, neverAborted))
+        ).result;
         assert.deepEqual(
           streams.map(({ name, outcome }) => [name, outcome]),
           [['LOST', 'restored']],
@@ -83,7 +86,7 @@ for (const version of natsServerVersions) {
           const { jwt, seed } = operator.createUser('app');
           return { ...plainSettings(url), credentials: { jwt, seed } };
         };
-        assert.equal((await apply(settings(), await planNew(settings()))).applied.length, 1);
+        assert.equal((await apply(settings(), await planNewStream(settings()))).applied.length, 1);
       });
     });
   });

@@ -20,14 +20,19 @@ import { natsServerVersions } from '../../support/servers/tools';
 const neverAborted = new AbortController().signal;
 const config = { name: 'S', subjects: ['s.*'] };
 /** A consumer configuration that crashes old servers. Editing a single number in a backup is enough to produce it. */
-const waiting = { durable_name: 'C', ack_policy: 'explicit', deliver_policy: 'all', max_waiting: 2 ** 53 };
-const mapped = { ...config, republish: { src: 's.*', dest: 'other.{{partition(0,1)}}' } };
+const hugeMaxWaitingConsumer = {
+  durable_name: 'C',
+  ack_policy: 'explicit',
+  deliver_policy: 'all',
+  max_waiting: 2 ** 53,
+};
+const zeroPartitionStream = { ...config, republish: { src: 's.*', dest: 'other.{{partition(0,1)}}' } };
 
 eachServer('configurations that crash old servers', (server, version) => {
   const folder = useTempDir();
   const isAffected = version === natsServerVersions[0];
   const settings = () => plainSettings(server().url);
-  const outcome = isAffected ? 'refused' : 'create';
+  const expectedAction = isAffected ? 'refused' : 'create';
 
   beforeEach(() => withClient(server().url, (_, jsm) => jsm.streams.delete('S').catch(() => false)));
 
@@ -43,7 +48,7 @@ eachServer('configurations that crash old servers', (server, version) => {
   }
 
   it('rejects an archived consumer with a huge max_waiting on affected versions', async () => {
-    const backup = { format: 'v1' as const, config, consumers: [{ name: 'C', config: waiting }] };
+    const backup = { format: 'v1' as const, config, consumers: [{ name: 'C', config: hugeMaxWaitingConsumer }] };
     await assertRestoreOutcome(
       await writeStreamFolder(folder('S'), backup),
       /Consumer C of stream S: A max_waiting of 9007199254740992 would crash .*\. Set/,
@@ -52,7 +57,7 @@ eachServer('configurations that crash old servers', (server, version) => {
 
   it('rejects a stream that republishes to 0 partitions on affected versions', async () => {
     await assertRestoreOutcome(
-      await writeStreamFolder(folder('S'), { format: 'v1', config: mapped }),
+      await writeStreamFolder(folder('S'), { format: 'v1', config: zeroPartitionStream }),
       /Stream S: .* 0 partitions/,
     );
   });
@@ -63,24 +68,24 @@ eachServer('configurations that crash old servers', (server, version) => {
     await withClient(server().url, (_, jsm) => jsm.streams.delete('S'));
     const set = result.directory ?? '';
     const manifest = JSON.parse(readFileSync(join(set, 'manifest.json'), 'utf8')) as { streams: [object] };
-    const none = { consumer: '0', stream: '0' };
-    const position = { delivered: none, ackFloor: none, ackPending: 0, redelivered: 0 };
-    Object.assign(manifest.streams[0], { missingConsumers: [{ name: 'C', config: waiting, position }] });
+    const zeroSequences = { consumer: '0', stream: '0' };
+    const position = { delivered: zeroSequences, ackFloor: zeroSequences, ackPending: 0, redelivered: 0 };
+    Object.assign(manifest.streams[0], { missingConsumers: [{ name: 'C', config: hugeMaxWaitingConsumer, position }] });
     writeFileSync(join(set, 'manifest.json'), JSON.stringify(manifest));
     await assertRestoreOutcome(set, /Consumer C of stream S: A max_waiting of 9007199254740992 would crash .*\. Set/);
   });
 
   it('rejects such configuration files in a plan on affected versions', async () => {
     mkdirSync(folder('config'));
-    writeFileSync(folder('config', 'stream_S.json'), JSON.stringify(mapped));
+    writeFileSync(folder('config', 'stream_S.json'), JSON.stringify(zeroPartitionStream));
     writeFileSync(folder('config', 'stream_T.json'), JSON.stringify({ name: 'T', subjects: ['t'] }));
-    writeFileSync(folder('config', 'stream_T_consumer_C.json'), JSON.stringify(waiting));
+    writeFileSync(folder('config', 'stream_T_consumer_C.json'), JSON.stringify(hugeMaxWaitingConsumer));
     const request = { settings: settings(), source: folder('config'), updateStreams: true, workerFile };
     const { result } = await finishRun(planConfiguration(request, neverAborted));
     const actions = result.items.map(({ change }) => [change.stream, change.kind, change.action]);
     assert.deepEqual(actions.sort(), [
-      ['S', 'stream', outcome],
-      ['T', 'consumer', outcome],
+      ['S', 'stream', expectedAction],
+      ['T', 'consumer', expectedAction],
       ['T', 'stream', 'create'],
     ]);
   });

@@ -4,7 +4,7 @@ import { AckPolicy, type JetStreamManager } from 'nats';
 import type { ConfigurationPlan, ConfigurationRequest } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import type { ConnectionSettings } from '../../../src/engine/model';
-import { isAtLeast } from '../../../src/engine/util/serverVersion';
+import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { eachServer } from '../../support/servers/eachServer';
@@ -39,30 +39,30 @@ eachServer(
       const request = { settings: settings(), source: temp('config'), updateStreams: true, workerFile, ...overrides };
       return (await finishRun(planConfiguration(request, neverAborted))).result;
     };
-    const jsm = <T>(body: (jsm: JetStreamManager) => Promise<T>) =>
+    const withManager = <T>(body: (withManager: JetStreamManager) => Promise<T>) =>
       withClient(server().url, (_, manager) => body(manager), { user: 'all', pass: 'all' });
     const summarize = ({ items }: ConfigurationPlan) =>
       items.map(({ change }) => [change.consumer ?? change.stream, change.action, change.judgedBy]);
-    const verdicts = ({ items }: ConfigurationPlan) =>
+    const fieldVerdictsOf = ({ items }: ConfigurationPlan) =>
       items.flatMap(({ change }) => change.changes.map(({ field, verdict }) => `${field} ${verdict}`));
     const orders = { name: 'ORDERS', subjects: ['orders.>'], max_age: 60 * minute };
     const consumer = { durable_name: 'NEW', ack_policy: 'explicit' };
 
     before(() =>
-      jsm(async (manager) => {
+      withManager(async (manager) => {
         await manager.streams.add(orders);
         await manager.consumers.add('ORDERS', { durable_name: 'NEW', ack_policy: AckPolicy.Explicit });
       }),
     );
 
     it('accepts or rejects each stream as the server does, without creating any', async () => {
-      const republishing = (name: string, dest: string) => {
+      const createRepublishConfig = (name: string, dest: string) => {
         const src = `${name}.*`;
         return { name, subjects: [src], republish: { src, dest } };
       };
       const planned = await plan({
-        'stream_TAKEN.json': republishing('TAKEN', 'again.{{partition(3,1)}}'),
-        'stream_REFUSED.json': republishing('REFUSED', 'again.{{nonsense(1)}}'),
+        'stream_TAKEN.json': createRepublishConfig('TAKEN', 'again.{{partition(3,1)}}'),
+        'stream_REFUSED.json': createRepublishConfig('REFUSED', 'again.{{nonsense(1)}}'),
       });
       assert.deepEqual(summarize(planned), [
         ['REFUSED', 'refused', 'server'],
@@ -73,14 +73,18 @@ eachServer(
         rejected?.change.error?.message ?? '',
         /^nats-server 2\.\d+\.\d+ rejects stream REFUSED: .+\(\d+\)\. Correct its configuration\.$/,
       );
-      assert.deepEqual(await jsm((manager) => manager.streams.names().next()), ['ORDERS']);
+      assert.deepEqual(await withManager((manager) => manager.streams.names().next()), ['ORDERS']);
     });
 
     it("attributes a rejection to the offending field and quotes the server's error", async () => {
       const planned = await plan({
         'stream_ORDERS.json': { ...orders, description: 'new', duplicate_window: 120 * minute, max_msgs: 10 },
       });
-      assert.deepEqual(verdicts(planned), ['description applies', 'max_msgs applies', 'duplicate_window refused']);
+      assert.deepEqual(fieldVerdictsOf(planned), [
+        'description applies',
+        'max_msgs applies',
+        'duplicate_window refused',
+      ]);
       const [, , { reason = '' } = {}] = planned.items[0]?.change.changes ?? [];
       assert.match(reason, /^nats-server 2\.\d+\.\d+: duplicates window can not be larger then max age \(10052\)\.$/);
       assert.equal(planned.items[0]?.change.error, undefined);
@@ -95,31 +99,31 @@ eachServer(
         ...files,
         'stream_ORDERS_consumer_B.json': { ...consumer, durable_name: 'B', max_deliver: 1, backoff: [5, 6] },
       });
-      const expectedJudgedBy = isAtLeast(version, 10) ? 'server' : 'rule';
+      const expectedJudgedBy = isServerVersionAtLeast(version, 10) ? 'server' : 'rule';
       assert.deepEqual(summarize(planned), [
         ['ORDERS', 'unchanged', 'rule'],
         ['B', 'refused', expectedJudgedBy],
-        ['NEW', isAtLeast(version, 10) ? 'update' : 'refused', expectedJudgedBy],
+        ['NEW', isServerVersionAtLeast(version, 10) ? 'update' : 'refused', expectedJudgedBy],
       ]);
-      const names = await jsm(async (manager) =>
+      const names = await withManager(async (manager) =>
         (await manager.consumers.list('ORDERS').next()).map(({ name }) => name),
       );
       assert.deepEqual(names, ['NEW']);
     });
 
     it('sends no validation request if nothing changes or askServer is false', async () => {
-      const errors = () => jsm(async (manager) => (await manager.getAccountInfo()).api.errors);
-      const before = await errors();
-      const same = await plan({ 'stream_ORDERS.json': orders });
-      assert.deepEqual([same.asked, await errors()], [{ questions: 0, unasked: [] }, before]);
+      const readApiErrorCount = () => withManager(async (manager) => (await manager.getAccountInfo()).api.errors);
+      const before = await readApiErrorCount();
+      const unchangedPlan = await plan({ 'stream_ORDERS.json': orders });
+      assert.deepEqual([unchangedPlan.asked, await readApiErrorCount()], [{ questions: 0, unasked: [] }, before]);
       const files = { 'stream_ORDERS.json': { ...orders, max_msgs: 10 } };
       const withoutServerValidation = await plan(files, { askServer: false });
       assert.deepEqual(
-        [summarize(withoutServerValidation), await errors()],
+        [summarize(withoutServerValidation), await readApiErrorCount()],
         [[['ORDERS', 'update', 'unknown']], before],
       );
       assert.equal((await plan(files)).asked.questions, 1);
-      assert.equal(await errors(), before + 1);
+      assert.equal(await readApiErrorCount(), before + 1);
     });
 
     it('still creates a plan if validation is not permitted, and reports the reason', async () => {
@@ -136,7 +140,7 @@ eachServer(
     it('keeps a rejected change that an earlier change in the plan may make valid', async () => {
       const limited = { ...orders, name: 'SMALL', subjects: ['small.>'], max_msg_size: 100 };
       const mirror = { name: 'MIRROR', mirror: { name: 'SMALL' }, max_msg_size: 50 };
-      await jsm((manager) => manager.streams.add(limited));
+      await withManager((manager) => manager.streams.add(limited));
       const rejected = await plan({ 'stream_MIRROR.json': mirror });
       assert.deepEqual(summarize(rejected), [['MIRROR', 'refused', 'server']]);
       const planned = await plan({
@@ -151,7 +155,7 @@ eachServer(
         planned.items[1]?.change.warnings.join() ?? '',
         /Earlier changes in this plan may resolve this error\.$/,
       );
-      await jsm((manager) => manager.streams.delete('SMALL'));
+      await withManager((manager) => manager.streams.delete('SMALL'));
     });
   },
   { config },

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { AckPolicy, RetentionPolicy } from 'nats';
 import type { StreamConfig } from '../../../src/engine/model';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
-import { withUpdates, type ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
+import { withUpdateStreams, type ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
@@ -14,7 +14,7 @@ const neverAborted = new AbortController().signal;
 
 eachServerTiered('moving subjects between streams or consumers', (server) => {
   const temp = useTempDir();
-  const chain = Array.from({ length: 12 }, (_, index) => index + 10);
+  const chainNumbers = Array.from({ length: 12 }, (_, index) => index + 10);
   const settings = () => plainSettings(server().url);
   const plan = async (
     desired: StreamConfig[],
@@ -34,7 +34,7 @@ eachServerTiered('moving subjects between streams or consumers', (server) => {
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
     return (await finishRun(applyConfiguration(request, planned, neverAborted))).result;
   };
-  const actions = ({ items }: ConfigurationPlan) => items.map(({ change }) => [change.stream, change.action]);
+  const actionsOf = ({ items }: ConfigurationPlan) => items.map(({ change }) => [change.stream, change.action]);
 
   it("creates a stream with another stream's subject only if the plan also releases that subject", async () => {
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'GIVES', subjects: ['kept', 'given'] }));
@@ -42,49 +42,49 @@ eachServerTiered('moving subjects between streams or consumers', (server) => {
       { name: 'GIVES', subjects: ['kept'] },
       { name: 'A_TAKES', subjects: ['given'] },
     ];
-    const left = await plan(desired, false);
+    const planWithoutUpdates = await plan(desired, false);
     const rejected = [
       ['GIVES', 'differs'],
       ['A_TAKES', 'refused'],
     ];
-    assert.deepEqual(actions(left), rejected);
-    const updating = withUpdates(left, true);
-    assert.deepEqual(actions(updating), [
+    assert.deepEqual(actionsOf(planWithoutUpdates), rejected);
+    const planWithUpdates = withUpdateStreams(planWithoutUpdates, true);
+    assert.deepEqual(actionsOf(planWithUpdates), [
       ['GIVES', 'update'],
       ['A_TAKES', 'create'],
     ]);
-    assert.deepEqual(actions(withUpdates(await plan(desired, true), false)), rejected);
-    const { applied, failed } = await apply(updating);
+    assert.deepEqual(actionsOf(withUpdateStreams(await plan(desired, true), false)), rejected);
+    const { applied, failed } = await apply(planWithUpdates);
     assert.deepEqual([applied.length, failed], [2, []]);
   });
 
   it('shifts filter subjects along a chain of work queue consumers', async () => {
-    const consumers = (by: number) =>
-      chain.map((number) => ({
+    const consumers = (offset: number) =>
+      chainNumbers.map((number) => ({
         durable_name: `C${number}`,
         ack_policy: AckPolicy.Explicit,
-        filter_subject: `work.${number + by}`,
+        filter_subject: `work.${number + offset}`,
       }));
     const stream = { name: 'WORK', subjects: ['work.*'], retention: RetentionPolicy.Workqueue };
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.add(stream);
       for (const config of consumers(0)) await jsm.consumers.add('WORK', config);
     });
-    for (const by of [1, 0]) {
-      const { applied, failed } = await apply(await plan([stream], true, consumers(by)));
-      assert.deepEqual([applied.length, failed], [chain.length, []]);
+    for (const offset of [1, 0]) {
+      const { applied, failed } = await apply(await plan([stream], true, consumers(offset)));
+      assert.deepEqual([applied.length, failed], [chainNumbers.length, []]);
     }
   });
 
   it('shifts subjects along a chain of streams', async () => {
-    const shiftedStreams = (by: number) =>
-      chain.map((number) => ({ name: `ROW${number}`, subjects: [`row.${number + by}`] }));
+    const shiftedStreams = (offset: number) =>
+      chainNumbers.map((number) => ({ name: `ROW${number}`, subjects: [`row.${number + offset}`] }));
     await withClient(server().url, async (_, jsm) => {
       for (const config of shiftedStreams(0)) await jsm.streams.add(config);
     });
-    for (const by of [1, 0]) {
-      const { applied, failed } = await apply(await plan(shiftedStreams(by), true));
-      assert.deepEqual([applied.length, failed], [chain.length, []]);
+    for (const offset of [1, 0]) {
+      const { applied, failed } = await apply(await plan(shiftedStreams(offset), true));
+      assert.deepEqual([applied.length, failed], [chainNumbers.length, []]);
     }
   });
 });

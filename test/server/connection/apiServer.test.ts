@@ -23,17 +23,17 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
-const [old, hubVersion, newest] = ['2.9.10', '2.14.9', '2.15.2'];
+const [oldestVersion, hubVersion, newestVersion] = ['2.9.10', '2.14.9', '2.15.2'];
 
-if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(version))) {
+if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVersions.includes(version))) {
   describe('a JetStream API that is handled by a server other than the connected one @full', () => {
     const temp = useTempDir();
     let hub: Cluster;
     const leaves: NatsServer[] = [];
     let address: string;
-    let newestByHub: ConnectionSettings;
-    let hubByNewest: ConnectionSettings;
-    let hubByOld: ConnectionSettings;
+    let newestViaHubSettings: ConnectionSettings;
+    let hubViaNewestSettings: ConnectionSettings;
+    let hubViaOldestSettings: ConnectionSettings;
 
     // A standalone leaf node reports a cluster only if it has a server name.
     const startLeaf = async (version: string, domain: string, name = '') => {
@@ -49,16 +49,19 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       const config = `leafnodes { listen: "127.0.0.1:-1" }\n${users}`;
       hub = await startCluster({ version: hubVersion, domain: 'hub', config });
       address = /leafnode connections on (\S+)/.exec(hub.servers[0]?.log() ?? '')?.[1] ?? '';
-      const [newestUrl, oldUrl] = [await startLeaf(newest, 'newest', 'server_name: lone'), await startLeaf(old, 'old')];
+      const [newestUrl, oldUrl] = [
+        await startLeaf(newestVersion, 'newest', 'server_name: lone'),
+        await startLeaf(oldestVersion, 'old'),
+      ];
       const settingsVia = (url: string, domain: string) => ({ ...plainSettings(url), apiPrefix: `$JS.${domain}.API` });
-      newestByHub = settingsVia(hub.url, 'newest');
-      hubByNewest = settingsVia(newestUrl, 'hub');
-      hubByOld = settingsVia(oldUrl, 'hub');
-      for (const { servers, apiPrefix } of [newestByHub, hubByNewest, hubByOld]) {
+      newestViaHubSettings = settingsVia(hub.url, 'newest');
+      hubViaNewestSettings = settingsVia(newestUrl, 'hub');
+      hubViaOldestSettings = settingsVia(oldUrl, 'hub');
+      for (const { servers, apiPrefix } of [newestViaHubSettings, hubViaNewestSettings, hubViaOldestSettings]) {
         const requestInfo = () => withClient(`nats://${servers[0]}`, (nc) => nc.request(`${apiPrefix}.INFO`));
         await eventually(requestInfo);
       }
-      const add = (url: string, prefix: string) =>
+      const createFilledStreams = (url: string, prefix: string) =>
         withClient(url, async (nc, jsm) => {
           for (const storage of [StorageType.File, StorageType.Memory]) {
             await jsm.streams.add({ name: `${prefix}-${storage}`, storage });
@@ -66,8 +69,8 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
               await eventually(() => nc.jetstream().publish(`${prefix}-${storage}`, `${id}`));
           }
         });
-      await add(hub.url, 'HUB');
-      await add(newestUrl, 'LEAF');
+      await createFilledStreams(hub.url, 'HUB');
+      await createFilledStreams(newestUrl, 'LEAF');
     });
     after(async () => {
       await Promise.all([...leaves, hub].map((each) => each.stop()));
@@ -80,18 +83,18 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       return { set, streams, version: (await readManifest(set)).server.version };
     };
 
-    it(`backs up with the features of ${newest} through ${hubVersion}, and restores only to the newer server`, async () => {
-      const { set, ...found } = await backUp(newestByHub);
+    it(`backs up with the features of ${newestVersion} through ${hubVersion}, and restores only to the newer server`, async () => {
+      const { set, ...found } = await backUp(newestViaHubSettings);
       const expected = ['backedUp', 'v2', true];
       assert.deepEqual(found, {
         streams: [
           ['LEAF-file', ...expected],
           ['LEAF-memory', ...expected],
         ],
-        version: newest,
+        version: newestVersion,
       });
 
-      const rejected = (await finishRun(planRestore(restoreRequest(hubByNewest, set), neverAborted))).result;
+      const rejected = (await finishRun(planRestore(restoreRequest(hubViaNewestSettings, set), neverAborted))).result;
       assert.equal(rejected.streams.length, 2);
       for (const { action, error } of rejected.streams) {
         assert.deepEqual([action, error?.code], ['refused', 'notSupported']);
@@ -101,7 +104,7 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       await withClient(leaves[0]?.url ?? '', async (_, jsm) => {
         for (const name of ['LEAF-file', 'LEAF-memory']) await jsm.streams.delete(name);
       });
-      const { result } = await runRestore(restoreRequest(newestByHub, set));
+      const { result } = await runRestore(restoreRequest(newestViaHubSettings, set));
       assert.deepEqual(
         result.streams.map(({ outcome, error }) => [outcome, error]),
         [
@@ -111,8 +114,8 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       );
     });
 
-    it(`backs up with the features of ${hubVersion} through ${newest}`, async () => {
-      const { streams, version } = await backUp(hubByNewest);
+    it(`backs up with the features of ${hubVersion} through ${newestVersion}`, async () => {
+      const { streams, version } = await backUp(hubViaNewestSettings);
       const memory = ['HUB-memory', 'configurationOnly', undefined, false];
       assert.deepEqual(streams, [['HUB-file', 'backedUp', 'v1', true], memory]);
       assert.equal(version, hubVersion);
@@ -120,11 +123,11 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
 
     it('creates the same backup for a user who may not read the account info', async () => {
       const credentials = { user: 'little', password: 'little' };
-      const { streams, version } = await backUp({ ...newestByHub, credentials });
-      assert.deepEqual([streams[1], version], [['LEAF-memory', 'backedUp', 'v2', true], newest]);
+      const { streams, version } = await backUp({ ...newestViaHubSettings, credentials });
+      assert.deepEqual([streams[1], version], [['LEAF-memory', 'backedUp', 'v2', true], newestVersion]);
     });
 
-    it(`validates a configuration for the ${hubVersion} cluster or the standalone ${newest} server, not for the connected server`, async () => {
+    it(`validates a configuration for the ${hubVersion} cluster or the standalone ${newestVersion} server, not for the connected server`, async () => {
       const source = temp('stream_NEW.json');
       writeFileSync(source, JSON.stringify({ name: 'NEW', num_replicas: 3, compression: 's2' }));
       const planFor = async (settings: ConnectionSettings) => {
@@ -134,10 +137,10 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
         const rejectedFields = changes?.flatMap(({ field, reason }) => (reason === undefined ? [] : [field]));
         return [serverVersion, action, error?.message, rejectedFields];
       };
-      assert.deepEqual(await planFor(hubByOld), [hubVersion, 'create', undefined, []]);
-      assert.deepEqual(await planFor(newestByHub), [newest, 'refused', undefined, ['num_replicas']]);
-      assert.deepEqual(await planFor({ ...hubByNewest, apiPrefix: '$JS.API' }), [
-        newest,
+      assert.deepEqual(await planFor(hubViaOldestSettings), [hubVersion, 'create', undefined, []]);
+      assert.deepEqual(await planFor(newestViaHubSettings), [newestVersion, 'refused', undefined, ['num_replicas']]);
+      assert.deepEqual(await planFor({ ...hubViaNewestSettings, apiPrefix: '$JS.API' }), [
+        newestVersion,
         'refused',
         undefined,
         ['num_replicas'],
@@ -147,14 +150,16 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
     it('does not apply a plan if a different server handles the API behind the same connected server', async () => {
       const source = temp('stream_NEW.json');
       writeFileSync(source, JSON.stringify({ name: 'NEW' }));
-      const request = { settings: newestByHub, source, updateStreams: true, workerFile };
+      const request = { settings: newestViaHubSettings, source, updateStreams: true, workerFile };
       const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
       await leaves[0]?.stop();
-      const other = await startLeaf(newest, 'newest');
+      const otherLeafUrl = await startLeaf(newestVersion, 'newest');
       await eventually(() => withClient(hub.url, (nc) => nc.request('$JS.newest.API.INFO')));
-      await withClient(other, (_, jsm) => jsm.streams.add({ name: 'LEAF-file' }));
-      const apply = { settings: newestByHub, confirmed: [], undoFolder: temp('undo') };
-      await assert.rejects(finishRun(applyConfiguration(apply, plan, neverAborted)), { code: 'changedMeanwhile' });
+      await withClient(otherLeafUrl, (_, jsm) => jsm.streams.add({ name: 'LEAF-file' }));
+      const applyRequest = { settings: newestViaHubSettings, confirmed: [], undoFolder: temp('undo') };
+      await assert.rejects(finishRun(applyConfiguration(applyRequest, plan, neverAborted)), {
+        code: 'changedMeanwhile',
+      });
     });
   });
 }

@@ -6,27 +6,28 @@ import { useCleanUp } from '../../support/disk/cleanUp';
 import { eachServer } from '../../support/servers/eachServer';
 import { eventually } from '../../support/eventually';
 import { startNatsServer, withNatsServer, type NatsServerOptions } from '../../support/servers/natsServer';
-import { startRecorder } from '../../support/streams/recorder';
+import { startRecorder } from '../../support/streams/tcpRecorder';
 import { natsServerVersions } from '../../support/servers/tools';
 
-const newest = natsServerVersions.at(-1) ?? '';
+const newestVersion = natsServerVersions.at(-1) ?? '';
 
 function settingsOf(servers: string[], rest: Partial<ConnectionSettings> = {}): ConnectionSettings {
   return { context: 'test', servers, credentials: {}, apiPrefix: '$JS.API', ...rest };
 }
 
-const openSockets = () => process.getActiveResourcesInfo().filter((name) => /TCPSocketWrap|TCPWrap/.test(name)).length;
+const countOpenSockets = () =>
+  process.getActiveResourcesInfo().filter((name) => /TCPSocketWrap|TCPWrap/.test(name)).length;
 
 /** Returns factories for resources that are cleaned up after each test of the enclosing `describe`. */
 function useResources() {
-  const keep = useCleanUp();
+  const registerCleanUp = useCleanUp();
   return {
     connect: async (settings: ConnectionSettings, options: ConnectOptions) =>
-      keep(await connectServer(settings, options), (connection) => connection.close()),
+      registerCleanUp(await connectServer(settings, options), (connection) => connection.close()),
     start: async (options: Omit<NatsServerOptions, 'version'> = {}) =>
-      keep(await startNatsServer({ ...options, version: newest }), (server) => server.stop()),
+      registerCleanUp(await startNatsServer({ ...options, version: newestVersion }), (server) => server.stop()),
     record: async (greeting: string, port?: number) =>
-      keep(await startRecorder(greeting, port), (recorder) => recorder.close()),
+      registerCleanUp(await startRecorder(greeting, port), (recorder) => recorder.close()),
   };
 }
 
@@ -52,7 +53,7 @@ eachServer('a connection', (server, version) => {
     await connection.close();
     await connection.close();
     assert.equal(await connection.closed, undefined);
-    assert.equal(connection.lost, undefined);
+    assert.equal(connection.lostReason, undefined);
     assert.deepEqual(statuses, [{ kind: 'closed' }]);
   });
 
@@ -78,13 +79,13 @@ eachServer('a connection', (server, version) => {
 
 describe('a failing connection attempt', () => {
   const { connect, start, record } = useResources();
-  const attempt = (settings: ConnectionSettings, timeoutMs = 5000, signal?: AbortSignal) =>
+  const attemptConnection = (settings: ConnectionSettings, timeoutMs = 5000, signal?: AbortSignal) =>
     connect(settings, { purpose: 'shared', timeoutMs, ...(signal === undefined ? {} : { signal }) });
 
   it('reports a refused connection if nothing listens on the port', async () => {
     const closed = await record('');
     await closed.close();
-    await assert.rejects(attempt(settingsOf([`127.0.0.1:${closed.port}`])), {
+    await assert.rejects(attemptConnection(settingsOf([`127.0.0.1:${closed.port}`])), {
       code: 'connectionRefused',
       message:
         `Context "test": cannot connect to 127.0.0.1:${closed.port}: connection refused. ` +
@@ -93,7 +94,7 @@ describe('a failing connection attempt', () => {
   });
 
   it('reports a host name that does not resolve', async () => {
-    await assert.rejects(attempt(settingsOf(['no-such-host.invalid:4222']), 20_000), {
+    await assert.rejects(attemptConnection(settingsOf(['no-such-host.invalid:4222']), 20_000), {
       code: 'connectionRefused',
       message: /cannot connect to no-such-host\.invalid:4222: the host name could not be resolved/,
     });
@@ -102,7 +103,7 @@ describe('a failing connection attempt', () => {
   it('lists every address of the context that failed', async () => {
     const closed = await record('');
     await closed.close();
-    await assert.rejects(attempt(settingsOf([`127.0.0.1:${closed.port}`, `localhost:${closed.port}`])), {
+    await assert.rejects(attemptConnection(settingsOf([`127.0.0.1:${closed.port}`, `localhost:${closed.port}`])), {
       code: 'connectionRefused',
       message: new RegExp(
         `^Context "test": could not connect to any of its 2 servers\\. cannot connect to 127\\.0\\.0\\.1:${closed.port}: .*` +
@@ -112,9 +113,9 @@ describe('a failing connection attempt', () => {
   });
 
   it('fails if the server has reached its connection limit', async () => {
-    await withNatsServer({ version: newest, config: 'max_connections: 1' }, async ({ port }) => {
-      await attempt(settingsOf([`127.0.0.1:${port}`]));
-      await assert.rejects(attempt(settingsOf([`127.0.0.1:${port}`])), {
+    await withNatsServer({ version: newestVersion, config: 'max_connections: 1' }, async ({ port }) => {
+      await attemptConnection(settingsOf([`127.0.0.1:${port}`]));
+      await assert.rejects(attemptConnection(settingsOf([`127.0.0.1:${port}`])), {
         code: 'connectionRefused',
         // The server's error may be lost if it closes the connection while the client is still sending.
         message: /the server reported "maximum connections exceeded"|the server closed the connection/,
@@ -124,56 +125,58 @@ describe('a failing connection attempt', () => {
 
   it('fails if the peer is not a NATS server', async () => {
     const ssh = await record('SSH-2.0-OpenSSH_9.6\r\n');
-    await assert.rejects(attempt(settingsOf([`127.0.0.1:${ssh.port}`])), {
+    await assert.rejects(attemptConnection(settingsOf([`127.0.0.1:${ssh.port}`])), {
       code: 'connectionRefused',
       message: /unexpected response from server/,
     });
   });
 
   it('times out on a stalled server and leaves no socket open', async () => {
-    await withNatsServer({ version: newest }, async (server) => {
+    await withNatsServer({ version: newestVersion }, async (server) => {
       server.signal('SIGSTOP');
-      const before = openSockets();
-      await assert.rejects(attempt(settingsOf([`127.0.0.1:${server.port}`]), 200), {
+      const before = countOpenSockets();
+      await assert.rejects(attemptConnection(settingsOf([`127.0.0.1:${server.port}`]), 200), {
         code: 'timeout',
         message: /cannot connect to 127\.0\.0\.1:\d+: the connection timed out/,
       });
-      await until(() => openSockets() === before);
+      await waitUntil(() => countOpenSockets() === before);
     });
   });
 
   it('closes the socket to a stalled server if another server responds', async () => {
-    const [stalled, good] = [await start(), await start()];
+    const [stalled, healthyServer] = [await start(), await start()];
     stalled.signal('SIGSTOP');
-    const before = openSockets();
+    const before = countOpenSockets();
     // Retry, because on a busy machine the healthy server may exceed the timeout too.
-    await eventually(() => attempt(settingsOf([`127.0.0.1:${stalled.port}`, `127.0.0.1:${good.port}`]), 200));
-    await until(() => openSockets() === before + 1);
+    await eventually(() =>
+      attemptConnection(settingsOf([`127.0.0.1:${stalled.port}`, `127.0.0.1:${healthyServer.port}`]), 200),
+    );
+    await waitUntil(() => countOpenSockets() === before + 1);
   });
 
   it('can be canceled while a server is stalled, and leaves no socket open', async () => {
-    await withNatsServer({ version: newest }, async (server) => {
+    await withNatsServer({ version: newestVersion }, async (server) => {
       server.signal('SIGSTOP');
-      const before = openSockets();
+      const before = countOpenSockets();
       const cancel = new AbortController();
-      const connecting = attempt(settingsOf([`127.0.0.1:${server.port}`]), 60_000, cancel.signal);
+      const connecting = attemptConnection(settingsOf([`127.0.0.1:${server.port}`]), 60_000, cancel.signal);
       setTimeout(() => cancel.abort(), 50);
       await assert.rejects(connecting, { code: 'cancelled' });
-      await until(() => openSockets() === before);
+      await waitUntil(() => countOpenSockets() === before);
     });
   });
 
   it('does not dial if the signal is already aborted', async () => {
     const recorder = await record('INFO {}\r\n');
-    const connecting = attempt(settingsOf([`127.0.0.1:${recorder.port}`]), 5000, AbortSignal.abort());
+    const connecting = attemptConnection(settingsOf([`127.0.0.1:${recorder.port}`]), 5000, AbortSignal.abort());
     await assert.rejects(connecting, { code: 'cancelled' });
     assert.equal(recorder.connections(), 0);
   });
 
   it('fails if the NKEY seed is damaged', async () => {
     const seed = 'SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3WY';
-    await withNatsServer({ version: newest }, async ({ port }) => {
-      await assert.rejects(attempt(settingsOf([`127.0.0.1:${port}`], { credentials: { seed } })), {
+    await withNatsServer({ version: newestVersion }, async ({ port }) => {
+      await assert.rejects(attemptConnection(settingsOf([`127.0.0.1:${port}`], { credentials: { seed } })), {
         code: 'invalidContext',
         message: /the NKEY seed is invalid/,
       });
@@ -190,7 +193,7 @@ describe('a lost connection', () => {
     const lost = await connection.closed;
     assert.equal(lost?.code, 'connectionLost');
     assert.match(lost.message, /^Context "test": the connection to 127\.0\.0\.1:\d+ was lost: /);
-    assert.equal(connection.lost, lost);
+    assert.equal(connection.lostReason, lost);
   });
 
   for (const purpose of ['shared', 'transfer'] as const) {
@@ -202,7 +205,7 @@ describe('a lost connection', () => {
   }
 
   it('closes if it is a transfer connection and a stalled server does not respond to pings', async () => {
-    await withNatsServer({ version: newest }, async (server) => {
+    await withNatsServer({ version: newestVersion }, async (server) => {
       const connection = await connect(settingsOf([`127.0.0.1:${server.port}`]), {
         purpose: 'transfer',
         pingIntervalMs: 50,
@@ -216,7 +219,7 @@ describe('a lost connection', () => {
 
   it('reconnects automatically and reports it if it is a shared connection', async () => {
     const first = await start();
-    const events = watch();
+    const events = collectStatusEvents();
     const settings = settingsOf([`127.0.0.1:${first.port}`]);
     const connection = await connect(settings, { purpose: 'shared', onStatus: events.see });
     await first.stop();
@@ -231,7 +234,7 @@ describe('a lost connection', () => {
   it('reconnects to another server of the context', async () => {
     const [first, second] = await Promise.all([1, 2].map(() => start()));
     assert.ok(first && second);
-    const events = watch();
+    const events = collectStatusEvents();
     const settings = settingsOf([`127.0.0.1:${first.port}`, `127.0.0.1:${second.port}`]);
     const connection = await connect(settings, { purpose: 'shared', onStatus: events.see });
     await first.stop();
@@ -254,14 +257,14 @@ describe('a lost connection', () => {
 
   it('aborts a reconnect attempt when it is closed', async () => {
     const server = await start();
-    const events = watch();
+    const events = collectStatusEvents();
     const settings = settingsOf([`127.0.0.1:${server.port}`]);
     const connection = await connect(settings, { purpose: 'shared', onStatus: events.see });
     await server.stop();
     await events.next('disconnected');
-    const silent = await record('', server.port);
-    await until(() => silent.connections() > 0);
-    const ended = silent.nextEnd();
+    const silentRecorder = await record('', server.port);
+    await waitUntil(() => silentRecorder.connections() > 0);
+    const ended = silentRecorder.waitForNextClose();
     await connection.close();
     await ended;
   });
@@ -270,31 +273,31 @@ describe('a lost connection', () => {
 type StatusEvent = Parameters<NonNullable<Parameters<typeof connectServer>[1]['onStatus']>>[0];
 
 /** Polls until a condition is true. The test's timeout applies if it never is. */
-async function until(condition: () => boolean): Promise<void> {
+async function waitUntil(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
 /** Collects the status events of a connection. `next` resolves with the first event of a kind. */
-function watch() {
-  const seen: StatusEvent[] = [];
-  const waiting: { kind: string; resolve: (status: { error?: { code: string } }) => void }[] = [];
-  const settle = () => {
-    for (const { kind, resolve } of waiting) {
-      const found = seen.find((status) => status.kind === kind);
+function collectStatusEvents() {
+  const receivedEvents: StatusEvent[] = [];
+  const waiters: { kind: string; resolve: (status: { error?: { code: string } }) => void }[] = [];
+  const resolveWaiters = () => {
+    for (const { kind, resolve } of waiters) {
+      const found = receivedEvents.find((status) => status.kind === kind);
       if (found !== undefined) resolve(found as { error?: { code: string } });
     }
   };
   return {
     see: (status: StatusEvent) => {
-      seen.push(status);
-      settle();
+      receivedEvents.push(status);
+      resolveWaiters();
     },
     next: (kind: StatusEvent['kind']) =>
       new Promise<{ error?: { code: string } }>((resolve) => {
-        waiting.push({ kind, resolve });
-        settle();
+        waiters.push({ kind, resolve });
+        resolveWaiters();
       }),
   };
 }
 
-after(() => assert.ok(newest, 'no server version to test with'));
+after(() => assert.ok(newestVersion, 'no server version to test with'));

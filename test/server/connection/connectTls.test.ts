@@ -9,23 +9,23 @@ import { useCleanUp } from '../../support/disk/cleanUp';
 import { natsCli } from '../../support/servers/natsCli';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startTlsBalancer } from '../../support/servers/tlsBalancer';
-import { startRecorder } from '../../support/streams/recorder';
+import { startRecorder } from '../../support/streams/tcpRecorder';
 import { natsServerVersions } from '../../support/servers/tools';
 
-const newest = natsServerVersions.at(-1) ?? '';
+const newestVersion = natsServerVersions.at(-1) ?? '';
 const secrets = { user: 'anna-the-user', password: 'geheim-password', token: 'geheim-token' };
 const authority = createCertificate('authority');
 const folder = mkdtempSync(join(tmpdir(), 'tls-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 
-let files = 0;
+let certificateFileCount = 0;
 
 /** Writes a certificate to disk and returns the `tls` block of a server configuration that uses it. */
-function tlsBlock({ cert, key }: Certificate, more = ''): string {
-  const base = join(folder, String(files++));
+function writeTlsConfig({ cert, key }: Certificate, extraOptions = ''): string {
+  const base = join(folder, String(certificateFileCount++));
   writeFileSync(`${base}.pem`, cert);
   writeFileSync(`${base}-key.pem`, key, { mode: 0o600 });
-  return `tls { cert_file: "${base}.pem", key_file: "${base}-key.pem" ${more} }`;
+  return `tls { cert_file: "${base}.pem", key_file: "${base}-key.pem" ${extraOptions} }`;
 }
 
 function settingsOf(server: string, tls?: Partial<TlsSettings>): ConnectionSettings {
@@ -35,20 +35,20 @@ function settingsOf(server: string, tls?: Partial<TlsSettings>): ConnectionSetti
 
 /** Returns factories for resources that are cleaned up after each test of the enclosing `describe`. */
 function useResources() {
-  const keep = useCleanUp();
+  const registerCleanUp = useCleanUp();
   return {
     connect: async (settings: ConnectionSettings) => {
       const connection = await connectServer(settings, { purpose: 'shared', timeoutMs: 3000 });
-      return keep(connection, () => connection.close());
+      return registerCleanUp(connection, () => connection.close());
     },
     start: async (version: string, config?: string) => {
       const server = await startNatsServer({ version, ...(config === undefined ? {} : { config }) });
-      return keep(server, () => server.stop());
+      return registerCleanUp(server, () => server.stop());
     },
     balance: async (certificate: Certificate, port: number) =>
-      keep(await startTlsBalancer(certificate, port), (balancer) => balancer.close()),
+      registerCleanUp(await startTlsBalancer(certificate, port), (balancer) => balancer.close()),
     record: async (greeting: string, port?: number) =>
-      keep(await startRecorder(greeting, port), (recorder) => recorder.close()),
+      registerCleanUp(await startRecorder(greeting, port), (recorder) => recorder.close()),
   };
 }
 
@@ -64,7 +64,7 @@ describe('a connection that requires TLS', () => {
   for (const [title, greeting] of greetings) {
     it(`sends no data to a server that ${title}`, async () => {
       const recorder = await record(greeting);
-      const ended = recorder.nextEnd();
+      const ended = recorder.waitForNextClose();
       await assert.rejects(connect(settingsOf(`127.0.0.1:${recorder.port}`, {})), {
         code: 'tlsFailed',
         message: /the context requires TLS, but the server does not offer it; no credentials were sent/,
@@ -76,7 +76,7 @@ describe('a connection that requires TLS', () => {
 
   it('sends only a TLS hello if the handshake comes first', async () => {
     const recorder = await record('INFO {"version":"2.15.2"}\r\n');
-    const ended = recorder.nextEnd();
+    const ended = recorder.waitForNextClose();
     const connecting = connect(settingsOf(`127.0.0.1:${recorder.port}`, { handshakeFirst: true }));
     await assert.rejects(connecting, { code: 'tlsFailed', message: /Check the port and "tls_first" in the context/ });
     await ended;
@@ -93,33 +93,33 @@ describe('a connection that requires TLS', () => {
 
   it('sends nothing on reconnect if a server without TLS has replaced the original one', async () => {
     const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
-    const server = await start(newest, tlsBlock(certificate));
+    const server = await start(newestVersion, writeTlsConfig(certificate));
     const connection = await connect(settingsOf(`127.0.0.1:${server.port}`, { ca: authority.cert }));
     await server.stop();
     const recorder = await record('INFO {"version":"2.15.2","auth_required":true}\r\n', server.port);
-    await recorder.nextEnd();
+    await recorder.waitForNextClose();
     assert.equal(recorder.received(), '');
-    assert.equal(connection.lost, undefined);
+    assert.equal(connection.lostReason, undefined);
     await connection.close();
   });
 });
 
 describe("a server's certificate", () => {
   const { connect, start } = useResources();
-  const trusted: [title: string, names: string[], host: string][] = [
+  const trustedCases: [title: string, names: string[], host: string][] = [
     ['its IP address', ['127.0.0.1'], '127.0.0.1'],
     ['its name', ['localhost'], 'localhost'],
   ];
-  for (const [title, names, host] of trusted) {
+  for (const [title, names, host] of trustedCases) {
     it(`is accepted for ${title}`, async () => {
       const certificate = createCertificate('server', { issuer: authority, names });
-      const { port } = await start(newest, tlsBlock(certificate));
+      const { port } = await start(newestVersion, writeTlsConfig(certificate));
       const connection = await connect(settingsOf(`${host}:${port}`, { ca: authority.cert }));
       await connection.close();
     });
   }
 
-  const rejected: [title: string, certificate: Certificate, host: string, message: RegExp][] = [
+  const rejectedCases: [title: string, certificate: Certificate, host: string, message: RegExp][] = [
     [
       'is for a host name but the client connects by IP address',
       createCertificate('server', { issuer: authority, names: ['localhost'] }),
@@ -145,11 +145,11 @@ describe("a server's certificate", () => {
       /certificate is not trusted\. Set "ca"/,
     ],
   ];
-  for (const [title, certificate, host, message] of rejected) {
+  for (const [title, certificate, host, message] of rejectedCases) {
     for (const first of [false, true]) {
       it(`is rejected if it ${title}${first ? ', TLS first' : ''}`, async () => {
-        const config = tlsBlock(certificate, first ? ', handshake_first: true' : '');
-        const { port } = await start(newest, config);
+        const config = writeTlsConfig(certificate, first ? ', handshake_first: true' : '');
+        const { port } = await start(newestVersion, config);
         const settings = settingsOf(`${host}:${port}`, { ca: authority.cert, handshakeFirst: first });
         await assert.rejects(connect(settings), { code: 'tlsFailed', message });
       });
@@ -158,7 +158,7 @@ describe("a server's certificate", () => {
 
   it('is rejected as untrusted if the server requires TLS and the context has no TLS settings', async () => {
     const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
-    const { port } = await start(newest, tlsBlock(certificate));
+    const { port } = await start(newestVersion, writeTlsConfig(certificate));
     const settings = settingsOf(`127.0.0.1:${port}`);
     await assert.rejects(connect(settings), { code: 'tlsFailed', message: /not trusted\. Set "ca"/ });
   });
@@ -168,8 +168,8 @@ describe('a context without TLS settings', () => {
   const { connect, start } = useResources();
   it('connects like the NATS CLI if the server offers TLS without requiring it', async () => {
     const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
-    const config = `${tlsBlock(certificate)}\nallow_non_tls: true`;
-    const { port } = await start(newest, config);
+    const config = `${writeTlsConfig(certificate)}\nallow_non_tls: true`;
+    const { port } = await start(newestVersion, config);
     const cliResult = await natsCli(['--server', `nats://127.0.0.1:${port}`, 'stream', 'list', '--names']);
     assert.equal(cliResult.code, 0, cliResult.stderr);
     const connection = await connect({ ...settingsOf(`127.0.0.1:${port}`), credentials: {} });
@@ -183,7 +183,7 @@ describe('the certificate and key of a context', () => {
     const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
     const { cert } = createCertificate('one', { issuer: authority });
     const { key } = createCertificate('another', { issuer: authority });
-    const { port } = await start(newest, tlsBlock(certificate));
+    const { port } = await start(newestVersion, writeTlsConfig(certificate));
     const settings = settingsOf(`127.0.0.1:${port}`, { ca: authority.cert, cert, key });
     await assert.rejects(connect(settings), {
       code: 'tlsFailed',
@@ -207,7 +207,7 @@ describe('TLS termination and handshake order', () => {
   }
 
   it('connects through a load balancer if the server offers TLS without requiring it', async () => {
-    const server = await start(newest, `${tlsBlock(certificate)}\nallow_non_tls: true`);
+    const server = await start(newestVersion, `${writeTlsConfig(certificate)}\nallow_non_tls: true`);
     const { port } = await balance(certificate, server.port);
     const connection = await connect(settingsOf(`127.0.0.1:${port}`, first));
     await connection.close();
@@ -216,7 +216,7 @@ describe('TLS termination and handshake order', () => {
   for (const tls of [undefined, { ca: authority.cert }]) {
     const context = tls === undefined ? 'a context without TLS' : 'a context with TLS and without "tls_first"';
     it(`suggests "tls_first" if ${context} connects to a server that expects the handshake first`, async () => {
-      const { port } = await start(newest, tlsBlock(certificate, ', handshake_first: true'));
+      const { port } = await start(newestVersion, writeTlsConfig(certificate, ', handshake_first: true'));
       const connecting = connect(settingsOf(`127.0.0.1:${port}`, tls));
       await assert.rejects(connecting, { message: /expects the TLS handshake first, set "tls_first"/ });
     });

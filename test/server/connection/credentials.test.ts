@@ -8,7 +8,7 @@ import { ContextStore } from '../../../src/engine/contexts/contextStore';
 import { resolveContext } from '../../../src/engine/contexts/resolveContext';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { createCertificate } from '../../support/servers/certificates';
-import { natsCli, natsCliOk } from '../../support/servers/natsCli';
+import { natsCli, runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { createOperatorSetup } from '../../support/servers/operator';
 import { natsServerVersions } from '../../support/servers/tools';
@@ -25,12 +25,12 @@ function writeSecretFile(name: string, text: string): string {
 }
 
 /** A type of credential, a server configuration that requires it, and a valid and an invalid context for it. */
-interface Kind {
+interface CredentialCase {
   title: string;
   config: string;
   /** A valid context. `HOST` is a placeholder for the server's host:port. */
-  good: ContextFile;
-  bad: ContextFile;
+  validContext: ContextFile;
+  invalidContext: ContextFile;
   /** Expected error code for the invalid context. Default: `unauthorized`. */
   code?: string;
   /**
@@ -45,156 +45,159 @@ const user = operator.createUser('anna');
 const bearer = operator.createUser('bearer', { bearer: true });
 const untrustedUser = createOperatorSetup().createUser('stranger');
 const expired = operator.createUser('expired', { expires: Math.floor(Date.now() / 1000) - 60 });
-const pair = createUser();
-const otherPair = createUser();
+const userKeyPair = createUser();
+const otherKeyPair = createUser();
 const seedOf = (keys: KeyPair) => new TextDecoder().decode(keys.getSeed());
 
 const authority = createCertificate('authority');
-const stray = createCertificate('stray authority');
+const untrustedAuthority = createCertificate('stray authority');
 const names = ['127.0.0.1', 'localhost'];
 const server = createCertificate('server', { issuer: authority, names });
 const client = createCertificate('client', { issuer: authority, names: ['anna.example'] });
-const strayClient = createCertificate('client', { issuer: stray });
+const untrustedClient = createCertificate('client', { issuer: untrustedAuthority });
 const files = {
   creds: writeSecretFile('anna.creds', user.creds),
   strangerCreds: writeSecretFile('stranger.creds', untrustedUser.creds),
   expiredCreds: writeSecretFile('expired.creds', expired.creds),
-  nkey: writeSecretFile('anna.nk', seedOf(pair)),
-  otherNkey: writeSecretFile('other.nk', seedOf(otherPair)),
+  nkey: writeSecretFile('anna.nk', seedOf(userKeyPair)),
+  otherNkey: writeSecretFile('other.nk', seedOf(otherKeyPair)),
   ca: writeSecretFile('ca.pem', authority.cert),
-  strayCa: writeSecretFile('stray-ca.pem', stray.cert),
+  strayCa: writeSecretFile('stray-ca.pem', untrustedAuthority.cert),
   cert: writeSecretFile('client.pem', client.cert),
   key: writeSecretFile('client-key.pem', client.key),
-  strayCert: writeSecretFile('stray.pem', strayClient.cert),
-  strayKey: writeSecretFile('stray-key.pem', strayClient.key),
+  strayCert: writeSecretFile('stray.pem', untrustedClient.cert),
+  strayKey: writeSecretFile('stray-key.pem', untrustedClient.key),
 };
 const tls = `cert_file: "${writeSecretFile('server.pem', server.cert)}", key_file: "${writeSecretFile('server-key.pem', server.key)}"`;
-const verifying = `${tls}, ca_file: "${files.ca}", verify: true`;
+const mutualTlsOptions = `${tls}, ca_file: "${files.ca}", verify: true`;
 
-const kinds: Kind[] = [
+const credentialCases: CredentialCase[] = [
   {
     title: 'user and password',
     config: 'authorization { user: anna, password: "p:w@/%" }',
-    good: { url: 'HOST', user: 'anna', password: 'p:w@/%' },
-    bad: { url: 'HOST', user: 'anna', password: 'x' },
+    validContext: { url: 'HOST', user: 'anna', password: 'p:w@/%' },
+    invalidContext: { url: 'HOST', user: 'anna', password: 'x' },
     flags: ['--user', 'anna', '--password', 'p:w@/%'],
   },
   {
     title: 'user and password in the URL',
     config: 'authorization { user: anna, password: "p:w@/%" }',
-    good: { url: 'nats://anna:p%3Aw%40%2F%25@HOST' },
-    bad: { url: 'nats://anna:x@HOST' },
+    validContext: { url: 'nats://anna:p%3Aw%40%2F%25@HOST' },
+    invalidContext: { url: 'nats://anna:x@HOST' },
     flags: ['--server', 'nats://anna:p%3Aw%40%2F%25@HOST'],
   },
   {
     title: 'a token',
     config: 'authorization { token: t0ken }',
-    good: { url: 'HOST', token: 't0ken' },
-    bad: { url: 'HOST', token: 'x' },
+    validContext: { url: 'HOST', token: 't0ken' },
+    invalidContext: { url: 'HOST', token: 'x' },
     // NATS CLI 0.5.1 drops --token when it saves a context, and treats a user without a password as a token.
     flags: ['--user', 't0ken'],
   },
   {
     title: 'a token in the URL',
     config: 'authorization { token: t0ken }',
-    good: { url: 'nats://t0ken@HOST' },
-    bad: { url: 'HOST' },
+    validContext: { url: 'nats://t0ken@HOST' },
+    invalidContext: { url: 'HOST' },
     flags: ['--server', 'nats://t0ken@HOST'],
   },
   {
     title: 'an NKEY',
-    config: `authorization { users: [ { nkey: ${pair.getPublicKey()} } ] }`,
-    good: { url: 'HOST', nkey: files.nkey },
-    bad: { url: 'HOST', nkey: files.otherNkey },
+    config: `authorization { users: [ { nkey: ${userKeyPair.getPublicKey()} } ] }`,
+    validContext: { url: 'HOST', nkey: files.nkey },
+    invalidContext: { url: 'HOST', nkey: files.otherNkey },
     flags: ['--nkey', files.nkey],
   },
   {
     title: 'a credentials file',
     config: operator.config,
-    good: { url: 'HOST', creds: files.creds },
-    bad: { url: 'HOST', creds: files.strangerCreds },
+    validContext: { url: 'HOST', creds: files.creds },
+    invalidContext: { url: 'HOST', creds: files.strangerCreds },
     flags: ['--creds', files.creds],
   },
   {
     title: 'a credentials file inside the context',
     config: operator.config,
-    good: { url: 'HOST', creds: `data:;base64,${Buffer.from(user.creds).toString('base64')}` },
-    bad: { url: 'HOST', creds: files.expiredCreds },
+    validContext: { url: 'HOST', creds: `data:;base64,${Buffer.from(user.creds).toString('base64')}` },
+    invalidContext: { url: 'HOST', creds: files.expiredCreds },
     flags: ['--creds', files.creds, '--embed'],
   },
   {
     title: 'JWT and seed',
     config: operator.config,
-    good: { url: 'HOST', user_jwt: user.jwt, user_seed: user.seed },
-    bad: { url: 'HOST', user_jwt: user.jwt, user_seed: untrustedUser.seed },
+    validContext: { url: 'HOST', user_jwt: user.jwt, user_seed: user.seed },
+    invalidContext: { url: 'HOST', user_jwt: user.jwt, user_seed: untrustedUser.seed },
     flags: ['--jwt', user.jwt, '--seed', user.seed],
   },
   {
     title: 'a bearer JWT alone',
     config: operator.config,
-    good: { url: 'HOST', user_jwt: bearer.jwt },
-    bad: { url: 'HOST', user_jwt: user.jwt },
+    validContext: { url: 'HOST', user_jwt: bearer.jwt },
+    invalidContext: { url: 'HOST', user_jwt: user.jwt },
     flags: ['--jwt', bearer.jwt],
   },
   {
     title: 'TLS with a custom certificate authority',
     config: `tls { ${tls} }`,
-    good: { url: 'tls://HOST', ca: files.ca },
-    bad: { url: 'tls://HOST', ca: files.strayCa },
+    validContext: { url: 'tls://HOST', ca: files.ca },
+    invalidContext: { url: 'tls://HOST', ca: files.strayCa },
     code: 'tlsFailed',
     flags: ['--server', 'tls://HOST', '--tlsca', files.ca],
   },
   {
     title: 'a client certificate',
-    config: `tls { ${verifying} }`,
-    good: { url: 'HOST', ca: files.ca, cert: files.cert, key: files.key },
-    bad: { url: 'HOST', ca: files.ca, cert: files.strayCert, key: files.strayKey },
+    config: `tls { ${mutualTlsOptions} }`,
+    validContext: { url: 'HOST', ca: files.ca, cert: files.cert, key: files.key },
+    invalidContext: { url: 'HOST', ca: files.ca, cert: files.strayCert, key: files.strayKey },
     code: 'tlsFailed',
     flags: ['--tlsca', files.ca, '--tlscert', files.cert, '--tlskey', files.key],
   },
   {
     title: 'a client certificate that is mapped to a user',
-    config: `tls { ${verifying}, verify_and_map: true }\nauthorization { users: [ { user: anna.example } ] }`,
-    good: { url: 'HOST', ca: files.ca, cert: files.cert, key: files.key },
-    bad: { url: 'HOST', ca: files.ca },
+    config: `tls { ${mutualTlsOptions}, verify_and_map: true }\nauthorization { users: [ { user: anna.example } ] }`,
+    validContext: { url: 'HOST', ca: files.ca, cert: files.cert, key: files.key },
+    invalidContext: { url: 'HOST', ca: files.ca },
     code: 'tlsFailed',
     flags: ['--tlsca', files.ca, '--tlscert', files.cert, '--tlskey', files.key],
   },
 ];
 
 /** TLS with `handshake_first`, which was introduced in 2.10. */
-const tlsFirst: Kind = {
+const tlsFirstCase: CredentialCase = {
   title: 'TLS before the greeting',
   config: `tls { ${tls}, handshake_first: true, timeout: 0.5 }`,
-  good: { url: 'HOST', ca: files.ca, tls_first: true },
-  bad: { url: 'HOST', ca: files.ca },
+  validContext: { url: 'HOST', ca: files.ca, tls_first: true },
+  invalidContext: { url: 'HOST', ca: files.ca },
   code: 'tlsFailed',
   flags: ['--tlsca', files.ca, '--tlsfirst'],
 };
 
 for (const version of natsServerVersions) {
-  const all = version.startsWith('2.9.') ? kinds : [...kinds, tlsFirst];
-  for (const kind of all)
+  const supportedCases = version.startsWith('2.9.') ? credentialCases : [...credentialCases, tlsFirstCase];
+  for (const kind of supportedCases)
     describe(`${kind.title}, required by nats-server ${version}${tierSuffixFor(version)}`, () =>
       testCredential(kind, version));
 }
 
-function testCredential(kind: Kind, version: string): void {
-  let running: NatsServer;
+function testCredential(kind: CredentialCase, version: string): void {
+  let runningServer: NatsServer;
   let configHome: string;
-  const filled = (file: ContextFile): ContextFile => ({ ...file, url: file.url?.replace('HOST', hostPort()) ?? '' });
-  const hostPort = () => `${running.host}:${running.port}`;
+  const substituteHost = (file: ContextFile): ContextFile => ({
+    ...file,
+    url: file.url?.replace('HOST', hostPort()) ?? '',
+  });
+  const hostPort = () => `${runningServer.host}:${runningServer.port}`;
 
   before(async () => {
     configHome = mkdtempSync(join(tmpdir(), 'contexts-'));
-    running = await startNatsServer({ version, config: kind.config });
+    runningServer = await startNatsServer({ version, config: kind.config });
   });
   after(async () => {
-    await running.stop();
+    await runningServer.stop();
     rmSync(configHome, { recursive: true, force: true });
   });
 
-  async function connected(name: string, file: ContextFile): Promise<string> {
+  async function connectAndReadVersion(name: string, file: ContextFile): Promise<string> {
     const connection = await connectServer(await resolveContext(name, file), { purpose: 'shared' });
     try {
       const reply = await connection.request(connection.apiSubject('INFO'));
@@ -207,39 +210,42 @@ function testCredential(kind: Kind, version: string): void {
 
   it('is accepted from a context that was saved and read back', async () => {
     const store = new ContextStore(configHome);
-    await store.save('ours', filled(kind.good));
-    assert.equal(await connected('ours', await store.read('ours')), version);
+    await store.save('ours', substituteHost(kind.validContext));
+    assert.equal(await connectAndReadVersion('ours', await store.read('ours')), version);
   });
 
   it('is rejected if it is wrong, without revealing secrets', async () => {
     const secrets = [user.seed, untrustedUser.seed, 't0ken', 'p:w@/%', user.jwt];
-    await assert.rejects(connected('wrong', filled(kind.bad)), (error: Error & { code?: string }) => {
-      assert.equal(error.code, kind.code ?? 'unauthorized', error.message);
-      assert.ok(error.message.startsWith(`Context "wrong": cannot connect to ${hostPort()}: `), error.message);
-      for (const secret of secrets) assert.ok(!error.message.includes(secret));
-      return true;
-    });
+    await assert.rejects(
+      connectAndReadVersion('wrong', substituteHost(kind.invalidContext)),
+      (error: Error & { code?: string }) => {
+        assert.equal(error.code, kind.code ?? 'unauthorized', error.message);
+        assert.ok(error.message.startsWith(`Context "wrong": cannot connect to ${hostPort()}: `), error.message);
+        for (const secret of secrets) assert.ok(!error.message.includes(secret));
+        return true;
+      },
+    );
   });
 
   it('works in the NATS CLI with a context saved by the extension', async () => {
-    await new ContextStore(configHome).save('ours', filled(kind.good));
-    await natsCliOk(['--context', 'ours', 'stream', 'list', '--names'], { configHome });
+    await new ContextStore(configHome).save('ours', substituteHost(kind.validContext));
+    await runNatsCliOrThrow(['--context', 'ours', 'stream', 'list', '--names'], { configHome });
   });
 
   it('works in the extension with a context saved by the NATS CLI', async () => {
     const flags = kind.flags.map((flag) => flag.replace('HOST', hostPort()));
     const address = flags.includes('--server') ? [] : ['--server', `nats://${hostPort()}`];
-    await natsCliOk(['context', 'add', 'theirs', ...address, ...flags, '--select'], { configHome });
+    await runNatsCliOrThrow(['context', 'add', 'theirs', ...address, ...flags, '--select'], { configHome });
     const store = new ContextStore(configHome);
-    assert.equal(await store.selected(), 'theirs');
-    assert.equal(await connected('theirs', await store.read('theirs')), version);
+    assert.equal(await store.readSelectedName(), 'theirs');
+    assert.equal(await connectAndReadVersion('theirs', await store.read('theirs')), version);
   });
 
   it('still works in the NATS CLI after the extension edits a context that the CLI saved', async () => {
     const store = new ContextStore(configHome);
     await store.save('theirs', { ...(await store.read('theirs')), description: 'edited here' });
-    const shown = await natsCli(['context', 'info', 'theirs', '--json'], { configHome });
-    assert.match(shown.stdout, /"description": "edited here"/);
-    await natsCliOk(['--context', 'theirs', 'stream', 'list', '--names'], { configHome });
+    const contextInfo = await natsCli(['context', 'info', 'theirs', '--json'], { configHome });
+    assert.match(contextInfo.stdout, /"description": "edited here"/);
+    await runNatsCliOrThrow(['--context', 'theirs', 'stream', 'list', '--names'], { configHome });
   });
 }

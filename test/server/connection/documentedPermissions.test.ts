@@ -27,14 +27,16 @@ import { repositoryRoot } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const signal = new AbortController().signal;
-const page = readFileSync(join(repositoryRoot, 'docs', 'permissions.md'), 'utf8');
-const sectionOf = (heading: string) => page.split('\n## ').find((section) => section.startsWith(heading)) ?? '';
-const quotedIn = (text: string) => [...text.matchAll(/[`"]([^`"\n]+)[`"]/g)].map(([, subject = '']) => subject);
+const permissionsDoc = readFileSync(join(repositoryRoot, 'docs', 'permissions.md'), 'utf8');
+const sectionOf = (heading: string) =>
+  permissionsDoc.split('\n## ').find((section) => section.startsWith(heading)) ?? '';
+const extractQuotedSubjects = (text: string) =>
+  [...text.matchAll(/[`"]([^`"\n]+)[`"]/g)].map(([, subject = '']) => subject);
 
 const [introduction = '', , , ...rowLines] = sectionOf('Permissions by operation').split('\n|');
 const rows = rowLines.map((line) => {
   const [operation = '', includes = '', publish = ''] = line.split('|').map((cell) => cell.trim());
-  return { operation, includes: includes.split(', ').filter(Boolean), publish: quotedIn(publish) };
+  return { operation, includes: includes.split(', ').filter(Boolean), publish: extractQuotedSubjects(publish) };
 });
 
 /** Returns the subjects that the page lists for an operation, including those of the rows that it includes. */
@@ -47,7 +49,7 @@ function publishSubjectsOf(operation: string): string[] {
 const users = rows.map(({ operation }) => ({
   user: operation,
   password: 'secret',
-  permissions: { publish: publishSubjectsOf(operation), subscribe: quotedIn(introduction) },
+  permissions: { publish: publishSubjectsOf(operation), subscribe: extractQuotedSubjects(introduction) },
 }));
 
 /** Server configuration with one user for each row. The test setup connects without credentials, as `admin`. */
@@ -57,8 +59,8 @@ const config = `
 
 describe('docs/permissions.md', () => {
   it('gives the example user the permissions of a backup', () => {
-    const example = quotedIn(sectionOf('Example: a backup user'));
-    assert.deepEqual(example.sort(), [...quotedIn(introduction), ...publishSubjectsOf('Back up')].sort());
+    const example = extractQuotedSubjects(sectionOf('Example: a backup user'));
+    assert.deepEqual(example.sort(), [...extractQuotedSubjects(introduction), ...publishSubjectsOf('Back up')].sort());
   });
 });
 
@@ -76,7 +78,10 @@ eachServerTiered(
     });
 
     /** Defines a test that also fails on a denied request that the engine tolerates. */
-    function itCan(operation: string, run: (settings: ReturnType<typeof settingsFor>) => Promise<void>): void {
+    function itPermitsOperation(
+      operation: string,
+      run: (settings: ReturnType<typeof settingsFor>) => Promise<void>,
+    ): void {
       it(`can ${operation.toLowerCase()}`, async () => {
         const logStart = server().log().length;
         await run(settingsFor(operation));
@@ -100,7 +105,7 @@ eachServerTiered(
       });
     });
 
-    itCan('Export or compare configuration', async (settings) => {
+    itPermitsOperation('Export or compare configuration', async (settings) => {
       const source = tempDir('config');
       await finishRun(backupConfiguration({ settings, directory: source }, signal));
       const { result } = await finishRun(compareConfiguration({ settings, source, workerFile }, signal));
@@ -111,7 +116,7 @@ eachServerTiered(
       );
     });
 
-    itCan('Browse and assess', async (settings) => {
+    itPermitsOperation('Browse and assess', async (settings) => {
       const connection = await connectServer(settings, { purpose: 'shared' });
       try {
         const api = await JetStreamApi.open(connection);
@@ -130,12 +135,12 @@ eachServerTiered(
       );
     });
 
-    itCan('Back up', async (settings) => {
+    itPermitsOperation('Back up', async (settings) => {
       const [saved] = (await runBackup(backupRequest(settings, tempDir('sets')))).result.streams;
       assert.deepEqual([saved?.outcome, saved?.error, saved?.messages], ['backedUp', undefined, 20]);
     });
 
-    itCan('Apply configuration', async (settings) => {
+    itPermitsOperation('Apply configuration', async (settings) => {
       const source = await backUpAsAdmin();
       const apply = async () => {
         const request = { settings, source, workerFile, updateStreams: true, askServer: true };
@@ -153,14 +158,14 @@ eachServerTiered(
       await apply();
     });
 
-    itCan('Restore', async (settings) => {
+    itPermitsOperation('Restore', async (settings) => {
       const source = await backUpAsAdmin();
       await asAdmin((jsm) => jsm.streams.delete(stream));
       const [restored] = (await runRestore(restoreRequest(settings, source, { askServer: true }))).result.streams;
       assert.deepEqual([restored?.outcome, restored?.error], ['restored', undefined]);
     });
 
-    itCan('Replace', async (settings) => {
+    itPermitsOperation('Replace', async (settings) => {
       const folders = { source: await backUpAsAdmin(), safetyFolder: tempDir('safety') };
       await withClient(server().url, (nc) => nc.jetstream().publish('orders.new'));
       const restored = await runReplace(
@@ -169,7 +174,7 @@ eachServerTiered(
       assert.deepEqual([restored.outcome, restored.error], ['restored', undefined]);
     });
 
-    itCan('Delete and purge', async (settings) => {
+    itPermitsOperation('Delete and purge', async (settings) => {
       const removals: Removal[] = [
         { kind: 'message', seq: 3n },
         { kind: 'consumer', consumer: 'worker' },

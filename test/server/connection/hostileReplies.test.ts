@@ -12,7 +12,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const rules = serverRules('2.14.9');
 /** An API subject that deletes the stream "1". Its last token is also a valid number for the first chunk. */
-const command = '$JS.API.STREAM.DELETE.1';
+const deleteCommandSubject = '$JS.API.STREAM.DELETE.1';
 
 /** If the API is imported, the responder in the other account must not be able to act with this user's permissions. */
 eachServerTiered('a reply that names an API command as the data subject', (server) => {
@@ -45,7 +45,7 @@ eachServerTiered('a reply that names an API command as the data subject', (serve
     const source = { next: () => Promise.resolve(undefined), checkSent: () => undefined };
     const listener = { reached: () => undefined, uploaded: () => undefined, refused: () => undefined };
     await assertStreamSurvives(
-      (request) => request.respond(JSON.stringify({ deliver_subject: command })),
+      (request) => request.respond(JSON.stringify({ deliver_subject: deleteCommandSubject })),
       (connection) =>
         restoreStream(connection, rules, { stream: 'S', config: { name: 'S' }, state: {} }, source, listener),
     );
@@ -63,7 +63,9 @@ eachServerTiered('a reply that names an API command as the data subject', (serve
     await assertStreamSurvives(
       (snapshotRequest, nc) => {
         snapshotRequest.respond('{"config":{"name":"S"},"state":{}}');
-        nc.publish(snapshotRequest.json<{ deliver_subject: string }>().deliver_subject, 'chunk', { reply: command });
+        nc.publish(snapshotRequest.json<{ deliver_subject: string }>().deliver_subject, 'chunk', {
+          reply: deleteCommandSubject,
+        });
       },
       (connection) => takeSnapshot(connection, rules, request, sink),
     );

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { StorageType } from 'nats';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
-import { isImported } from '../../../src/engine/nats/api/importedApi';
+import { isApiImported } from '../../../src/engine/nats/api/importedApi';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -14,31 +14,31 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
 
-const api = 'service: "$JS.API.>", response_type: stream';
-const importsApi = '{ service: { account: OWNER, subject: "$JS.API.>" }, to: "owners.API.>" }';
-const importsInbox = '{ stream: { account: OWNER, subject: "_INBOX.>" } }';
-const importsAcks = '{ service: { account: OWNER, subject: "$JS.SNAPSHOT.ACK.>" } }';
-const account = (name: string, imports: string[], more = '') =>
-  `${name} { users: [{ user: ${name}, password: p }], imports: [${imports.join(', ')}] ${more} }`;
+const apiExport = 'service: "$JS.API.>", response_type: stream';
+const apiImport = '{ service: { account: OWNER, subject: "$JS.API.>" }, to: "owners.API.>" }';
+const inboxImport = '{ stream: { account: OWNER, subject: "_INBOX.>" } }';
+const ackImport = '{ service: { account: OWNER, subject: "$JS.SNAPSHOT.ACK.>" } }';
+const formatAccountConfig = (name: string, imports: string[], extraConfig = '') =>
+  `${name} { users: [{ user: ${name}, password: p }], imports: [${imports.join(', ')}] ${extraConfig} }`;
 
 /** Server configuration with accounts that import progressively more from OWNER. */
 const accounts = `accounts {
   OWNER {
     jetstream: enabled
     users: [{ user: OWNER, password: p }]
-    exports: [{ ${api} }, { service: "$JS.SNAPSHOT.ACK.>" }, { stream: "_INBOX.>" }]
+    exports: [{ ${apiExport} }, { service: "$JS.SNAPSHOT.ACK.>" }, { stream: "_INBOX.>" }]
     mappings: { "own.API.>": "$JS.API.>" }
   }
-  ${account('API_ONLY', [importsApi])}
-  ${account('BUSY', [importsApi], ', jetstream: enabled')}
-  ${account('WITH_INBOX', [importsApi, importsInbox])}
-  ${account('WITH_ALL', [importsApi, importsInbox, importsAcks])}
+  ${formatAccountConfig('API_ONLY', [apiImport])}
+  ${formatAccountConfig('BUSY', [apiImport], ', jetstream: enabled')}
+  ${formatAccountConfig('WITH_INBOX', [apiImport, inboxImport])}
+  ${formatAccountConfig('WITH_ALL', [apiImport, inboxImport, ackImport])}
 }`;
 
 async function imported(settings: ConnectionSettings): Promise<boolean> {
   const connection = await connectServer(settings, { purpose: 'shared' });
   try {
-    return await isImported(connection);
+    return await isApiImported(connection);
   } finally {
     await connection.close();
   }
@@ -48,14 +48,18 @@ eachServerTiered(
   'a JetStream API imported from another account',
   (server, version) => {
     const folder = useTempDir();
-    const as = (user: string, apiPrefix = 'owners.API') => ({
+    const settingsForUser = (user: string, apiPrefix = 'owners.API') => ({
       ...plainSettings(server().url),
       credentials: { user, password: 'p' },
       apiPrefix,
     });
     const backUp = async (user: string, ...streams: string[]) => {
-      const chosen = streams.length === 0 ? {} : { streams };
-      const request = backupRequest(as(user), folder(user), { ...chosen, parallel: 1, idleTimeoutMs: 3000 });
+      const streamSelection = streams.length === 0 ? {} : { streams };
+      const request = backupRequest(settingsForUser(user), folder(user), {
+        ...streamSelection,
+        parallel: 1,
+        idleTimeoutMs: 3000,
+      });
       return (await runBackup(request)).result;
     };
 
@@ -74,10 +78,10 @@ eachServerTiered(
     );
 
     it("is distinguished from a prefix of the user's own account", async () => {
-      assert.equal(await imported(as('API_ONLY')), true);
-      assert.equal(await imported(as('BUSY')), true);
-      assert.equal(await imported(as('OWNER', 'own.API')), false);
-      assert.equal(await imported(as('OWNER', '$JS.API')), false);
+      assert.equal(await imported(settingsForUser('API_ONLY')), true);
+      assert.equal(await imported(settingsForUser('BUSY')), true);
+      assert.equal(await imported(settingsForUser('OWNER', 'own.API')), false);
+      assert.equal(await imported(settingsForUser('OWNER', '$JS.API')), false);
     });
 
     it('fails a backup promptly and names the required exports if the data is not imported', async () => {
@@ -101,14 +105,15 @@ eachServerTiered(
       const { streams, directory = '' } = await backUp('WITH_ALL', 'BIG');
       assert.equal(streams[0]?.outcome, 'backedUp', streams[0]?.error?.message);
       await withClient(server().url, (_, jsm) => jsm.streams.delete('BIG'), { user: 'OWNER', pass: 'p' });
-      const plan = finishRun(planRestore(restoreRequest(as('WITH_ALL'), directory), neverAborted));
+      const plan = finishRun(planRestore(restoreRequest(settingsForUser('WITH_ALL'), directory), neverAborted));
       await assert.rejects(plan, {
         code: 'notSupported',
         message: /do not support restores through an imported API.*owns the streams/,
       });
-      const own = (await finishRun(planRestore(restoreRequest(as('OWNER', 'own.API'), directory), neverAborted)))
-        .result;
-      assert.equal(own.streams[0]?.action, 'restore');
+      const ownAccountPlan = (
+        await finishRun(planRestore(restoreRequest(settingsForUser('OWNER', 'own.API'), directory), neverAborted))
+      ).result;
+      assert.equal(ownAccountPlan.streams[0]?.action, 'restore');
     });
   },
   { config: accounts },
@@ -117,11 +122,11 @@ eachServerTiered(
 describe('the JetStream API of a domain', () => {
   it('is not reported as imported when it is reached through a leaf node', async () => {
     const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
-    const both = await startHubAndLeaf(newest, oldest);
+    const hubAndLeaf = await startHubAndLeaf(newest, oldest);
     try {
-      assert.equal(await imported(both.settings), false);
+      assert.equal(await imported(hubAndLeaf.settings), false);
     } finally {
-      await both.stop();
+      await hubAndLeaf.stop();
     }
   });
 });

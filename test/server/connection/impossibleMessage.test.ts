@@ -8,18 +8,18 @@ import { natsServerVersions } from '../../support/servers/tools';
 const version = natsServerVersions.at(-1) ?? '';
 
 describe('a connection that receives oversized protocol data', () => {
-  for (const [what, text] of [
+  for (const [dataDescription, buildProtocolData] of [
     ['an oversized message', (subject: string) => `MSG ${subject} 1 ${2 ** 50}\r\nx`],
     ['an unterminated line', () => 'x'.repeat(2 * 1024 * 1024)],
   ] as const) {
-    it(`closes with an explanatory error on ${what}`, async () => {
+    it(`closes with an explanatory error on ${dataDescription}`, async () => {
       await withNatsServer({ version }, async ({ url }) => {
         const relay = await startRelay({ target: url.replace('nats://', '') });
         const connection = await connectServer(plainSettings(relay.url), { purpose: 'transfer' });
         const inbox = connection.newInbox();
         connection.subscribeInPlace(inbox, () => undefined);
         await connection.flush();
-        relay.sendToClients(text(inbox));
+        relay.sendToClients(buildProtocolData(inbox));
         const cause = await connection.closed;
         assert.equal(cause?.code, 'connectionLost');
         assert.match(

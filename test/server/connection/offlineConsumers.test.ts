@@ -10,7 +10,7 @@ describe('a consumer whose only server is offline @full', () => {
   it('is listed once, as missing, although the servers also list it without a name', async () => {
     const cluster = await startCluster({ version: '2.14.9' });
     try {
-      const [there, gone] = await withClient(cluster.url, async (_, jsm) => {
+      const [onlineConsumers, offlineConsumers] = await withClient(cluster.url, async (_, jsm) => {
         await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 });
         const names: { there: string[]; gone: string[] } = { there: [], gone: [] };
         // The servers choose the placement, so add consumers until both cases exist.
@@ -25,8 +25,8 @@ describe('a consumer whose only server is offline @full', () => {
       const api = await JetStreamApi.open(
         await connectForRun(plainSettings(cluster.url), new AbortController().signal),
       );
-      const { consumers, missing } = await api.consumerListing('ORDERS').finally(() => api.connection.close());
-      assert.deepEqual([consumers.map(({ name }) => name), missing], [there.sort(), gone.sort()]);
+      const { consumers, missing } = await api.readConsumerListing('ORDERS').finally(() => api.connection.close());
+      assert.deepEqual([consumers.map(({ name }) => name), missing], [onlineConsumers.sort(), offlineConsumers.sort()]);
     } finally {
       await cluster.stop();
     }

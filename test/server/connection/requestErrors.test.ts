@@ -34,10 +34,10 @@ async function withConnection(
   }
 }
 
-async function failureOf(connection: ServerConnection, subject: string, timeout = 2000): Promise<object> {
+async function captureRequestError(connection: ServerConnection, subject: string, timeout = 2000): Promise<object> {
   return connection.request(parseSubject(subject), '', timeout).then(
     () => assert.fail('the request unexpectedly succeeded'),
-    (error: unknown) => toNatsError(error, operation, connection.lost),
+    (error: unknown) => toNatsError(error, operation, connection.lostReason),
   );
 }
 
@@ -45,9 +45,9 @@ eachServerTiered('a request of a canceled operation', (server) => {
   it('fails with "cancelled" instead of a lost connection', async () => {
     const cancel = new AbortController();
     const connection = await connectServer(settingsOf(server()), { purpose: 'shared', signal: cancel.signal });
-    const inFlight = failureOf(connection, 'nobody.answers');
+    const inFlight = captureRequestError(connection, 'nobody.answers');
     cancel.abort();
-    const later = failureOf(connection, '$JS.API.STREAM.NAMES');
+    const later = captureRequestError(connection, '$JS.API.STREAM.NAMES');
     for (const failure of await Promise.all([inFlight, later])) {
       assert.equal((failure as { code?: string }).code, 'cancelled');
     }
@@ -61,7 +61,9 @@ eachServerTiered(
     it('reports that JetStream is not enabled', async () => {
       await withConnection(settingsOf(server()), async (connection) => {
         assert.equal(connection.info.jetstream, false);
-        const { code, message } = (await failureOf(connection, '$JS.API.STREAM.NAMES')) as Error & { code: string };
+        const { code, message } = (await captureRequestError(connection, '$JS.API.STREAM.NAMES')) as Error & {
+          code: string;
+        };
         assert.equal(code, 'jetStreamNotEnabled');
         assert.match(
           message,
@@ -94,7 +96,7 @@ eachServerTiered(
 
     it('names the subject if publishing is denied', async () => {
       await withConnection(ownInboxSettings(), async (connection) => {
-        const error = (await failureOf(connection, '$JS.API.STREAM.CREATE.X')) as Error & { code: string };
+        const error = (await captureRequestError(connection, '$JS.API.STREAM.CREATE.X')) as Error & { code: string };
         assert.equal(error.code, 'permissionDenied');
         assert.match(error.message, /no permission for publish on "\$JS\.API\.STREAM\.CREATE\.X"/);
       });
@@ -102,7 +104,7 @@ eachServerTiered(
 
     it('suggests an inbox prefix if subscribing to replies is denied', async () => {
       await withConnection(settingsOf(server(), { credentials }), async (connection) => {
-        const error = (await failureOf(connection, '$JS.API.INFO')) as Error & { code: string };
+        const error = (await captureRequestError(connection, '$JS.API.INFO')) as Error & { code: string };
         assert.equal(error.code, 'permissionDenied');
         assert.match(error.message, /no permission for subscription on "_INBOX\..*set "inbox_prefix"/);
       });
@@ -127,7 +129,7 @@ eachServerTiered(
       await withConnection(ownInboxSettings(), async (connection) => {
         connection.subscribe(parseSubject('slow'), () => undefined);
         await connection.flush();
-        assert.equal(((await failureOf(connection, 'slow', 50)) as { code: string }).code, 'timeout');
+        assert.equal(((await captureRequestError(connection, 'slow', 50)) as { code: string }).code, 'timeout');
       });
     });
   },
@@ -139,18 +141,18 @@ eachServerTiered('a request on a lost connection', (server) => {
     const connection = await connectServer(settingsOf(server()), { purpose: 'transfer' });
     connection.subscribe(parseSubject('slow'), () => undefined);
     await connection.flush();
-    const failure = rawErrorOfPendingRequest(connection);
+    const failure = captureRawRequestError(connection);
     await server().stop();
     await connection.closed;
-    const error = toNatsError(await failure, operation, connection.lost);
+    const error = toNatsError(await failure, operation, connection.lostReason);
     assert.equal(error.code, 'connectionLost');
     assert.match(error.message, /^Listing streams of context "test": the connection to .* was lost/);
-    assert.equal(((await failureOf(connection, '$JS.API.INFO')) as { code: string }).code, 'connectionLost');
+    assert.equal(((await captureRequestError(connection, '$JS.API.INFO')) as { code: string }).code, 'connectionLost');
   });
 });
 
 /** Returns the client's raw error for a request that never gets a reply. */
-async function rawErrorOfPendingRequest(connection: ServerConnection): Promise<unknown> {
+async function captureRawRequestError(connection: ServerConnection): Promise<unknown> {
   return connection.request(parseSubject('slow'), '', 60_000).then(
     () => assert.fail('the request unexpectedly succeeded'),
     (error: unknown) => error,

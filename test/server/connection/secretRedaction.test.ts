@@ -4,7 +4,13 @@ import { join } from 'node:path';
 import { resolveContext } from '../../../src/engine/contexts/resolveContext';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { backupRequest, runBackup } from '../../support/engine/engineRun';
-import { assertNoSecret, contextWith, keys, passwords, secretFields } from '../../support/servers/leaks';
+import {
+  assertNoSecret,
+  buildContextWithField,
+  recognizableCredentials,
+  samplePasswords,
+  secretFields,
+} from '../../support/servers/leaks';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { createSampleStreams } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -22,13 +28,13 @@ describe('secrets for a server that requires a password', () => {
   after(() => server.stop());
 
   it('do not appear in connection errors, regardless of the field that they were entered in', async () => {
-    for (const wrong of [...keys, ...passwords]) {
+    for (const wrongCredential of [...recognizableCredentials, ...samplePasswords]) {
       for (const field of secretFields) {
-        const connecting = resolveContext('prod', contextWith(field, wrong.value, server.url)).then((settings) =>
-          connectServer(settings, { purpose: 'transfer' }),
+        const connecting = resolveContext('prod', buildContextWithField(field, wrongCredential.value, server.url)).then(
+          (settings) => connectServer(settings, { purpose: 'transfer' }),
         );
         await assert.rejects(connecting, (error) => {
-          assertNoSecret(error, wrong, field);
+          assertNoSecret(error, wrongCredential, field);
           return true;
         });
       }
@@ -41,8 +47,8 @@ describe('secrets for a server that requires a password', () => {
     const { result } = await runBackup(backupRequest(settings, folder('backups')));
     assertNoSecret(JSON.stringify(result), credential, 'the result');
     const files = readdirSync(folder(), { recursive: true, encoding: 'utf8' }).map((name) => join(folder(), name));
-    const texts = files.filter((path) => path.endsWith('.json') && statSync(path).isFile());
-    assert.ok(texts.length > 1);
-    for (const path of texts) assertNoSecret(readFileSync(path, 'utf8'), credential, path);
+    const jsonFiles = files.filter((path) => path.endsWith('.json') && statSync(path).isFile());
+    assert.ok(jsonFiles.length > 1);
+    for (const path of jsonFiles) assertNoSecret(readFileSync(path, 'utf8'), credential, path);
   });
 });

@@ -26,7 +26,7 @@ describe('a multi-page listing', () => {
         const connection = await connectServer(plainSettings(relay.url), { purpose: 'shared' });
         try {
           const api = await JetStreamApi.open(connection);
-          const deleted = relay.passed(20_000).then(() => jsm.consumers.delete('S', 'C000'));
+          const deleted = relay.waitForBytes(20_000).then(() => jsm.consumers.delete('S', 'C000'));
           const listed = await api.listConsumers('S');
           await deleted;
           const found = new Set(listed.map(({ name }) => name));

@@ -16,7 +16,7 @@ const users = `
 eachServerTiered(
   'stream advisories',
   (server) => {
-    const as = (user: string, host = `${server().host}:${server().port}`): ConnectionSettings => ({
+    const settingsForUser = (user: string, host = `${server().host}:${server().port}`): ConnectionSettings => ({
       context: 'test',
       servers: [host],
       credentials: { user, password: 'x' },
@@ -25,38 +25,38 @@ eachServerTiered(
     const admin = { user: 'all', pass: 'x' };
 
     it('are received when a stream is created, updated or deleted, but not for messages', async () => {
-      const connection = await connectServer(as('all'), { purpose: 'shared' });
+      const connection = await connectServer(settingsForUser('all'), { purpose: 'shared' });
       let advisoryCount = 0;
-      const end = subscribeToStreamAdvisories(connection, () => (advisoryCount += 1));
+      const unsubscribe = subscribeToStreamAdvisories(connection, () => (advisoryCount += 1));
       await connection.flush();
-      const next = async (work: Parameters<typeof withClient>[1]) => {
+      const runAndAwaitAdvisory = async (work: Parameters<typeof withClient>[1]) => {
         const before = advisoryCount;
         await withClient(server().url, work, admin);
         await eventually(() => assert.ok(advisoryCount > before));
       };
-      await next(async (_, jsm) => void (await jsm.streams.add({ name: 'A', subjects: ['a'] })));
+      await runAndAwaitAdvisory(async (_, jsm) => void (await jsm.streams.add({ name: 'A', subjects: ['a'] })));
       const afterCreate = advisoryCount;
       await withClient(server().url, async (nc) => void (await nc.jetstream().publish('a')), admin);
       assert.equal(advisoryCount, afterCreate);
-      await next(async (_, jsm) => void (await jsm.streams.update('A', { max_msgs: 5 })));
-      await next(async (_, jsm) => void (await jsm.streams.delete('A')));
-      end();
+      await runAndAwaitAdvisory(async (_, jsm) => void (await jsm.streams.update('A', { max_msgs: 5 })));
+      await runAndAwaitAdvisory(async (_, jsm) => void (await jsm.streams.delete('A')));
+      unsubscribe();
       await connection.close();
     });
 
     it('cause no error for a user who may not subscribe, even after repeated reconnects', async () => {
       const link = await startRelay({ target: `${server().host}:${server().port}` });
       const states: string[] = [];
-      const connection = await connectServer(as('deaf', link.url.slice('nats://'.length)), {
+      const connection = await connectServer(settingsForUser('deaf', link.url.slice('nats://'.length)), {
         purpose: 'shared',
         onStatus: ({ kind }) => states.push(kind),
       });
       subscribeToStreamAdvisories(connection, () => assert.fail('an advisory was received without permission'));
-      for (const times of [1, 2]) {
+      for (const reconnectCount of [1, 2]) {
         await connection.flush();
         await connection.request(connection.apiSubject('INFO'));
-        link.drop();
-        await eventually(() => assert.equal(states.filter((kind) => kind === 'reconnected').length, times));
+        link.dropConnections();
+        await eventually(() => assert.equal(states.filter((kind) => kind === 'reconnected').length, reconnectCount));
       }
       await connection.request(connection.apiSubject('INFO'));
       assert.deepEqual([...new Set(states)], ['disconnected', 'reconnected']);

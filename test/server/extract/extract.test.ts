@@ -13,7 +13,12 @@ import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '
 import { waitTimeoutMs } from '../../support/waitTimeout';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
-import { createSampleStreams, readStream, withClient, type ReadStream } from '../../support/streams/sampleStreams';
+import {
+  createSampleStreams,
+  readStream,
+  withClient,
+  type RestorableStreamState,
+} from '../../support/streams/sampleStreams';
 import { writeStreamFolder } from '../../support/streams/streamFolder';
 
 const neverAborted = new AbortController().signal;
@@ -25,9 +30,9 @@ const streams = ['EVENTS', 'KV_settings', 'LIMITED', 'ORDERS'];
  */
 const confirm = 'stopped';
 
-async function intoStore(request: Omit<ExtractToStoreRequest, 'account' | 'parallel' | 'workerFile'>) {
-  const full = { account: '$G', parallel: 2, workerFile, confirm, ...request };
-  return (await finishRun(extractToStore(full, neverAborted))).result;
+async function runExtractToStore(request: Omit<ExtractToStoreRequest, 'account' | 'parallel' | 'workerFile'>) {
+  const fullRequest = { account: '$G', parallel: 2, workerFile, confirm, ...request };
+  return (await finishRun(extractToStore(fullRequest, neverAborted))).result;
 }
 
 function matchesError(code: ErrorCode, text: RegExp) {
@@ -37,7 +42,7 @@ function matchesError(code: ErrorCode, text: RegExp) {
 for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) {
   describe(`the data directory of a stopped nats-server ${version}`, () => {
     const temp = useSuiteTempDir();
-    const original = new Map<string, ReadStream>();
+    const original = new Map<string, RestorableStreamState>();
     let source = '';
 
     /** Starts a server on the directory and asserts that it loads the original streams. */
@@ -69,7 +74,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
         source = (await runBackup(backupRequest(plainSettings(url), temp('sets')))).result.directory ?? '';
         const store = { source, storeDirectory: temp('first') };
         await assert.rejects(
-          intoStore(store),
+          runExtractToStore(store),
           matchesError('fileAccess', /is in use by nats-server \(process \d+\)\. Stop every process that has files/),
         );
       });
@@ -77,7 +82,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
 
     it('receives every message and consumer of a backup', async () => {
       mkdirSync(temp('store', 'jetstream'), { recursive: true });
-      const result = await intoStore({ source, storeDirectory: temp('store') });
+      const result = await runExtractToStore({ source, storeDirectory: temp('store') });
       const folder = temp('store', 'jetstream', '$G', 'streams');
       assert.deepEqual(
         result.streams.map(({ outcome, error }) => [outcome, error]),
@@ -91,7 +96,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       assert.equal(statSync(join(folder, 'ORDERS', 'meta.inf')).mode & 0o777, 0o600);
       assert.equal(statSync(join(folder, 'ORDERS', 'obs', 'NEW')).mode & 0o777, 0o700);
       await assertLoaded(temp('store'));
-      const again = await intoStore({ source, storeDirectory: temp('store'), streams: ['ORDERS'] });
+      const again = await runExtractToStore({ source, storeDirectory: temp('store'), streams: ['ORDERS'] });
       assert.match(again.streams[0]?.error?.message ?? '', /ORDERS already exists and was not replaced/);
       assert.deepEqual(readdirSync(folder).sort(), streams);
     });
@@ -126,12 +131,12 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       const r3 = await writeStreamFolder(temp('R3'), { format: 'v1', config, subjects: ['r3', 'r3'], consumers });
       mkdirSync(temp('alone', 'jetstream'), { recursive: true });
       const {
-        streams: [placed],
-      } = await intoStore({ source: r3, storeDirectory: temp('alone') });
-      assert.match(placed?.warnings.join() ?? '', /had 3 replicas and now has one/);
+        streams: [extractedStream],
+      } = await runExtractToStore({ source: r3, storeDirectory: temp('alone') });
+      assert.match(extractedStream?.warnings.join() ?? '', /had 3 replicas and now has one/);
       await withNatsServer({ version, storeDirectory: temp('alone') }, async ({ url }) => {
-        const { messages, consumers: held } = await readStream(url, 'R3');
-        assert.deepEqual([messages.length, held.map(({ name }) => name)], [2, ['C']]);
+        const { messages, consumers: loadedConsumers } = await readStream(url, 'R3');
+        assert.deepEqual([messages.length, loadedConsumers.map(({ name }) => name)], [2, ['C']]);
       });
     });
 
@@ -140,14 +145,20 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
         'server_name: a\ncluster { name: c, listen: "127.0.0.1:-1", routes: ["nats-route://127.0.0.1:1"] }';
       await withNatsServer({ version, storeDirectory: temp('cluster'), config }, () => Promise.resolve());
       const clustered = { source, storeDirectory: temp('cluster') };
-      await assert.rejects(intoStore(clustered), matchesError('notSupported', /data directory of a clustered server/));
-      const other = { source, storeDirectory: temp('first'), account: 'APP' };
       await assert.rejects(
-        intoStore(other),
+        runExtractToStore(clustered),
+        matchesError('notSupported', /data directory of a clustered server/),
+      );
+      const otherAccountRequest = { source, storeDirectory: temp('first'), account: 'APP' };
+      await assert.rejects(
+        runExtractToStore(otherAccountRequest),
         matchesError('invalidOption', /contains streams of \$G, but none of account APP/),
       );
-      const none = { source, storeDirectory: temp('sets') };
-      await assert.rejects(intoStore(none), matchesError('invalidOption', /is not a nats-server data directory/));
+      const nonStoreRequest = { source, storeDirectory: temp('sets') };
+      await assert.rejects(
+        runExtractToStore(nonStoreRequest),
+        matchesError('invalidOption', /is not a nats-server data directory/),
+      );
       assert.equal(existsSync(temp('cluster', 'jetstream', '$G', 'streams', 'ORDERS')), false);
     });
   });

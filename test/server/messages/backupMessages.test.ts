@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { headers, type JetStreamManager, type NatsConnection } from 'nats';
 import {
-  BackupMessages,
+  BackupMessageReader,
   inspectSource,
   readLiveMessages,
   type MessagePage,
@@ -27,19 +27,19 @@ const neverAborted = new AbortController().signal;
  * Creates the test streams. LOG has several blocks and every kind of deletion, and KEYS has lost messages to its
  * limits.
  */
-async function fill(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
+async function createTestStreams(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   const js = nc.jetstream();
   await jsm.streams.add({ name: 'LOG', subjects: ['log.>'] });
   await jsm.streams.add({ name: 'KEYS', subjects: ['key.*'], max_msgs_per_subject: 2, max_msgs: 9 });
   await jsm.streams.add({ name: 'EMPTY', subjects: ['empty'] });
   await jsm.consumers.add('LOG', { durable_name: 'READER' });
   for (let seq = 1; seq <= 160; seq++) {
-    const sent = headers();
-    sent.set('Number', String(seq));
+    const messageHeaders = headers();
+    messageHeaders.set('Number', String(seq));
     const isLarge = seq % 8 === 0;
     const subject = seq === 77 ? 'log.rare.é' : isLarge ? 'log.large' : `log.${seq % 3}`;
     const body = isLarge ? randomBytes(600_000) : 'text '.repeat(seq % 5);
-    await js.publish(subject, body, seq % 7 < 3 ? { headers: sent } : {});
+    await js.publish(subject, body, seq % 7 < 3 ? { headers: messageHeaders } : {});
   }
   await jsm.streams.purge('LOG', { seq: 20 });
   await jsm.streams.purge('LOG', { filter: 'log.2', seq: 60 });
@@ -48,31 +48,34 @@ async function fill(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
 }
 
 /** Normalizes a page's timestamps, because the server omits trailing zeros. */
-function comparable({ messages, hasOlder, hasNewer }: MessagePage): MessagePage {
-  const short = (time: string) => time.replace(/(\.\d*?)0*Z$/, '$1Z').replace('.Z', 'Z');
-  return { hasOlder, hasNewer, messages: messages.map((each) => ({ ...each, time: short(each.time) })) };
+function normalizeTimestamps({ messages, hasOlder, hasNewer }: MessagePage): MessagePage {
+  const trimTrailingZeros = (time: string) => time.replace(/(\.\d*?)0*Z$/, '$1Z').replace('.Z', 'Z');
+  return { hasOlder, hasNewer, messages: messages.map((each) => ({ ...each, time: trimTrailingZeros(each.time) })) };
 }
 
 eachServerTiered('a page of messages in a backup', (server, version) => {
   const temp = useSuiteTempDir();
-  const reader = new BackupMessages(workerFile);
+  const reader = new BackupMessageReader(workerFile);
   let api: JetStreamApi;
   let set: string;
   before(async () => {
-    await withClient(server().url, fill);
+    await withClient(server().url, createTestStreams);
     const settings = plainSettings(server().url);
     api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
     set = (await runBackup(backupRequest(settings, temp('sets')))).result.directory ?? '';
   });
   after(() => Promise.all([reader.dispose(), api?.connection.close()]));
 
-  const archiveOf = async (stream: string, source = set) =>
+  const findArchivePath = async (stream: string, source = set) =>
     (await inspectSource(source)).streams.find(({ name }) => name === stream)?.archivePath ?? '';
-  const read = async (stream: string, query: Partial<MessageQuery> = {}, source = set, signal = neverAborted) =>
+  const readPage = async (stream: string, query: Partial<MessageQuery> = {}, source = set, signal = neverAborted) =>
     (await finishRun(reader.read({ source, stream }, { limit: 3, ...query }, signal))).result;
   const assertMatchesLive = async (stream: string, query: Partial<MessageQuery> = {}, source = set) => {
-    const { page } = await read(stream, query, source);
-    assert.deepEqual(comparable(page), comparable(await readLiveMessages(api, stream, { limit: 3, ...query })));
+    const { page } = await readPage(stream, query, source);
+    assert.deepEqual(
+      normalizeTimestamps(page),
+      normalizeTimestamps(await readLiveMessages(api, stream, { limit: 3, ...query })),
+    );
     return page.messages;
   };
 
@@ -97,53 +100,59 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
   });
 
   it('reads only part of the archive once it is indexed', async () => {
-    await read('LOG');
-    const { size } = statSync(await archiveOf('LOG'));
+    await readPage('LOG');
+    const { size } = statSync(await findArchivePath('LOG'));
     for (const query of [{}, { subject: 'log.rare.*' }]) {
-      const { bytesRead } = await read('LOG', query);
+      const { bytesRead } = await readPage('LOG', query);
       assert.ok(bytesRead > 0 && bytesRead < size / 2, `${bytesRead} of ${size} bytes`);
     }
-    assert.equal((await read('LOG', { subject: 'log.none' })).bytesRead, 0);
+    assert.equal((await readPage('LOG', { subject: 'log.none' })).bytesRead, 0);
   });
 
   it('can be read from every supported source layout', async () => {
-    const archive = await archiveOf('KEYS');
+    const archive = await findArchivePath('KEYS');
     cpSync(dirname(archive), temp('account', 'KEYS'), { recursive: true });
     mkdirSync(temp('flat'));
     copyFileSync(archive, temp('flat', 'stream_KEYS.tgz'));
-    const others = [temp('account'), temp('account', 'KEYS'), temp('flat'), temp('flat', 'stream_KEYS.tgz')];
-    for (const source of [dirname(archive), ...others]) await assertMatchesLive('KEYS', {}, source);
-    await assert.rejects(read('OTHER'), { code: 'streamNotFound', message: /no messages for stream OTHER/ });
+    const otherSources = [temp('account'), temp('account', 'KEYS'), temp('flat'), temp('flat', 'stream_KEYS.tgz')];
+    for (const source of [dirname(archive), ...otherSources]) await assertMatchesLive('KEYS', {}, source);
+    await assert.rejects(readPage('OTHER'), { code: 'streamNotFound', message: /no messages for stream OTHER/ });
     if (hasArchiveV2(version)) return;
     const tar: Buffer[] = [];
-    new S2Decoder((plain) => tar.push(Buffer.from(plain))).write(readFileSync(await archiveOf('LOG')));
+    new S2Decoder((plain) => tar.push(Buffer.from(plain))).write(readFileSync(await findArchivePath('LOG')));
     writeFileSync(temp('flat', 'stream_LOG.tgz'), gzipSync(Buffer.concat(tar), { level: 0 }));
     await assertMatchesLive('LOG', { subject: 'log.2', limit: 20 }, temp('flat'));
   });
 
   it('fails once the archive is damaged, even if its size and modification time are unchanged', async () => {
     const source = temp('damaged');
-    cpSync(dirname(await archiveOf('KEYS')), source, { recursive: true });
-    const path = await archiveOf('KEYS', source);
+    cpSync(dirname(await findArchivePath('KEYS')), source, { recursive: true });
+    const path = await findArchivePath('KEYS', source);
     const intact = readFileSync(path);
-    const readAs = (bytes: Uint8Array) => {
+    const overwriteArchiveAndRead = (bytes: Uint8Array) => {
       writeFileSync(path, bytes);
       utimesSync(path, 1000, 1000);
-      return read('KEYS', {}, source);
+      return readPage('KEYS', {}, source);
     };
-    await readAs(intact);
-    await assert.rejects(readAs(intact.subarray(0, -5)), { code: 'archiveTruncated', message: /"KEYS" is incomplete/ });
+    await overwriteArchiveAndRead(intact);
+    await assert.rejects(overwriteArchiveAndRead(intact.subarray(0, -5)), {
+      code: 'archiveTruncated',
+      message: /"KEYS" is incomplete/,
+    });
     const flipped = intact.map((byte, at) => (at === 15 ? byte ^ 1 : byte));
-    await assert.rejects(readAs(flipped), { code: 'archiveDamaged', message: /cannot be read: .*checksum.*Verify/ });
-    assert.equal((await readAs(intact)).page.messages.length, 3);
+    await assert.rejects(overwriteArchiveAndRead(flipped), {
+      code: 'archiveDamaged',
+      message: /cannot be read: .*checksum.*Verify/,
+    });
+    assert.equal((await overwriteArchiveAndRead(intact)).page.messages.length, 3);
   });
 
   it('reports indexing progress and does not cache a canceled index', async () => {
     await reader.dispose();
-    const [cancel, archive] = [new AbortController(), await archiveOf('LOG')];
+    const [cancel, archive] = [new AbortController(), await findArchivePath('LOG')];
     const effect = () => Promise.resolve(cancel.abort());
     await withFault({ calls: ['read'], place: archive, nth: 5, everyPiece: true, effect }, () =>
-      assert.rejects(read('LOG', {}, set, cancel.signal), { code: 'cancelled' }),
+      assert.rejects(readPage('LOG', {}, set, cancel.signal), { code: 'cancelled' }),
     );
     const { events, result } = await finishRun(reader.read({ source: set, stream: 'LOG' }, { limit: 1 }, neverAborted));
     const first = events.find((event) => event.kind === 'progress')?.progress;

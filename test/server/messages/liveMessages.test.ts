@@ -39,61 +39,66 @@ eachServerTiered('a page of live messages', (server) => {
   });
   after(() => api?.connection.close());
 
-  const read = (query: Partial<MessageQuery>) => readLiveMessages(api, 'LOG', { limit: 7, ...query });
-  const sequences = ({ messages }: MessagePage) => messages.map(({ seq }) => Number(seq));
-  const matching = (subject?: string) =>
+  const readPage = (query: Partial<MessageQuery>) => readLiveMessages(api, 'LOG', { limit: 7, ...query });
+  const sequencesOf = ({ messages }: MessagePage) => messages.map(({ seq }) => Number(seq));
+  const findMatchingSequences = (subject?: string) =>
     [...remaining].flatMap(([seq, each]) => (each === (subject ?? each) ? [seq] : []));
 
   for (const subject of [undefined, 'log.rare', 'log.1']) {
     it(`supports paging back to the first message and forward to the last, for ${subject ?? 'every subject'}`, async () => {
-      const all = matching(subject);
+      const expectedSequences = findMatchingSequences(subject);
       const filter = subject === undefined ? {} : { subject };
       const backward: number[] = [];
-      for (let page = await read(filter); ; page = await read({ ...filter, before: page.messages[0]?.seq ?? 0n })) {
+      for (
+        let page = await readPage(filter);
+        ;
+        page = await readPage({ ...filter, before: page.messages[0]?.seq ?? 0n })
+      ) {
         assert.equal(page.hasNewer, backward.length > 0);
-        backward.unshift(...sequences(page));
-        assert.deepEqual(backward, all.slice(-backward.length));
-        assert.equal(page.hasOlder, backward.length < all.length);
+        backward.unshift(...sequencesOf(page));
+        assert.deepEqual(backward, expectedSequences.slice(-backward.length));
+        assert.equal(page.hasOlder, backward.length < expectedSequences.length);
         if (!page.hasOlder) break;
       }
       const forward: number[] = [];
       for (let from = 0n; ;) {
-        const page = await read({ ...filter, from });
+        const page = await readPage({ ...filter, from });
         assert.equal(page.hasOlder, forward.length > 0);
-        forward.push(...sequences(page));
+        forward.push(...sequencesOf(page));
         if (!page.hasNewer) break;
         from = (page.messages.at(-1)?.seq ?? 0n) + 1n;
       }
-      assert.deepEqual(forward, all);
+      assert.deepEqual(forward, expectedSequences);
     });
   }
 
   it('starts at a given time', async () => {
-    const at = (seq: number) => read({ from: BigInt(seq), limit: 1 }).then(({ messages }) => messages[0]?.time ?? '');
+    const readMessageTime = (seq: number) =>
+      readPage({ from: BigInt(seq), limit: 1 }).then(({ messages }) => messages[0]?.time ?? '');
     for (const seq of [21, 299, 701, 889]) {
-      const page = await read({ since: await at(seq), subject: 'log.>' });
-      assert.equal(sequences(page)[0], seq);
+      const page = await readPage({ since: await readMessageTime(seq), subject: 'log.>' });
+      assert.equal(sequencesOf(page)[0], seq);
     }
-    assert.deepEqual(sequences(await read({ since: '2999-01-01T00:00:00Z' })), []);
-    assert.deepEqual(sequences(await read({ since: '1999-01-01T00:00:00Z', limit: 1 })), [21]);
+    assert.deepEqual(sequencesOf(await readPage({ since: '2999-01-01T00:00:00Z' })), []);
+    assert.deepEqual(sequencesOf(await readPage({ since: '1999-01-01T00:00:00Z', limit: 1 })), [21]);
   });
 
   it('includes the headers, body and size, and truncates a large body', async () => {
-    const large = Buffer.alloc(500_000, 'x');
+    const largeBody = Buffer.alloc(500_000, 'x');
     await withClient(server().url, async (nc) => {
-      const sent = headers();
-      sent.append('Kind', 'large');
-      sent.append('Kind', 'of: its own');
-      await nc.jetstream().publish('log.large', large, { headers: sent });
+      const messageHeaders = headers();
+      messageHeaders.append('Kind', 'large');
+      messageHeaders.append('Kind', 'of: its own');
+      await nc.jetstream().publish('log.large', largeBody, { headers: messageHeaders });
     });
-    const { messages, hasNewer } = await read({ limit: 1 });
+    const { messages, hasNewer } = await readPage({ limit: 1 });
     const [message] = messages;
     assert.deepEqual(message?.headers, [
       ['Kind', 'large'],
       ['Kind', 'of: its own'],
     ]);
     assert.equal(message?.subject, 'log.large');
-    assert.deepEqual([message?.body.length, message?.bodySize, hasNewer], [mostShownOfBody, large.length, false]);
+    assert.deepEqual([message?.body.length, message?.bodySize, hasNewer], [mostShownOfBody, largeBody.length, false]);
     assert.match(message?.time ?? '', /^\d{4}-\d\d-\d\dT.*Z$/);
   });
 
@@ -101,6 +106,6 @@ eachServerTiered('a page of live messages', (server) => {
     const emptyPage = { messages: [], hasOlder: false, hasNewer: false };
     assert.deepEqual(await readLiveMessages(api, 'EMPTY', { limit: 7 }), emptyPage);
     assert.deepEqual(await readLiveMessages(api, 'EMPTY', { limit: 7, since: '1999-01-01T00:00:00Z' }), emptyPage);
-    assert.deepEqual(await read({ subject: 'log.none' }), emptyPage);
+    assert.deepEqual(await readPage({ subject: 'log.none' }), emptyPage);
   });
 });

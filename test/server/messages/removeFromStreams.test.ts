@@ -21,7 +21,8 @@ eachServerTiered('removeFromStreams', (server, version) => {
       for (let seq = 1; seq <= 10; seq++) await nc.jetstream().publish(`log.${seq % 2}`, String(seq));
     }),
   );
-  const messages = () => withClient(server().url, async (_, jsm) => (await jsm.streams.info('LOG')).state.messages);
+  const readMessageCount = () =>
+    withClient(server().url, async (_, jsm) => (await jsm.streams.info('LOG')).state.messages);
   const remove = async (
     removal: RemoveRequest['removal'],
     overrides: Partial<RemoveRequest> = {},
@@ -38,7 +39,10 @@ eachServerTiered('removeFromStreams', (server, version) => {
   };
 
   /** Runs a removal and applies `change` on the server after the safety snapshot, while it is being flushed. */
-  const removeAfter = async (change: Parameters<typeof withClient>[1], ...args: Parameters<typeof remove>) => {
+  const removeWithConcurrentChange = async (
+    change: Parameters<typeof withClient>[1],
+    ...args: Parameters<typeof remove>
+  ) => {
     const effect = async () => void (await withClient(server().url, change));
     const { value, hit } = await withFault({ calls: ['sync'], place: temp('safe'), nth: 1, effect }, () =>
       remove(...args),
@@ -46,7 +50,7 @@ eachServerTiered('removeFromStreams', (server, version) => {
     assert.ok(hit);
     return value;
   };
-  const publish: Parameters<typeof withClient>[1] = (nc) => nc.jetstream().publish('log.1', 'late');
+  const publishLateMessage: Parameters<typeof withClient>[1] = (nc) => nc.jetstream().publish('log.1', 'late');
   const recreateStream = (retention = RetentionPolicy.Limits) =>
     withClient(server().url, async (_, jsm) => {
       await jsm.streams.delete('LOG');
@@ -56,21 +60,24 @@ eachServerTiered('removeFromStreams', (server, version) => {
 
   it('keeps the first message of a stream that was empty when it was backed up', async () => {
     await recreateStream();
-    const purged = await removeAfter(publish, { kind: 'messages' });
-    assert.deepEqual([purged.outcome, purged.messages, await messages()], ['removed', 0, 1]);
+    const purged = await removeWithConcurrentChange(publishLateMessage, { kind: 'messages' });
+    assert.deepEqual([purged.outcome, purged.messages, await readMessageCount()], ['removed', 0, 1]);
   });
 
   it('deletes nothing from a stream that was recreated after the backup', async () => {
-    const { error } = await removeAfter((...client) => recreateStream().then(() => publish(...client)), {
-      kind: 'messages',
-    });
-    assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 1]);
+    const { error } = await removeWithConcurrentChange(
+      (...client) => recreateStream().then(() => publishLateMessage(...client)),
+      {
+        kind: 'messages',
+      },
+    );
+    assert.deepEqual([error?.code, await readMessageCount()], ['changedMeanwhile', 1]);
   });
 
   it('keeps a consumer if deleting it would remove a message published after the backup', async () => {
     await recreateStream(RetentionPolicy.Interest);
-    const { error } = await removeAfter(publish, { kind: 'consumer', consumer: 'READER' });
-    assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 1]);
+    const { error } = await removeWithConcurrentChange(publishLateMessage, { kind: 'consumer', consumer: 'READER' });
+    assert.deepEqual([error?.code, await readMessageCount()], ['changedMeanwhile', 1]);
   });
 
   it('rejects a message or consumer that does not exist, and a message that differs from the one shown', async () => {
@@ -82,28 +89,28 @@ eachServerTiered('removeFromStreams', (server, version) => {
       assert.deepEqual([error?.code, savedIn], ['invalidOption', undefined]);
     }
     const { error } = await remove({ kind: 'message', seq: 3n, time: '2020-01-01T00:00:00Z' }, { backUpFirst: false });
-    assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 10]);
+    assert.deepEqual([error?.code, await readMessageCount()], ['changedMeanwhile', 10]);
   });
 
   it('deletes a stream and reports a backup that restores it completely', async () => {
     const { outcome, savedIn = '', error } = await remove({ kind: 'stream' });
     assert.deepEqual([outcome, error], ['removed', undefined]);
-    await assert.rejects(messages(), /not found/);
+    await assert.rejects(readMessageCount(), /not found/);
     await runRestore(restoreRequest(settings(), savedIn));
-    assert.equal(await messages(), 10);
+    assert.equal(await readMessageCount(), 10);
   });
 
   it('purges all messages or those of one subject, but keeps messages published after the backup', async () => {
-    const purged = await removeAfter(publish, { kind: 'messages', subject: 'log.1' });
-    assert.deepEqual([purged.outcome, purged.messages, await messages()], ['removed', 5, 6]);
+    const purged = await removeWithConcurrentChange(publishLateMessage, { kind: 'messages', subject: 'log.1' });
+    assert.deepEqual([purged.outcome, purged.messages, await readMessageCount()], ['removed', 5, 6]);
     assert.ok(purged.savedIn);
     const rest = await remove({ kind: 'messages' }, { backUpFirst: false });
-    assert.deepEqual([rest, await messages()], [{ name: 'LOG', outcome: 'removed', messages: 6 }, 0]);
+    assert.deepEqual([rest, await readMessageCount()], [{ name: 'LOG', outcome: 'removed', messages: 6 }, 0]);
   });
 
   it('deletes a single message or a consumer', async () => {
     assert.equal((await remove({ kind: 'message', seq: 3n })).outcome, 'removed');
-    assert.equal(await messages(), 9);
+    assert.equal(await readMessageCount(), 9);
     const again = await remove({ kind: 'message', seq: 3n }, { backUpFirst: false });
     assert.deepEqual([again.outcome, again.error?.code], ['failed', 'invalidOption']);
     assert.equal((await remove({ kind: 'consumer', consumer: 'READER' }, { backUpFirst: false })).outcome, 'removed');
@@ -115,15 +122,15 @@ eachServerTiered('removeFromStreams', (server, version) => {
 
   it('deletes nothing if the stream cannot be backed up first', async () => {
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'QUICK', storage: 'memory' as never }));
-    const quick = await remove({ kind: 'stream' }, { streams: ['QUICK'] });
+    const memoryStreamResult = await remove({ kind: 'stream' }, { streams: ['QUICK'] });
     const isSaved = version.startsWith('2.15');
-    assert.equal(quick.outcome, isSaved ? 'removed' : 'failed');
+    assert.equal(memoryStreamResult.outcome, isSaved ? 'removed' : 'failed');
     if (!isSaved)
       assert.match(
-        quick.error?.message ?? '',
+        memoryStreamResult.error?.message ?? '',
         /Nothing was deleted from QUICK\. If you do not need the data, delete it without a backup/,
       );
-    const unsaved = await remove({ kind: 'stream' }, { streams: ['QUICK'], backUpFirst: false });
-    assert.equal(unsaved.outcome, isSaved ? 'failed' : 'removed');
+    const resultWithoutBackup = await remove({ kind: 'stream' }, { streams: ['QUICK'], backUpFirst: false });
+    assert.equal(resultWithoutBackup.outcome, isSaved ? 'failed' : 'removed');
   });
 });

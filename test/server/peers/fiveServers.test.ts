@@ -6,7 +6,7 @@ import { removeServer } from '../../../src/engine/jobs/peers/removeServer';
 import type { RecoveryReport } from '../../../src/engine/results/recoveryResults';
 import { finishRun } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
-import { AccountCluster, placedMessages } from '../../support/servers/accountCluster';
+import { AccountCluster, messagesPerStream } from '../../support/servers/accountCluster';
 import { natsServerVersions } from '../../support/servers/tools';
 
 const neverAborted = new AbortController().signal;
@@ -18,40 +18,42 @@ describe('peer removal in a five-server cluster @full', () => {
   });
   after(() => cluster.stop());
 
-  const verdicts = ({ streams }: RecoveryReport) => streams.map(({ name, verdict }) => `${name} ${verdict}`).join(', ');
+  const formatStreamStatuses = ({ streams }: RecoveryReport) =>
+    streams.map(({ name, verdict }) => `${name} ${verdict}`).join(', ');
   const awaitStatuses = (expected: string) =>
     eventually(async () => {
       const report = await cluster.assess();
-      assert.equal(verdicts(report), expected, JSON.stringify(report.streams, undefined, 1));
+      assert.equal(formatStreamStatuses(report), expected, JSON.stringify(report.streams, undefined, 1));
       return report;
     });
 
   it('re-replicates a stream that has a spare server, and keeps one without a spare running on its quorum', async () => {
     const { settings, systemSettings } = cluster;
-    const all = ['n1', 'n2', 'n3', 'n4', 'n5'];
-    await cluster.createStream('FIVE', all);
-    await cluster.createStream('THREE', all.slice(0, 3));
+    const serverNames = ['n1', 'n2', 'n3', 'n4', 'n5'];
+    await cluster.createStream('FIVE', serverNames);
+    await cluster.createStream('THREE', serverNames.slice(0, 3));
     const healthy = await awaitStatuses('FIVE healthy, THREE healthy');
     // Choose a server that has a replica of both streams and that the test is not connected to.
     const peers = healthy.streams.find(({ name }) => name === 'THREE')?.peers ?? [];
-    const lost = peers.find(({ server }) => server !== 'n1')?.server ?? '';
-    cluster.server(lost).signal('SIGKILL');
-    rmSync(cluster.server(lost).storeDirectory, { recursive: true, force: true });
+    const lostServer = peers.find(({ server }) => server !== 'n1')?.server ?? '';
+    cluster.server(lostServer).signal('SIGKILL');
+    rmSync(cluster.server(lostServer).storeDirectory, { recursive: true, force: true });
 
     const report = await awaitStatuses('FIVE noFreeServer, THREE waitsForPeerRemoval');
-    const streams = planStreamRemoval(report, { streams: ['FIVE', 'THREE'], peer: lost });
+    const streams = planStreamRemoval(report, { streams: ['FIVE', 'THREE'], peer: lostServer });
     assert.match(streams[0]?.error?.message ?? '', /no other server can replace it/);
-    const healed = (await finishRun(removePeer({ settings, peer: lost, streams: streams.slice(1) }, neverAborted)))
-      .result;
-    assert.deepEqual(healed.streams, [{ name: 'THREE', outcome: 'current', replicas: 3, current: 3 }]);
+    const peerRemovalResult = (
+      await finishRun(removePeer({ settings, peer: lostServer, streams: streams.slice(1) }, neverAborted))
+    ).result;
+    assert.deepEqual(peerRemovalResult.streams, [{ name: 'THREE', outcome: 'current', replicas: 3, current: 3 }]);
 
-    const plan = await cluster.planRemoval(lost);
+    const plan = await cluster.planRemoval(lostServer);
     assert.deepEqual([plan.atStake, plan.shrunk], [[], ['FIVE']]);
     const removed = (await finishRun(removeServer({ settings, systemSettings, plan }, neverAborted))).result;
     assert.deepEqual(
       removed.streams.map(({ name, outcome, current }) => `${name} ${outcome} ${current}`),
       ['FIVE waiting 4'],
     );
-    for (const name of ['FIVE', 'THREE']) assert.equal(await cluster.messagesOf(name), placedMessages);
+    for (const name of ['FIVE', 'THREE']) assert.equal(await cluster.readMessageCount(name), messagesPerStream);
   });
 });

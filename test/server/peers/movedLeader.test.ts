@@ -18,8 +18,8 @@ eachCluster('a leader change during a transfer @full', (cluster) => {
   after(() => relay.cut());
 
   /** Makes the leader step down once another `bytes` bytes have been transferred. */
-  const moveAfter = async (bytes: number) => {
-    await relay.passed(relay.sent + relay.received + bytes);
+  const stepDownAfterBytes = async (bytes: number) => {
+    await relay.waitForBytes(relay.sent + relay.received + bytes);
     return await stepDown({ settings: plainSettings(cluster().url), stream: 'BIG' }, new AbortController().signal);
   };
 
@@ -27,8 +27,11 @@ eachCluster('a leader change during a transfer @full', (cluster) => {
     await createBigStream(cluster().url, { name: 'BIG', megabytes, replicas: 3 });
     const messages = (megabytes * 1024) / 32;
     const request = backupRequest(plainSettings(relay.url), temp('sets'));
-    const [{ result: saved }, moved] = await Promise.all([runBackup(request), moveAfter(4 * 1024 * 1024)]);
-    assert.notEqual(moved.to, undefined);
+    const [{ result: saved }, stepDownResult] = await Promise.all([
+      runBackup(request),
+      stepDownAfterBytes(4 * 1024 * 1024),
+    ]);
+    assert.notEqual(stepDownResult.to, undefined);
     const [stream] = saved.streams;
     assert.deepEqual(
       [stream?.outcome, stream?.verified, stream?.messages],
@@ -39,9 +42,9 @@ eachCluster('a leader change during a transfer @full', (cluster) => {
     await withClient(cluster().url, (_, jsm) => jsm.streams.delete('BIG'));
     const source = saved.directory ?? '';
     // The step-down can fail, because the only leader before the restore ends is the server that receives the upload.
-    const moving = moveAfter(4 * 1024 * 1024).catch((error: unknown) => String(error));
+    const pendingStepDown = stepDownAfterBytes(4 * 1024 * 1024).catch((error: unknown) => String(error));
     const { result } = await runRestore(restoreRequest(plainSettings(relay.url), source, { cleanUp: ['BIG'] }));
-    await moving;
+    await pendingStepDown;
     const [restored] = result.streams;
     if (restored?.outcome !== 'restored') {
       assert.equal(restored?.outcome, 'failed');

@@ -7,7 +7,7 @@ import { stepDown } from '../../../src/engine/jobs/peers/stepDown';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { finishRun } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
-import { AccountCluster, placedMessages } from '../../support/servers/accountCluster';
+import { AccountCluster, messagesPerStream } from '../../support/servers/accountCluster';
 import type { NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -35,11 +35,11 @@ for (const version of natsServerVersions) {
       );
       const { leader: before } = (await cluster.assess()).streams.find(({ name }) => name === 'LED') ?? {};
       const preferred = ['n1', 'n2', 'n3'].find((name) => name !== before) ?? '';
-      const chosen = stepDown({ settings, stream: 'LED', preferred }, neverAborted);
+      const preferredStepDown = stepDown({ settings, stream: 'LED', preferred }, neverAborted);
       if (serverRules(version).supportsPreferredLeader) {
-        assert.deepEqual(await chosen, { from: before, to: preferred });
+        assert.deepEqual(await preferredStepDown, { from: before, to: preferred });
       } else {
-        await assert.rejects(chosen, /next leader requires nats-server 2\.11/);
+        await assert.rejects(preferredStepDown, /next leader requires nats-server 2\.11/);
         await assert.rejects(
           stepDown({ settings: systemSettings, preferred }, neverAborted),
           /next leader requires nats-server 2\.11/,
@@ -68,9 +68,9 @@ for (const version of natsServerVersions) {
       assert.match(refused?.error?.message ?? '', /Cannot remove n3 from stream PAIR: the peer is online/);
       // Simulate a stale plan: it was created while the server was down, and the server restarted before the user
       // confirmed.
-      const stale = { settings: cluster.settings, peer: 'n3', streams: [{ name: 'PAIR', cautions: [] }] };
-      const [kept] = (await finishRun(removePeer(stale, neverAborted))).result.streams;
-      assert.match(kept?.error?.message ?? '', /^n3 is back online and was not removed from stream PAIR/);
+      const staleRequest = { settings: cluster.settings, peer: 'n3', streams: [{ name: 'PAIR', cautions: [] }] };
+      const [staleResult] = (await finishRun(removePeer(staleRequest, neverAborted))).result.streams;
+      assert.match(staleResult?.error?.message ?? '', /^n3 is back online and was not removed from stream PAIR/);
 
       cluster.server('n3').signal('SIGKILL');
       const report = await eventually(async () => {
@@ -83,11 +83,11 @@ for (const version of natsServerVersions) {
       const remove = async () =>
         (await finishRun(removePeer({ settings: cluster.settings, peer: 'n3', streams }, neverAborted))).result;
       let result = await remove();
-      const [, stalled] = /If this persists, restart (n\d)/.exec(result.streams[1]?.why ?? '') ?? [];
-      if (stalled !== undefined) {
+      const [, stalledServer] = /If this persists, restart (n\d)/.exec(result.streams[1]?.why ?? '') ?? [];
+      if (stalledServer !== undefined) {
         // nats-server 2.9.10 occasionally stalls here. Follow the advice in the result, which must resolve it.
-        await cluster.server(stalled).end();
-        restarted.push(await cluster.server(stalled).restart());
+        await cluster.server(stalledServer).end();
+        restarted.push(await cluster.server(stalledServer).restart());
         result = await remove();
       }
       assert.deepEqual(
@@ -96,7 +96,7 @@ for (const version of natsServerVersions) {
         JSON.stringify(result, undefined, 1),
       );
       assert.match(result.streams[2]?.error?.message ?? '', /no other server can replace it/);
-      assert.equal(await cluster.messagesOf('PAIR'), placedMessages);
+      assert.equal(await cluster.readMessageCount('PAIR'), messagesPerStream);
 
       const plan = await cluster.planRemoval('n3');
       assert.deepEqual(
@@ -120,7 +120,7 @@ for (const version of natsServerVersions) {
         ['BUSY empty 1', 'ONE empty 1', 'THREE waiting 2'],
         JSON.stringify(removed, undefined, 1),
       );
-      await eventually(async () => assert.equal(await cluster.messagesOf('ONE'), 0));
+      await eventually(async () => assert.equal(await cluster.readMessageCount('ONE'), 0));
       assert.equal((await cluster.assess()).quorumOfMeta?.size, 2);
     });
   });

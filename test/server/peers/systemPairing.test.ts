@@ -12,8 +12,13 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
-const rejected = { code: 'invalidOption', option: 'systemContext', message: /does not reach the same servers/ };
-const contexts = (...all: ConnectionSettings[]) => all.map((settings) => ({ settings, backups: new Map() }));
+const serverMismatchError = {
+  code: 'invalidOption',
+  option: 'systemContext',
+  message: /does not reach the same servers/,
+};
+const toAccountContexts = (...settingsList: ConnectionSettings[]) =>
+  settingsList.map((settings) => ({ settings, backups: new Map() }));
 
 for (const version of natsServerVersions) {
   describe(`two clusters of nats-server ${version} with the same server and account names @full`, () => {
@@ -36,31 +41,34 @@ for (const version of natsServerVersions) {
 
     it('rejects a step-down of the meta leader through the system context of the other cluster', async () => {
       const request = { settings: prod.settings, systemSettings: staging.systemSettings };
-      await assert.rejects(stepDown(request, neverAborted), rejected);
+      await assert.rejects(stepDown(request, neverAborted), serverMismatchError);
     });
 
     it('rejects a forced removal plan with the system context of the other cluster', async () => {
-      await assert.rejects(prod.planRemoval('n3', { force: true, systemSettings: staging.systemSettings }), rejected);
+      await assert.rejects(
+        prod.planRemoval('n3', { force: true, systemSettings: staging.systemSettings }),
+        serverMismatchError,
+      );
     });
 
     it('rejects a context of the other cluster as an additional account', async () => {
-      const planned = prod.planRemoval('n3', { force: true, others: contexts(staging.billingSettings) });
+      const planned = prod.planRemoval('n3', { force: true, others: toAccountContexts(staging.billingSettings) });
       await assert.rejects(planned, { code: 'invalidOption', option: 'contexts' });
     });
 
     it('removes no server if the system context reaches the other cluster after planning', async () => {
       const plan = await prod.planRemoval('n3', { force: true });
       const request = { settings: prod.settings, systemSettings: staging.systemSettings, plan };
-      await assert.rejects(finishRun(removeServer(request, neverAborted)), rejected);
+      await assert.rejects(finishRun(removeServer(request, neverAborted)), serverMismatchError);
       await assertStagingUnchanged();
     });
 
     it('removes no server if both contexts reach the other cluster after planning', async () => {
       const plan = await prod.planRemoval('n3', { force: true });
       const request = { settings: staging.settings, systemSettings: staging.systemSettings, plan };
-      const changed = { code: 'changedMeanwhile' };
-      await assert.rejects(staging.planRemoval('n3', { force: true, confirmed: plan }), changed);
-      await assert.rejects(finishRun(removeServer(request, neverAborted)), changed);
+      const changedSincePlanError = { code: 'changedMeanwhile' };
+      await assert.rejects(staging.planRemoval('n3', { force: true, confirmed: plan }), changedSincePlanError);
+      await assert.rejects(finishRun(removeServer(request, neverAborted)), changedSincePlanError);
       await assertStagingUnchanged();
     });
 
@@ -82,17 +90,19 @@ for (const version of natsServerVersions) {
         const request = { settings: prod.settings, systemSettings: staging.systemSettings, backups: new Map() };
         const { result } = await finishRun(assessRecovery(request, neverAborted));
         assert.equal(result.streams.find(({ name }) => name === 'ORDERS')?.verdict, 'noWayBack');
-        assert.match(result.notKnown.join(), rejected.message);
+        assert.match(result.notKnown.join(), serverMismatchError.message);
       });
 
       it('still warns about another account if two contexts belong to the same account', async () => {
-        const plan = await prod.planRemoval('n3', { others: contexts({ ...prod.settings, context: 'second' }) });
+        const plan = await prod.planRemoval('n3', {
+          others: toAccountContexts({ ...prod.settings, context: 'second' }),
+        });
         assert.match(plan.notSeen.join(), /account BILLING cannot be seen/);
         assert.equal(plan.atStake.filter(({ name }) => name === 'ORDERS').length, 1);
       });
 
       it('lists the streams of another account instead of the warning if its context is given', async () => {
-        const plan = await prod.planRemoval('n3', { others: contexts(prod.billingSettings) });
+        const plan = await prod.planRemoval('n3', { others: toAccountContexts(prod.billingSettings) });
         assert.deepEqual(plan.notSeen, []);
         assert.ok(plan.atStake.some(({ context, name }) => context === 'billing' && name === 'BILLS'));
       });

@@ -19,7 +19,7 @@ describe('recovery assessment of many streams', () => {
             (name) => jsm.streams.add({ name, subjects: [name] }),
           );
         // The server counts every API request, including the one that reads the count.
-        const requestsOf = async (streams: number) => {
+        const countAssessmentRequests = async (streams: number) => {
           const before = (await jsm.getAccountInfo()).api.total;
           const { result } = await finishRun(
             assessRecovery({ settings: plainSettings(url), backups: new Map() }, neverAborted),
@@ -29,9 +29,9 @@ describe('recovery assessment of many streams', () => {
         };
         // Listings of 300 and 500 streams both have two pages.
         await createStreams(0, 300);
-        const requests = await requestsOf(300);
+        const requests = await countAssessmentRequests(300);
         await createStreams(300, 500);
-        assert.equal(await requestsOf(500), requests);
+        assert.equal(await countAssessmentRequests(500), requests);
         assert.ok(requests > 0 && requests < 10, `${requests} requests`);
       });
     });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { JetStreamManager, NatsConnection } from 'nats';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { readBackups } from '../../support/engine/catalogRun';
+import { readRestorePoints } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
@@ -16,7 +16,7 @@ eachServerTiered('recovery assessment of a recreated stream', (server) => {
   const createStream = (jsm: JetStreamManager) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
   const assess = async () => {
     const settings = plainSettings(server().url);
-    const backups = await readBackups(folder('backups'), settings.context);
+    const backups = await readRestorePoints(folder('backups'), settings.context);
     const { result } = await finishRun(assessRecovery({ settings, backups }, new AbortController().signal));
     const [stream] = result.streams;
     return `${stream?.verdict}: ${stream?.why}`;

@@ -15,7 +15,7 @@ const neverAborted = new AbortController().signal;
 /**
  * Enough messages to fill more than one block of a V2 archive, so that a partial upload restores part of the stream.
  */
-const messages = 60;
+const messageCount = 60;
 const messageSize = 50_000;
 
 eachCluster('leftovers of a failed restore', (cluster, version) => {
@@ -27,20 +27,23 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
     connections.push(nc);
     const archive = await withClient(cluster().url, async (client, jsm) => {
       await jsm.streams.add({ name: 'SOURCE', subjects: ['source'], num_replicas: 3 });
-      for (let id = 0; id < messages; id += 1)
+      for (let id = 0; id < messageCount; id += 1)
         await eventually(() => client.jetstream().publish('source', randomBytes(messageSize)));
       return await takeSnapshot(client, 'SOURCE');
     });
     const half = archive.bytes.length / 2;
-    const part = (name: string, num_replicas: number, upTo = half) =>
+    const uploadPartialArchive = (name: string, num_replicas: number, upTo = half) =>
       startPartialRestore(nc, archive, { name, subjects: [name], num_replicas }, upTo);
-    await part('ONE', 1);
-    await part('THREE', 3);
-    await part('USED', 3);
-    const uploadSubject = await part('GOING', 1, 1000);
-    let at = 1000;
+    await uploadPartialArchive('ONE', 1);
+    await uploadPartialArchive('THREE', 3);
+    await uploadPartialArchive('USED', 3);
+    const uploadSubject = await uploadPartialArchive('GOING', 1, 1000);
+    let uploadOffset = 1000;
     uploadTimer = setInterval(
-      () => void nc.request(uploadSubject, archive.bytes.subarray(at, (at += 1))).catch(() => undefined),
+      () =>
+        void nc
+          .request(uploadSubject, archive.bytes.subarray(uploadOffset, (uploadOffset += 1)))
+          .catch(() => undefined),
       500,
     );
     await withClient(cluster().url, async (_, jsm) => {
@@ -55,25 +58,25 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
   });
 
   it('are distinguished from new streams and restores in progress, and are deleted only if unused', async () => {
-    const one = hasArchiveV2(version) ? 'partial' : 'name';
+    const singleReplicaLeftoverKind = hasArchiveV2(version) ? 'partial' : 'name';
     for (const name of ['THREE', 'USED'])
       await withClient(cluster().url, (nc) => waitForLeaderWithMissingPeer(nc, name));
     await withClient(cluster().url, (nc) => eventually(() => nc.jetstream().publish('USED', 'one')));
-    const long = { began: '2026-01-01T00:00:00Z', ended: '2026-01-01T00:01:00Z' };
+    const pastFailurePeriod = { began: '2026-01-01T00:00:00Z', ended: '2026-01-01T00:01:00Z' };
     const failures = new Map([
-      ['KNOWN', { ...long, ended: new Date().toISOString() }],
+      ['KNOWN', { ...pastFailurePeriod, ended: new Date().toISOString() }],
       // This stream was created after its failed restore ended.
-      ['NEW1', long],
+      ['NEW1', pastFailurePeriod],
     ]);
     const request = { settings: plainSettings(cluster().url), backups: new Map(), failures };
     const { streams } = (await finishRun(assessRecovery(request, neverAborted))).result;
     assert.deepEqual(
-      streams.flatMap(({ name, verdict, leftByRestore: left, command }) =>
-        left === undefined ? [] : [[name, verdict, left.kind, command?.id]],
+      streams.flatMap(({ name, verdict, leftByRestore: leftover, command }) =>
+        leftover === undefined ? [] : [[name, verdict, leftover.kind, command?.id]],
       ),
       [
         ['KNOWN', 'leftByRestore', 'empty', 'cleanUpRestore'],
-        ['ONE', 'leftByRestore', one, 'cleanUpRestore'],
+        ['ONE', 'leftByRestore', singleReplicaLeftoverKind, 'cleanUpRestore'],
         ['THREE', 'leftByRestore', 'empty', 'cleanUpRestore'],
       ],
       streams.map(({ name, verdict, why }) => `${name} ${verdict}: ${why}`).join('\n'),
@@ -85,8 +88,10 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
       /^n\d is online but not replicating the stream\. If this persists, .* restart that server/,
     );
 
-    const all = ['GOING', 'KNOWN', 'NEW1', 'NEW3', 'ONE', 'SOURCE', 'THREE', 'USED'];
-    const cleaned = await finishRun(cleanUpRestore({ ...request, streams: all, confirmed: all }, neverAborted));
+    const allStreamNames = ['GOING', 'KNOWN', 'NEW1', 'NEW3', 'ONE', 'SOURCE', 'THREE', 'USED'];
+    const cleaned = await finishRun(
+      cleanUpRestore({ ...request, streams: allStreamNames, confirmed: allStreamNames }, neverAborted),
+    );
     assert.deepEqual(
       cleaned.result.streams
         .filter(({ outcome }) => outcome !== 'notFound')

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { readBackups } from '../../support/engine/catalogRun';
+import { readRestorePoints } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
@@ -20,13 +20,13 @@ describe('recovery assessment of a server that has lost streams', () => {
     const settings = plainSettings(server.url);
     const { directory } = (await runBackup(backupRequest(settings, temp('backups'), { streams: ['EVENTS', 'ORDERS'] })))
       .result;
-    const backups = await readBackups(temp('backups'), 'test');
-    const lost = async () =>
+    const backups = await readRestorePoints(temp('backups'), 'test');
+    const listStreamsOnlyInBackups = async () =>
       (await finishRun(assessRecovery({ settings, backups }, new AbortController().signal))).result.onlyInBackups?.map(
         ({ name, lastVerifiedBackup }) => [name, lastVerifiedBackup.directory],
       );
-    assert.equal(await lost(), undefined);
+    assert.equal(await listStreamsOnlyInBackups(), undefined);
     await deleteStream(server.url, 'ORDERS');
-    assert.deepEqual(await lost(), [['ORDERS', directory]]);
+    assert.deepEqual(await listStreamsOnlyInBackups(), [['ORDERS', directory]]);
   });
 });

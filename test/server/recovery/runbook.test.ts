@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { connect } from 'nats';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { runbookOf, type Runbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
-import { readBackups } from '../../support/engine/catalogRun';
+import { buildRunbook, type Runbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
+import { readRestorePoints } from '../../support/engine/catalogRun';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -21,7 +21,7 @@ import type { NatsServer } from '../../support/servers/natsServer';
 import { natsCliPath, natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const configOf = (server: string) => `
+const buildServerConfig = (server: string) => `
   server_tags: [${server}]
   accounts {
     APP { jetstream: enabled, users: [{ user: app, password: app }] }
@@ -39,7 +39,7 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
   const started: NatsServer[] = [];
 
   before(async () => {
-    cluster = await startCluster({ version, config: configOf });
+    cluster = await startCluster({ version, config: buildServerConfig });
     await withClient(cluster.url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'THREE', subjects: ['THREE'], num_replicas: 3 });
       const noPlacement: object = { placement: undefined };
@@ -65,9 +65,9 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
     eventually(async () => {
       const settings = plainSettings(cluster.url);
       const systemSettings = { ...settings, context: 'system', credentials: { user: 'sys', password: 'sys' } };
-      const backups = await readBackups(folder('backups'), 'test');
+      const backups = await readRestorePoints(folder('backups'), 'test');
       const assessment = assessRecovery({ settings, systemSettings, backups }, new AbortController().signal);
-      runbook = await runbookOf((await finishRun(assessment)).result, runbook);
+      runbook = await buildRunbook((await finishRun(assessment)).result, runbook);
       const marks = { open: '', done: '+', underWay: '…', waits: '-' };
       const steps = runbook.steps.map(({ kind, state, open, underWay, done }) =>
         [`${marks[state]}${kind}`, ...open, ...underWay, ...done].join(' '),
@@ -75,13 +75,13 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
       assert.deepEqual(steps, expected);
       return runbook;
     });
-  const typed = async (line = '') => {
+  const runCliCommand = async (line = '') => {
     const [, ...words] = line.replace(/ --context \S+/, '').split(' ');
     const args = ['--server', cluster.url, '--timeout', '1s', ...words, '--force'];
     // Ignore errors. The stream's server is down, so the CLI can time out even if the command succeeds.
     await promisify(execFile)(natsCliPath(), args).catch(() => undefined);
   };
-  const asSystem = async (subject: string, body: object) => {
+  const sendSystemRequest = async (subject: string, body: object) => {
     const nc = await connect({ servers: cluster.url, user: 'sys', pass: 'sys' });
     const reply = await nc.request(subject, JSON.stringify(body), { timeout: 30_000 });
     await nc.close();
@@ -93,32 +93,32 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
     await runBackup(backupRequest(plainSettings(cluster.url), folder('backups'), { streams }));
     await waitForSteps('backUp UNSAVED');
     cluster.servers[2]?.signal('SIGTERM');
-    const spare = ['addServer THREE', '-removeServer n3', '-compare SAVED'];
-    const lost = await waitForSteps('startServers n3', 'restore SAVED', 'keepDisks UNSAVED', ...spare);
+    const pendingSteps = ['addServer THREE', '-removeServer n3', '-compare SAVED'];
+    const lost = await waitForSteps('startServers n3', 'restore SAVED', 'keepDisks UNSAVED', ...pendingSteps);
 
     const [, restore, keepDisks] = lost.steps;
     const [{ source = '' } = {}] = restore?.commands?.[0]?.targets ?? [];
-    await typed('nats stream rm SAVED');
-    await waitForSteps('startServers n3', 'restore SAVED', 'keepDisks UNSAVED', ...spare);
+    await runCliCommand('nats stream rm SAVED');
+    await waitForSteps('startServers n3', 'restore SAVED', 'keepDisks UNSAVED', ...pendingSteps);
     await runRestore(restoreRequest(plainSettings(cluster.url), source, { streams: ['SAVED'] }));
-    await typed(keepDisks?.typed?.[0]);
-    const settled = ['+restore SAVED', '+keepDisks UNSAVED'];
-    await waitForSteps('startServers n3', ...settled, ...spare.slice(0, 2), 'compare SAVED');
+    await runCliCommand(keepDisks?.typed?.[0]);
+    const completedSteps = ['+restore SAVED', '+keepDisks UNSAVED'];
+    await waitForSteps('startServers n3', ...completedSteps, ...pendingSteps.slice(0, 2), 'compare SAVED');
 
-    await asSystem('$JS.API.SERVER.REMOVE', { peer: 'n3' });
-    await waitForSteps(...settled, 'addServer THREE', '+removeServer n3', 'compare SAVED');
+    await sendSystemRequest('$JS.API.SERVER.REMOVE', { peer: 'n3' });
+    await waitForSteps(...completedSteps, 'addServer THREE', '+removeServer n3', 'compare SAVED');
   });
 
-  if (serverRules(version).rescuesMeta) {
+  if (serverRules(version).supportsMetaRescue) {
     it('guides a rescue of a cluster that has lost its quorum', async () => {
       runbook = undefined;
       await withClient(cluster.url, (_, jsm) => jsm.streams.delete('SAVED'));
       cluster.servers[1]?.signal('SIGTERM');
       await waitForSteps('startServers n2', 'regainMajority n2', '-removeServer n2');
       // The request is rejected until the server no longer recognizes a leader.
-      await eventually(() => asSystem('$JS.API.META.RESCUE', { quorum_needed: 1 }));
+      await eventually(() => sendSystemRequest('$JS.API.META.RESCUE', { quorum_needed: 1 }));
       await waitForSteps('startServers n2', '+regainMajority n2', 'removeServer n2');
-      await asSystem('$JS.API.SERVER.REMOVE', { peer: 'n2' });
+      await sendSystemRequest('$JS.API.SERVER.REMOVE', { peer: 'n2' });
       await waitForSteps('saveFirst THREE', '+regainMajority n2', 'addServer THREE', '+removeServer n2');
     });
   }

@@ -21,12 +21,12 @@ const config = `
 eachServerTiered(
   'recovery assessment with a system context',
   (server) => {
-    const as = (user: string): ConnectionSettings => ({
+    const settingsForUser = (user: string): ConnectionSettings => ({
       ...plainSettings(server().url, user),
       credentials: { user, password: user },
     });
     const assess = async (user: string) => {
-      const request = { settings: as('app'), systemSettings: as(user), backups: new Map() };
+      const request = { settings: settingsForUser('app'), systemSettings: settingsForUser(user), backups: new Map() };
       return (await finishRun(assessRecovery(request, new AbortController().signal))).result;
     };
 

@@ -18,12 +18,12 @@ import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
-const messages = 200;
+const messageCount = 200;
 const newSignal = () => new AbortController().signal;
 
 eachCluster('backup and restore', (cluster, version) => {
   const folder = useTempDir();
-  const client = <T>(body: (nc: NatsConnection, jsm: JetStreamManager) => Promise<T>) =>
+  const withClusterClient = <T>(body: (nc: NatsConnection, jsm: JetStreamManager) => Promise<T>) =>
     withClient(cluster().url, body);
   const settings = () => plainSettings(cluster().url);
   const backUp = async (stream: string) => {
@@ -36,32 +36,32 @@ eachCluster('backup and restore', (cluster, version) => {
   // Each test uses its own stream name: if a stream is deleted soon after a restore, its consumers can reappear when
   // that name is restored again (observed on 2.14.9 and 2.15.2, also with the NATS CLI).
   afterEach(() =>
-    client(async (_, jsm) => {
+    withClusterClient(async (_, jsm) => {
       for (const name of await jsm.streams.names().next()) await jsm.streams.delete(name);
     }),
   );
 
   it('reports consumers that a snapshot omits, stores them in the manifest and recreates them @full', async () => {
-    const elsewhere = await client(async (nc, jsm) => {
+    const remoteConsumers = await withClusterClient(async (nc, jsm) => {
       await createStream(nc, jsm, 'SHARED', 3);
       return await createSingleReplicaConsumers(nc, jsm);
     });
     const before = await readStream(cluster().url, 'SHARED');
     const { backedUp, set } = await backUp('SHARED');
-    assert.deepEqual(backedUp.missingConsumers, hasArchiveV2(version) ? [] : elsewhere);
+    assert.deepEqual(backedUp.missingConsumers, hasArchiveV2(version) ? [] : remoteConsumers);
     const manifest = await readManifest(set);
-    const kept = manifest.streams[0]?.missingConsumers ?? [];
+    const manifestConsumers = manifest.streams[0]?.missingConsumers ?? [];
     assert.deepEqual(
-      kept.map(({ name }) => name),
+      manifestConsumers.map(({ name }) => name),
       backedUp.missingConsumers,
     );
-    for (const { name, config, position } of kept) {
+    for (const { name, config, position } of manifestConsumers) {
       assert.equal(config.durable_name, name);
       assert.equal(config.num_replicas, 1);
       assert.equal(position.ackFloor.stream, 10n);
     }
 
-    await client((_, jsm) => jsm.streams.delete('SHARED'));
+    await withClusterClient((_, jsm) => jsm.streams.delete('SHARED'));
     const { result, plan } = await runRestore(restoreRequest(settings(), set));
     assert.equal(plan.streams[0]?.expected.consumers, before.consumers.length);
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
@@ -73,7 +73,7 @@ eachCluster('backup and restore', (cluster, version) => {
       after.consumers.map(({ name }) => name),
       before.consumers.map(({ name }) => name),
     );
-    await client(async (nc) => {
+    await withClusterClient(async (nc) => {
       for (const { name } of after.consumers) {
         const consumer = await nc.jetstream().consumers.get('SHARED', name);
         assert.equal((await consumer.info(true)).config.num_replicas, 1);
@@ -84,7 +84,7 @@ eachCluster('backup and restore', (cluster, version) => {
 
   it('restores with three replicas and waits for consumers that the cluster creates one by one', async () => {
     const names = Array.from({ length: 24 }, (_, index) => `DURABLE-${String(index + 1).padStart(2, '0')}`);
-    await client(async (nc, jsm) => {
+    await withClusterClient(async (nc, jsm) => {
       await createStream(nc, jsm, 'WIDE', 1);
       for (const name of names) {
         await jsm.consumers.add('WIDE', { durable_name: name, ack_policy: AckPolicy.Explicit });
@@ -102,10 +102,10 @@ eachCluster('backup and restore', (cluster, version) => {
     );
     const { backedUp, set, log } = await backUp('WIDE');
     assert.deepEqual(backedUp.missingConsumers, [], 'all consumers are on the same server as the stream');
-    const behind = /consumer DURABLE-07 at sequence 20, but sequence 30 was delivered .* redelivered/;
-    assert.equal(behind.test(log), hasArchiveV2(version), log);
+    const redeliveryWarning = /consumer DURABLE-07 at sequence 20, but sequence 30 was delivered .* redelivered/;
+    assert.equal(redeliveryWarning.test(log), hasArchiveV2(version), log);
 
-    await client((_, jsm) => jsm.streams.delete('WIDE'));
+    await withClusterClient((_, jsm) => jsm.streams.delete('WIDE'));
     const { result } = await runRestore(restoreRequest(settings(), set, { overrides: { replicas: 3 } }));
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
     assert.deepEqual(result.streams[0].differences, []);
@@ -122,7 +122,7 @@ eachCluster('backup and restore', (cluster, version) => {
     // The pending count is 0 until the consumer has a leader.
     await eventually(async () => assert.deepEqual(await readStream(cluster().url, 'WIDE'), expected));
     const replicas = await eventually(async () => {
-      const { cluster: group, config } = await client((_, jsm) => jsm.streams.info('WIDE'));
+      const { cluster: group, config } = await withClusterClient((_, jsm) => jsm.streams.info('WIDE'));
       assert.equal(config.num_replicas, 3);
       assert.ok(group?.leader);
       assert.ok(
@@ -135,7 +135,7 @@ eachCluster('backup and restore', (cluster, version) => {
   });
 
   it('replaces a stream with three replicas and restores a copy under a new name', async () => {
-    await client(async (nc, jsm) => {
+    await withClusterClient(async (nc, jsm) => {
       await createStream(nc, jsm, 'SPREAD', 3);
       await jsm.consumers.add('SPREAD', { durable_name: 'DONE', ack_policy: AckPolicy.Explicit });
       const consumer = await nc.jetstream().consumers.get('SPREAD', 'DONE');
@@ -144,7 +144,7 @@ eachCluster('backup and restore', (cluster, version) => {
     });
     const { set } = await backUp('SPREAD');
     const saved = await readStream(cluster().url, 'SPREAD');
-    await client((nc) => nc.jetstream().publish('SPREAD.1', 'after the backup'));
+    await withClusterClient((nc) => nc.jetstream().publish('SPREAD.1', 'after the backup'));
 
     const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
     const request = restoreRequest(settings(), set, { existing: 'replace', cleanUp: ['SPREAD'] });
@@ -161,9 +161,9 @@ eachCluster('backup and restore', (cluster, version) => {
   });
 
   it('warns in the plan that only the cluster can determine whether a placement is satisfiable @full', async () => {
-    await client((nc, jsm) => createStream(nc, jsm, 'PLACED', 1));
+    await withClusterClient((nc, jsm) => createStream(nc, jsm, 'PLACED', 1));
     const { set } = await backUp('PLACED');
-    await client((_, jsm) => jsm.streams.delete('PLACED'));
+    await withClusterClient((_, jsm) => jsm.streams.delete('PLACED'));
     const unplaceable = restoreRequest(settings(), set, { overrides: { tags: ['nowhere'] } });
     const { plan, result } = await runRestore(unplaceable);
     assert.match(result.streams[0]?.error?.message ?? 'the cluster accepted the stream', /10005/);
@@ -186,7 +186,8 @@ eachCluster('backup and restore', (cluster, version) => {
 async function createStream(nc: NatsConnection, jsm: JetStreamManager, name: string, replicas: number): Promise<void> {
   await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File, num_replicas: replicas });
   const js = nc.jetstream();
-  for (let id = 1; id <= messages; id += 1) await js.publish(`${name}.${id % 9}`, `body ${id}`, { msgID: `id-${id}` });
+  for (let id = 1; id <= messageCount; id += 1)
+    await js.publish(`${name}.${id % 9}`, `body ${id}`, { msgID: `id-${id}` });
   for (const seq of [50, 51, 99]) await jsm.streams.deleteMessage(name, seq);
 }
 
@@ -199,15 +200,17 @@ async function createStream(nc: NatsConnection, jsm: JetStreamManager, name: str
 async function createSingleReplicaConsumers(nc: NatsConnection, jsm: JetStreamManager): Promise<string[]> {
   const leader = (await jsm.streams.info('SHARED')).cluster?.leader;
   assert.ok(leader);
-  const homes = new Map<string, string>();
-  for (let id = 1; id <= 5 || new Set(homes.values()).size < 2; id += 1) {
+  const locationsByConsumer = new Map<string, string>();
+  for (let id = 1; id <= 5 || new Set(locationsByConsumer.values()).size < 2; id += 1) {
     const name = `LONELY-${String(id).padStart(2, '0')}`;
     await jsm.consumers.add('SHARED', { durable_name: name, ack_policy: AckPolicy.Explicit, num_replicas: 1 });
     const consumer = await nc.jetstream().consumers.get('SHARED', name);
     for await (const message of await consumer.fetch({ max_messages: 10, expires: waitTimeoutMs }))
       await message.ackAck();
-    const home = (await consumer.info()).cluster?.leader;
-    homes.set(name, home === leader ? 'here' : 'elsewhere');
+    const consumerLocation = (await consumer.info()).cluster?.leader;
+    locationsByConsumer.set(name, consumerLocation === leader ? 'here' : 'elsewhere');
   }
-  return [...homes].filter(([, home]) => home === 'elsewhere').map(([name]) => name);
+  return [...locationsByConsumer]
+    .filter(([, consumerLocation]) => consumerLocation === 'elsewhere')
+    .map(([name]) => name);
 }

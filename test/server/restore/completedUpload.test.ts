@@ -25,7 +25,7 @@ const config = `authorization { users = [
   { user: admin, password: secret }
   { user: nolist, password: secret, permissions: { publish: { deny: "$JS.API.CONSUMER.LIST.>" } } }
 ] }`;
-const count = 32;
+const messageCount = 32;
 
 /** Once the server has received the complete stream, it is never deleted, even if its state cannot be verified. */
 eachServer(
@@ -39,18 +39,22 @@ eachServer(
     });
     const request = (overrides: Partial<RestoreRequest> = {}) =>
       restoreRequest(settings(), set, { cleanUp: ['BIG'], ...overrides });
-    const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body, admin);
+    const withAdminClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body, admin);
     const assertComplete = () =>
-      eventually(() => client(async (_, jsm) => assert.equal((await jsm.streams.info('BIG')).state.messages, count)));
+      eventually(() =>
+        withAdminClient(async (_, jsm) => assert.equal((await jsm.streams.info('BIG')).state.messages, messageCount)),
+      );
 
     before(async () => {
       folder = mkdtempSync(join(tmpdir(), 'jetstream-backup-original-'));
       await createBigStream(server().url, { name: 'BIG', megabytes: 1, credentials: admin });
-      await client((_, jsm) => jsm.consumers.add('BIG', { durable_name: 'C', ack_policy: AckPolicy.Explicit }));
+      await withAdminClient((_, jsm) =>
+        jsm.consumers.add('BIG', { durable_name: 'C', ack_policy: AckPolicy.Explicit }),
+      );
       set = (await runBackup(backupRequest(settings(), folder))).result.directory ?? '';
     });
     after(() => rmSync(folder, { recursive: true, force: true }));
-    beforeEach(() => client((_, jsm) => jsm.streams.delete('BIG')));
+    beforeEach(() => withAdminClient((_, jsm) => jsm.streams.delete('BIG')));
 
     it('is reported as restored but not compared if a follow-up request fails', async () => {
       const { result, messages } = await runRestore({ ...request(), settings: settings('nolist') });
@@ -58,7 +62,7 @@ eachServer(
       assert.equal(stream?.outcome, 'restored', stream?.error?.message);
       assert.equal(stream.compared, 'notCompared');
       assert.match(stream.notComparedBecause ?? '', /no permission for publish on "\$JS\.API\.CONSUMER\.LIST\.BIG"/);
-      assert.equal(stream.actual?.messages, count);
+      assert.equal(stream.actual?.messages, messageCount);
       assert.doesNotMatch(messages.join('\n'), /delete/i);
       await assertComplete();
     });

@@ -5,16 +5,16 @@ import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
 import { archiveNames, backupJsonName } from '../../../src/engine/backupSet/layout/layout';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
-import { parseTarFiles, tarBytes } from '../../support/mutation/mutateTar';
+import { parseTarFiles, serializeTarFile } from '../../support/mutation/mutateTar';
 import { waitTimeoutMs } from '../../support/waitTimeout';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { takeSnapshot, type RawArchive } from '../../support/servers/rawArchive';
 import { withClient } from '../../support/streams/sampleStreams';
-import { s2 } from '../../unit/archive/makeArchive';
+import { encodeS2 } from '../../unit/archive/makeArchive';
 
 /** Server versions: the first two save consumers after the messages, and all three are restore targets. */
 const [oldest, newestWithV1, newest] = ['2.9.10', '2.14.9', '2.15.2'];
-const pairs = [
+const versionPairs = [
   [oldest, oldest],
   [newestWithV1, newestWithV1],
   [newestWithV1, newest],
@@ -29,13 +29,13 @@ async function fetchMessages(
   nc: NatsConnection,
   name: string,
   count: number,
-  acknowledged: (seq: number) => boolean = () => true,
+  shouldAck: (seq: number) => boolean = () => true,
 ) {
   const consumer = await nc.jetstream().consumers.get('BUSY', name);
   const received: number[] = [];
   for await (const message of await consumer.fetch({ max_messages: count, expires: waitTimeoutMs })) {
     received.push(message.seq);
-    if (acknowledged(message.seq)) await message.ackAck();
+    if (shouldAck(message.seq)) await message.ackAck();
   }
   return received;
 }
@@ -44,20 +44,23 @@ async function fetchMessages(
  * Combines the messages of one snapshot with the consumers of a later one, to simulate a snapshot of a stream in use.
  */
 function mergeSnapshots(earlier: RawArchive, later: RawArchive): RawArchive {
-  const files = ({ bytes }: RawArchive) => {
-    const plain: Buffer[] = [];
-    new S2Decoder((each) => plain.push(Buffer.from(each))).write(bytes);
-    return parseTarFiles(Buffer.concat(plain));
+  const extractFiles = ({ bytes }: RawArchive) => {
+    const decompressedChunks: Buffer[] = [];
+    new S2Decoder((each) => decompressedChunks.push(Buffer.from(each))).write(bytes);
+    return parseTarFiles(Buffer.concat(decompressedChunks));
   };
   const isConsumer = ({ path }: { path: string }) => path.startsWith('obs/');
-  const both = [...files(earlier).filter((file) => !isConsumer(file)), ...files(later).filter(isConsumer)];
-  return { ...earlier, bytes: s2(Buffer.concat([...both.flatMap(tarBytes), Buffer.alloc(1024)])) };
+  const mergedFiles = [
+    ...extractFiles(earlier).filter((file) => !isConsumer(file)),
+    ...extractFiles(later).filter(isConsumer),
+  ];
+  return { ...earlier, bytes: encodeS2(Buffer.concat([...mergedFiles.flatMap(serializeTarFile), Buffer.alloc(1024)])) };
 }
 
 describe('consumers that were saved after the messages', () => {
   const folder = useTempDir();
 
-  async function backUpInUse(version: string): Promise<string> {
+  async function createBusyStreamBackup(version: string): Promise<string> {
     const { config, state, bytes } = await withNatsServer({ version }, (server) =>
       withClient(server.url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'BUSY', subjects: ['busy'], storage: StorageType.File });
@@ -79,16 +82,16 @@ describe('consumers that were saved after the messages', () => {
     return folder('BUSY');
   }
 
-  for (const [origin, target] of pairs) {
+  for (const [origin, target] of versionPairs) {
     it(`on nats-server ${origin} receive every message published after a restore to ${target}`, async () => {
-      const source = await backUpInUse(origin);
+      const source = await createBusyStreamBackup(origin);
       await withNatsServer({ version: target }, async ({ url }) => {
         const { result } = await runRestore(restoreRequest(plainSettings(url), source));
         const [stream] = result.streams;
         assert.deepEqual([stream?.outcome, stream?.compared, stream?.differences], ['restored', 'equal', []]);
         await withClient(url, async (nc, jsm) => {
-          const { num_ack_pending: waiting } = await jsm.consumers.info('BUSY', 'SLOW');
-          assert.equal(waiting, 1, 'only message 5 awaits an acknowledgment');
+          const { num_ack_pending: ackPendingCount } = await jsm.consumers.info('BUSY', 'SLOW');
+          assert.equal(ackPendingCount, 1, 'only message 5 awaits an acknowledgment');
           await publish(nc, 5);
           for (const name of ['QUICK', 'SLOW'])
             assert.deepEqual(await fetchMessages(nc, name, 5), [21, 22, 23, 24, 25]);

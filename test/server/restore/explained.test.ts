@@ -19,15 +19,15 @@ import {
   runBackup,
   runRestore,
 } from '../../support/engine/engineRun';
-import { isAtLeast } from '../../../src/engine/util/serverVersion';
+import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
 const noop: (js: JetStreamClient) => Promise<void> = () => Promise.resolve();
-const count = 100;
-const subjects = 5;
+const messageCount = 100;
+const subjectCount = 5;
 
 eachServerTiered('a restore that the server reported as successful', (server, version) => {
   const folder = useTempDir();
@@ -38,14 +38,16 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
     name: string,
     config: Partial<StreamConfig>,
     consumer?: Partial<ConsumerConfig>,
-    more = noop,
+    publishExtraMessages = noop,
   ) {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File, ...config });
       if (consumer !== undefined) await jsm.consumers.add(name, consumer);
       const js = nc.jetstream();
-      await Promise.all(Array.from({ length: count }, (_, id) => js.publish(`${name}.${id % subjects}`, `job ${id}`)));
-      await more(js);
+      await Promise.all(
+        Array.from({ length: messageCount }, (_, id) => js.publish(`${name}.${id % subjectCount}`, `job ${id}`)),
+      );
+      await publishExtraMessages(js);
     });
     const { result } = await runBackup(backupRequest(settings(), folder(name), { streams: [name] }));
     await deleteStream(server().url, name);
@@ -71,11 +73,11 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
     const overrides: RestoreOverrides = { config: { max_msgs_per_subject: 1 } };
     const [stream] = (await runRestore(restoreRequest(settings(), set, { overrides }))).result.streams;
     assert.equal(stream?.outcome, 'restored', stream?.error?.message);
-    assert.deepEqual([stream.compared, stream.actual?.messages], ['equal', subjects]);
+    assert.deepEqual([stream.compared, stream.actual?.messages], ['equal', subjectCount]);
     assert.equal(stream.explained[0]?.because, 'max_msgs_per_subject is 1');
   });
 
-  if (isAtLeast(version, 11)) {
+  if (isServerVersionAtLeast(version, 11)) {
     it('counts the messages that may expire because of a per-message TTL', async () => {
       const set = await backUpAndDelete(
         'TTL',
@@ -103,7 +105,7 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
       const { result: plan } = await finishRun(planRestore(restoreRequest(settings(), set), neverAborted));
       const [planned] = plan.streams;
       assert.ok(planned?.upload);
-      const config = { ...planned.upload.config, storage: 'memory' as const, max_msgs: count / 2 };
+      const config = { ...planned.upload.config, storage: 'memory' as const, max_msgs: messageCount / 2 };
       const streams = [{ ...planned, trimmed: true, upload: { ...planned.upload, config } }];
       const { result } = await finishRun(
         uploadStreams(restoreRequest(settings(), set), { ...plan, streams }, neverAborted),

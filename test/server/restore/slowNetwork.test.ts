@@ -15,17 +15,21 @@ describe('many small streams over a slow network @full', () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       await createStreams(url, count, size);
       const relay = await startRelay({ target: new URL(url).host, bytesPerSecond: 1_000_000 });
-      const waiting: number[] = [];
+      const outstandingByteCounts: number[] = [];
       await withClient(url, async (nc) => {
-        const callback = () => void waiting.push((waiting.length + 1) * size - relay.received);
+        const callback = () =>
+          void outstandingByteCounts.push((outstandingByteCounts.length + 1) * size - relay.received);
         nc.subscribe('$JS.API.STREAM.SNAPSHOT.*', { callback });
         await nc.flush();
         const { result } = await runBackup(backupRequest(plainSettings(relay.url), folder('backups')));
         assert.equal(result.streams.filter(({ outcome }) => outcome === 'backedUp').length, count);
         await nc.flush();
       }).finally(() => relay.cut());
-      assert.ok(waiting.length >= count);
-      assert.ok(Math.max(...waiting) < 3_000_000, `${Math.max(...waiting)} bytes were requested but not yet received`);
+      assert.ok(outstandingByteCounts.length >= count);
+      assert.ok(
+        Math.max(...outstandingByteCounts) < 3_000_000,
+        `${Math.max(...outstandingByteCounts)} bytes were requested but not yet received`,
+      );
     });
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect } from 'nats';
 import { eachServer } from '../../support/servers/eachServer';
-import { natsCliOk } from '../../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 
 eachServer('the test support', (server, version) => {
   it('starts a real server of the requested version', async () => {
@@ -11,7 +11,7 @@ eachServer('the test support', (server, version) => {
   });
 
   it('runs the real NATS CLI against the server', async () => {
-    const printed = await natsCliOk(['--server', server().url, 'stream', 'list', '--names']);
+    const printed = await runNatsCliOrThrow(['--server', server().url, 'stream', 'list', '--names']);
     assert.equal(printed.trim(), '');
   });
 });

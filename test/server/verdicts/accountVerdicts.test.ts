@@ -25,15 +25,15 @@ const neverAborted = new AbortController().signal;
  * Each test has its own account, because a server can fail to create a stream right after the account's last one was
  * deleted.
  */
-const room = 'max_file: 10000, max_mem: 5000';
+const storageLimits = 'max_file: 10000, max_mem: 5000';
 const consumers = 'max_consumers: 2, max_ack_pending: 100';
 const limits = {
   COUNT: 'max_streams: 2',
   SIZE: 'max_bytes_required: true, store_max_stream_bytes: 1000000, mem_max_stream_bytes: 1000',
-  ROOM_file: room,
-  ROOM_memory: room,
-  ROOM_plan: room,
-  ROOM_handed: room,
+  ROOM_file: storageLimits,
+  ROOM_memory: storageLimits,
+  ROOM_plan: storageLimits,
+  ROOM_handed: storageLimits,
   STREAMS: consumers,
   CONSUMERS: consumers,
 };
@@ -59,11 +59,11 @@ eachServerTiered(
     async function readValidationContext(name: string, overrides: Partial<RuleContext> = {}): Promise<RuleContext> {
       const [account, { streams }] = await Promise.all([api.accountInfo(), api.listStreams()]);
       assert.equal(account.tiers, undefined);
-      const others = streams.map(({ config }) => config).filter((config) => config.name !== name);
-      return { version, clustered: false, streams: new AccountStreams(others), account, ...overrides };
+      const otherStreams = streams.map(({ config }) => config).filter((config) => config.name !== name);
+      return { version, clustered: false, streams: new AccountStreams(otherStreams), account, ...overrides };
     }
 
-    const stream = (name: string, overrides: Partial<StreamConfig> = {}): StreamConfig => ({
+    const createStreamConfig = (name: string, overrides: Partial<StreamConfig> = {}): StreamConfig => ({
       name,
       subjects: [name],
       ...overrides,
@@ -102,22 +102,22 @@ eachServerTiered(
 
     it('rejects a stream above max_streams but allows updates to existing streams', async () => {
       await connectAs('COUNT');
-      assert.equal(await tryCreate(stream('A')), undefined);
-      assert.equal(await tryCreate(stream('B')), undefined);
-      assert.equal(await tryCreate(stream('C')), 10027);
-      assert.equal(await tryUpdate(stream('B', { max_msgs: 5 })), undefined);
+      assert.equal(await tryCreate(createStreamConfig('A')), undefined);
+      assert.equal(await tryCreate(createStreamConfig('B')), undefined);
+      assert.equal(await tryCreate(createStreamConfig('C')), 10027);
+      assert.equal(await tryUpdate(createStreamConfig('B', { max_msgs: 5 })), undefined);
     });
 
     it('rejects a stream whose max_bytes is missing or above the per-stream limit', async () => {
       await connectAs('SIZE');
-      assert.equal(await tryCreate(stream('A')), 10113);
-      assert.equal(await tryCreate(stream('A', { max_bytes: 1_000_001 })), 10122);
-      assert.equal(await tryCreate(stream('M', { max_bytes: 1001, storage: 'memory' })), 10122);
-      assert.equal(await tryCreate(stream('M', { max_bytes: 1000, storage: 'memory' })), undefined);
-      assert.equal(await tryCreate(stream('A', { max_bytes: 1_000_000 })), undefined);
-      assert.equal(await tryUpdate(stream('A', { max_bytes: 5000 })), undefined);
-      assert.equal(await tryUpdate(stream('A')), 10113);
-      assert.equal(await tryUpdate(stream('A', { max_bytes: 2_000_000 })), 10122);
+      assert.equal(await tryCreate(createStreamConfig('A')), 10113);
+      assert.equal(await tryCreate(createStreamConfig('A', { max_bytes: 1_000_001 })), 10122);
+      assert.equal(await tryCreate(createStreamConfig('M', { max_bytes: 1001, storage: 'memory' })), 10122);
+      assert.equal(await tryCreate(createStreamConfig('M', { max_bytes: 1000, storage: 'memory' })), undefined);
+      assert.equal(await tryCreate(createStreamConfig('A', { max_bytes: 1_000_000 })), undefined);
+      assert.equal(await tryUpdate(createStreamConfig('A', { max_bytes: 5000 })), undefined);
+      assert.equal(await tryUpdate(createStreamConfig('A')), 10113);
+      assert.equal(await tryUpdate(createStreamConfig('A', { max_bytes: 2_000_000 })), 10122);
     });
 
     for (const [storage, limit, code] of [
@@ -126,28 +126,29 @@ eachServerTiered(
     ] as const) {
       it(`rejects a stream that needs more ${storage} storage than other streams leave unreserved`, async () => {
         await connectAs(`ROOM_${storage}`);
-        const sized = (name: string, bytes: number) => stream(name, { storage, max_bytes: bytes });
-        assert.equal(await tryCreate(sized('A', limit + 1)), code);
-        assert.equal(await tryCreate(sized('A', limit - 1000)), undefined);
-        assert.equal(await tryCreate(sized('B', 1001)), code);
-        assert.equal(await tryCreate(sized('B', 500)), undefined);
-        assert.equal(await tryUpdate(sized('B', 1001)), code);
-        assert.equal(await tryUpdate(sized('B', 1000)), undefined);
-        assert.equal(await tryCreate(stream('C', { storage })), code);
-        assert.equal(await tryUpdate(sized('B', 999)), undefined);
-        assert.equal(await tryCreate(stream('C', { storage })), undefined);
-        assert.equal(await tryUpdate(sized('C', 1)), undefined);
-        assert.equal(await tryUpdate(sized('C', 2)), code);
-        assert.equal(await tryUpdate(stream('A', { storage })), undefined);
+        const createSizedConfig = (name: string, bytes: number) =>
+          createStreamConfig(name, { storage, max_bytes: bytes });
+        assert.equal(await tryCreate(createSizedConfig('A', limit + 1)), code);
+        assert.equal(await tryCreate(createSizedConfig('A', limit - 1000)), undefined);
+        assert.equal(await tryCreate(createSizedConfig('B', 1001)), code);
+        assert.equal(await tryCreate(createSizedConfig('B', 500)), undefined);
+        assert.equal(await tryUpdate(createSizedConfig('B', 1001)), code);
+        assert.equal(await tryUpdate(createSizedConfig('B', 1000)), undefined);
+        assert.equal(await tryCreate(createStreamConfig('C', { storage })), code);
+        assert.equal(await tryUpdate(createSizedConfig('B', 999)), undefined);
+        assert.equal(await tryCreate(createStreamConfig('C', { storage })), undefined);
+        assert.equal(await tryUpdate(createSizedConfig('C', 1)), undefined);
+        assert.equal(await tryUpdate(createSizedConfig('C', 2)), code);
+        assert.equal(await tryUpdate(createStreamConfig('A', { storage })), undefined);
       });
     }
 
     it('adds up the reservations of all streams that a plan creates', async () => {
       await connectAs('ROOM_plan');
-      await api.createStream(stream('OLD', { max_bytes: 3000 }));
+      await api.createStream(createStreamConfig('OLD', { max_bytes: 3000 }));
       const sizes = { A: 4000, B: 4000, C: 2000 };
       for (const [name, bytes] of Object.entries(sizes)) {
-        writeFileSync(temp(`stream_${name}.json`), JSON.stringify(stream(name, { max_bytes: bytes })));
+        writeFileSync(temp(`stream_${name}.json`), JSON.stringify(createStreamConfig(name, { max_bytes: bytes })));
       }
       const request = { settings: api.connection.settings, source: temp(), updateStreams: false, workerFile };
       const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
@@ -159,52 +160,52 @@ eachServerTiered(
           ['C', 'create', []],
         ],
       );
-      const apply = { settings: api.connection.settings, confirmed: [], undoFolder: temp('undo') };
-      const { applied, failed } = (await finishRun(applyConfiguration(apply, plan, neverAborted))).result;
+      const applyRequest = { settings: api.connection.settings, confirmed: [], undoFolder: temp('undo') };
+      const { applied, failed } = (await finishRun(applyConfiguration(applyRequest, plan, neverAborted))).result;
       assert.deepEqual(applied.map((each) => each.stream).sort(), ['A', 'C']);
       assert.deepEqual(
         failed.map((each) => each.stream),
         ['B'],
       );
-      await assert.rejects(api.createStream(stream('B', { max_bytes: 4000 })), { serverCode: 10047 });
+      await assert.rejects(api.createStream(createStreamConfig('B', { max_bytes: 4000 })), { serverCode: 10047 });
     });
 
     it('lets a stream reserve storage that another stream releases in the same plan', async () => {
       await connectAs('ROOM_handed');
       const names = Array.from({ length: 5 }, (_, index) => [`A${index}`, `B${index}`] as const);
       for (const [small, large] of names) {
-        await api.createStream(stream(small, { max_bytes: 500 }));
-        await api.createStream(stream(large, { max_bytes: 1500 }));
-        writeFileSync(temp(`stream_${small}.json`), JSON.stringify(stream(small, { max_bytes: 1500 })));
-        writeFileSync(temp(`stream_${large}.json`), JSON.stringify(stream(large, { max_bytes: 500 })));
+        await api.createStream(createStreamConfig(small, { max_bytes: 500 }));
+        await api.createStream(createStreamConfig(large, { max_bytes: 1500 }));
+        writeFileSync(temp(`stream_${small}.json`), JSON.stringify(createStreamConfig(small, { max_bytes: 1500 })));
+        writeFileSync(temp(`stream_${large}.json`), JSON.stringify(createStreamConfig(large, { max_bytes: 500 })));
       }
       const request = { settings: api.connection.settings, source: temp(), updateStreams: true, workerFile };
       const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
-      const apply = { settings: api.connection.settings, confirmed: [], undoFolder: temp('undo') };
-      const { applied, failed } = (await finishRun(applyConfiguration(apply, plan, neverAborted))).result;
+      const applyRequest = { settings: api.connection.settings, confirmed: [], undoFolder: temp('undo') };
+      const { applied, failed } = (await finishRun(applyConfiguration(applyRequest, plan, neverAborted))).result;
       assert.deepEqual([applied.length, failed], [10, []]);
     });
 
     it("rejects a max_consumers above the account's limit", async () => {
       await connectAs('STREAMS');
-      assert.equal(await tryCreate(stream('A', { max_consumers: 3 })), 10026);
-      assert.equal(await tryCreate(stream('A', { max_consumers: 2 })), undefined);
+      assert.equal(await tryCreate(createStreamConfig('A', { max_consumers: 3 })), 10026);
+      assert.equal(await tryCreate(createStreamConfig('A', { max_consumers: 2 })), undefined);
       if (version.startsWith('2.9.')) return;
-      assert.equal(await tryUpdate(stream('A', { max_consumers: 3 })), 10026);
-      assert.equal(await tryUpdate(stream('A', { max_consumers: 1 })), undefined);
+      assert.equal(await tryUpdate(createStreamConfig('A', { max_consumers: 3 })), 10026);
+      assert.equal(await tryUpdate(createStreamConfig('A', { max_consumers: 1 })), undefined);
     });
 
     it('rejects consumers that exceed max_consumers or max_ack_pending', async () => {
       await connectAs('CONSUMERS');
-      const one = (durable: string, overrides: JsonObject = {}): ConsumerConfig => ({
+      const createConsumerConfig = (durable: string, overrides: JsonObject = {}): ConsumerConfig => ({
         durable_name: durable,
         ack_policy: 'explicit',
         ...overrides,
       });
       for (const limit of [-1, 1, 2]) {
         const name = `S${limit}`;
-        const { config } = await api.createStream(stream(name, { max_consumers: limit }));
-        const create = async (consumer: ConsumerConfig) => {
+        const { config } = await api.createStream(createStreamConfig(name, { max_consumers: limit }));
+        const tryCreateConsumer = async (consumer: ConsumerConfig) => {
           const consumers = (await api.listConsumers(name)).map((each) => each.config);
           const validationContext = await readValidationContext('', { stream: config, consumers });
           return checkPrediction(
@@ -212,35 +213,35 @@ eachServerTiered(
             api.createConsumer(name, consumer),
           );
         };
-        assert.equal(await create(one('A', { max_ack_pending: 101 })), 10121);
-        if (api.rules.consumerActions) {
-          const answer = await dryRunConsumer(api, name, one('A', { max_ack_pending: 101 }));
+        assert.equal(await tryCreateConsumer(createConsumerConfig('A', { max_ack_pending: 101 })), 10121);
+        if (api.rules.supportsConsumerActions) {
+          const dryRunResult = await dryRunConsumer(api, name, createConsumerConfig('A', { max_ack_pending: 101 }));
           assert.equal(
-            answer.valid || answer.code,
+            dryRunResult.valid || dryRunResult.code,
             10121,
             'server-side validation must report the limit without a local rule',
           );
         }
-        assert.equal(await create(one('A')), undefined);
+        assert.equal(await tryCreateConsumer(createConsumerConfig('A')), undefined);
         const [live] = await api.listConsumers(name);
         assert.equal(live?.config['max_ack_pending'], 100, 'the default must be the account limit');
         const validationContext = await readValidationContext('', { stream: config });
-        assert.deepEqual(evaluateConsumerUpdate(live.config, one('A'), validationContext), []);
+        assert.deepEqual(evaluateConsumerUpdate(live.config, createConsumerConfig('A'), validationContext), []);
         for (const [pending, code] of [
           [50, undefined],
           [101, 10121],
         ] as const) {
-          const to = one('A', { max_ack_pending: pending });
+          const desiredConfig = createConsumerConfig('A', { max_ack_pending: pending });
           assert.equal(
             await checkPrediction(
-              evaluateConsumerUpdate(live.config, to, validationContext),
-              api.updateConsumer(name, to),
+              evaluateConsumerUpdate(live.config, desiredConfig, validationContext),
+              api.updateConsumer(name, desiredConfig),
             ),
             code,
           );
         }
-        if (limit !== 1) assert.equal(await create(one('B')), undefined);
-        assert.equal(await create(one('C')), 10026);
+        if (limit !== 1) assert.equal(await tryCreateConsumer(createConsumerConfig('B')), undefined);
+        assert.equal(await tryCreateConsumer(createConsumerConfig('C')), 10026);
       }
     });
   },

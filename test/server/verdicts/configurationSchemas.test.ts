@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import {
-  isKnownTo,
-  schemaFields,
-  schemaProblems,
+  isSupportedByMinorVersion,
+  listSchemaFields,
+  findSchemaProblems,
   type ConfigurationKind,
 } from '../../support/verdicts/configurationSchemas';
 import { eachServerTiered } from '../../support/servers/eachServer';
@@ -16,8 +16,8 @@ import { createSampleStreams, withClient } from '../../support/streams/sampleStr
 import { useTempDir } from '../../support/disk/tempDir';
 
 /** Error codes for a request that the server can parse but that does not match its subject. */
-const mismatches = [10056, 10060, 10094, 10131];
-const invalidJson = 10025;
+const subjectMismatchCodes = [10056, 10060, 10094, 10131];
+const invalidJsonCode = 10025;
 
 eachServerTiered('configuration schemas', (server, version) => {
   const minor = Number(version.split('.')[1]);
@@ -30,32 +30,32 @@ eachServerTiered('configuration schemas', (server, version) => {
     const run = backupConfiguration({ settings: plainSettings(server().url), directory }, new AbortController().signal);
     const { result } = await finishRun(run);
     assert.deepEqual(result.failed, []);
-    const seen = { stream: new Set<string>(), consumer: new Set<string>() };
+    const exportedFields = { stream: new Set<string>(), consumer: new Set<string>() };
     for (const file of readdirSync(directory)) {
       const config = JSON.parse(readFileSync(join(directory, file), 'utf8')) as object;
       const kind = file.includes('_consumer_') ? 'consumer' : 'stream';
-      assert.deepEqual(schemaProblems(kind, config), [], file);
-      for (const path of pathsIn(config)) seen[kind].add(path);
+      assert.deepEqual(findSchemaProblems(kind, config), [], file);
+      for (const path of collectFieldPaths(config)) exportedFields[kind].add(path);
     }
     for (const kind of ['stream', 'consumer'] as const) {
-      const listed = schemaFields(kind);
-      const unlisted = [...seen[kind]].filter((path) => !path.startsWith('metadata.') && !listed.has(path));
+      const listed = listSchemaFields(kind);
+      const unlisted = [...exportedFields[kind]].filter((path) => !path.startsWith('metadata.') && !listed.has(path));
       assert.deepEqual(unlisted, [], `fields of a ${kind} that the schema does not list`);
-      const tooNew = [...seen[kind]].filter(
-        (path) => listed.has(path) && !isKnownTo(minor, String(listed.get(path)?.markdownDescription)),
+      const tooNewFields = [...exportedFields[kind]].filter(
+        (path) => listed.has(path) && !isSupportedByMinorVersion(minor, String(listed.get(path)?.markdownDescription)),
       );
-      assert.deepEqual(tooNew, [], `fields that the schema marks as unsupported by server ${version}`);
+      assert.deepEqual(tooNewFields, [], `fields that the schema marks as unsupported by server ${version}`);
     }
   });
 
   for (const kind of ['stream', 'consumer'] as const) {
     it(`list exactly the enum values that the server can parse in a ${kind}`, async () => {
       await withClient(server().url, async (nc) => {
-        for (const [field, { enum: values, markdownDescription, ...schema }] of schemaFields(kind)) {
-          if (values === undefined || !isKnownTo(minor, String(markdownDescription))) continue;
+        for (const [field, { enum: values, markdownDescription, ...schema }] of listSchemaFields(kind)) {
+          if (values === undefined || !isSupportedByMinorVersion(minor, String(markdownDescription))) continue;
           const descriptions = schema['markdownEnumDescriptions'] as string[];
           for (const [index, value] of (values as string[]).entries()) {
-            const expected = isKnownTo(minor, descriptions[index] ?? '') ? 'read' : 'not read';
+            const expected = isSupportedByMinorVersion(minor, descriptions[index] ?? '') ? 'read' : 'not read';
             assert.equal(await probeValue(nc, kind, field, value), expected, `${field} ${value}`);
           }
           assert.equal(await probeValue(nc, kind, field, 'no such value'), 'not read', field);
@@ -65,10 +65,15 @@ eachServerTiered('configuration schemas', (server, version) => {
 
     it(`specify the field types that the server can parse in a ${kind}`, async () => {
       await withClient(server().url, async (nc) => {
-        for (const [field, { type, markdownDescription }] of schemaFields(kind)) {
-          if (type === undefined || field.includes('.') || !isKnownTo(minor, String(markdownDescription))) continue;
-          const wrong = type === 'string' ? 7 : 'text';
-          assert.equal(await probeValue(nc, kind, field, wrong), 'not read', `${field} ${wrong}`);
+        for (const [field, { type, markdownDescription }] of listSchemaFields(kind)) {
+          if (
+            type === undefined ||
+            field.includes('.') ||
+            !isSupportedByMinorVersion(minor, String(markdownDescription))
+          )
+            continue;
+          const wrongTypeValue = type === 'string' ? 7 : 'text';
+          assert.equal(await probeValue(nc, kind, field, wrongTypeValue), 'not read', `${field} ${wrongTypeValue}`);
         }
       });
     });
@@ -82,16 +87,19 @@ async function probeValue(nc: NatsConnection, kind: ConfigurationKind, field: st
       ? ['STREAM.CREATE.ONE', { name: 'TWO', [field]: value }]
       : ['CONSUMER.DURABLE.CREATE.ORDERS.C', { stream_name: 'OTHER', config: { durable_name: 'C', [field]: value } }];
   const { error } = await sendRawApiRequest(nc, subject, request);
-  if (error?.err_code === invalidJson) return 'not read';
+  if (error?.err_code === invalidJsonCode) return 'not read';
   assert.ok(
-    error !== undefined && mismatches.includes(error.err_code),
+    error !== undefined && subjectMismatchCodes.includes(error.err_code),
     `${field} ${String(value)}: ${JSON.stringify(error)}`,
   );
   return 'read';
 }
 
-function pathsIn(value: unknown, prefix = ''): string[] {
-  if (Array.isArray(value)) return value.flatMap((element) => pathsIn(element, prefix));
+function collectFieldPaths(value: unknown, prefix = ''): string[] {
+  if (Array.isArray(value)) return value.flatMap((element) => collectFieldPaths(element, prefix));
   if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([name, inner]) => [`${prefix}${name}`, ...pathsIn(inner, `${prefix}${name}.`)]);
+  return Object.entries(value).flatMap(([name, inner]) => [
+    `${prefix}${name}`,
+    ...collectFieldPaths(inner, `${prefix}${name}.`),
+  ]);
 }

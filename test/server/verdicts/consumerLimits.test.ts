@@ -60,8 +60,8 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         const durable = { durable_name: 'D', ack_policy: 'explicit', max_ack_pending: 500 };
         await eventually(() => api.createConsumer('S', { ...durable, inactive_threshold: 60e9 }));
         assert.equal((await planAndSend({ max_ack_pending: 500 })).failed, false);
-        const below = await planAndSend({ max_ack_pending: 499 });
-        assert.deepEqual(below.refused, [
+        const belowDurableResult = await planAndSend({ max_ack_pending: 499 });
+        assert.deepEqual(belowDurableResult.refused, [
           'max_ack_pending exceeds 499 on consumer D. Lower that value first, or raise the limit.',
         ]);
         assert.equal((await planAndSend({ max_ack_pending: 500, inactive_threshold: 59e9 })).failed, true);
@@ -71,10 +71,10 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         try {
           const jsm = await nc.jetstreamManager();
           const { name } = await jsm.consumers.add('S', { ack_policy: AckPolicy.Explicit, max_ack_pending: 700 });
-          const above = await planAndSend({ max_ack_pending: 499 });
-          assert.equal(above.refused.length, 1);
-          assert.match(above.refused[0] ?? '', new RegExp(`on consumers .*${name}`));
-          assert.match(above.refused[0] ?? '', /\bD\b/);
+          const belowBothResult = await planAndSend({ max_ack_pending: 499 });
+          assert.equal(belowBothResult.refused.length, 1);
+          assert.match(belowBothResult.refused[0] ?? '', new RegExp(`on consumers .*${name}`));
+          assert.match(belowBothResult.refused[0] ?? '', /\bD\b/);
           assert.match(
             (await planAndSend({ max_ack_pending: 600 })).refused[0] ?? '',
             new RegExp(`on consumer ${name}\\.`),

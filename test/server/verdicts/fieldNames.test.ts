@@ -6,7 +6,7 @@ import { parseReplyJson } from '../../../src/engine/util/json/losslessJson';
 import { eachServer } from '../../support/servers/eachServer';
 
 /** JSON members of a stream configuration, with spellings and duplicates that a parser could misread. */
-const texts = [
+const jsonMemberVariants = [
   '"max_msgs":7',
   '"MAX_MSGS":7',
   '"max_msgs":-1,"MAX_MSGS":7',
@@ -39,26 +39,26 @@ eachServer('configuration field names', (server) => {
   }
 
   it('are accepted only if the server interprets them the same way', async () => {
-    const unset = (await parseOnServer('{"name":"NAMES"}')) ?? {};
+    const defaultConfig = (await parseOnServer('{"name":"NAMES"}')) ?? {};
     const accepted: string[] = [];
-    for (const members of texts) {
+    for (const members of jsonMemberVariants) {
       const text = `{"name":"NAMES","max_bytes":-1,${members}}`;
       const config = await parseOnServer(text);
-      let ours: JsonObject;
+      let locallyParsedConfig: JsonObject;
       try {
-        ours = parseConfiguration(text, 'stream_NAMES.json').config;
+        locallyParsedConfig = parseConfiguration(text, 'stream_NAMES.json').config;
       } catch {
         continue;
       }
       accepted.push(members);
       if (config === undefined) continue;
       for (const field of comparedFields) {
-        assert.deepEqual(config[field], ours[field] ?? unset[field], `${field} of ${members}`);
+        assert.deepEqual(config[field], locallyParsedConfig[field] ?? defaultConfig[field], `${field} of ${members}`);
       }
     }
-    const harmless = texts.filter((text) =>
+    const harmlessVariants = jsonMemberVariants.filter((text) =>
       /^"(max_msgs":7|max_msg\u015f|max-|DESCR\u0130|descr\u0131|metadata)/.test(text),
     );
-    assert.deepEqual(accepted, harmless);
+    assert.deepEqual(accepted, harmlessVariants);
   });
 });

@@ -21,7 +21,7 @@ const tierLimits = { mem_storage: 5000, disk_storage: 10_000, streams: 3, consum
 /** Each prediction is compared with the server's actual response. */
 for (const version of natsServerVersions) {
   describe(`validation in an account with tiered limits on nats-server ${version}`, () => {
-    async function inAccount(tiers: TieredLimits, body: (api: JetStreamApi) => Promise<void>): Promise<void> {
+    async function withTieredAccount(tiers: TieredLimits, body: (api: JetStreamApi) => Promise<void>): Promise<void> {
       const operator = createOperatorSetup(tiers);
       await withNatsServer({ version, config: operator.config }, async ({ url }) => {
         const { jwt, seed } = operator.createUser('app');
@@ -61,21 +61,26 @@ for (const version of natsServerVersions) {
     }
 
     it('applies the R1 limits to streams with one replica', async () => {
-      await inAccount({ R1: tierLimits, R3: { disk_storage: 1, streams: 1 } }, async (api) => {
+      await withTieredAccount({ R1: tierLimits, R3: { disk_storage: 1, streams: 1 } }, async (api) => {
         const tryCreate = async (config: StreamConfig) =>
           checkPrediction(evaluateCreate('stream', config, await readValidationContext(api)), api.createStream(config));
-        const stream = (name: string, max_bytes: number) => ({ name, subjects: [name], max_bytes, num_replicas: 1 });
-        assert.equal(await tryCreate(stream('A', 10_001)), 10047);
-        assert.equal(await tryCreate(stream('A', 9000)), undefined);
-        assert.equal(await tryCreate(stream('B', 1001)), 10047);
-        assert.equal(await tryCreate({ ...stream('B', 500), max_consumers: 3 }), 10026);
-        assert.equal(await tryCreate(stream('B', 500)), undefined);
+        const createStreamConfig = (name: string, max_bytes: number) => ({
+          name,
+          subjects: [name],
+          max_bytes,
+          num_replicas: 1,
+        });
+        assert.equal(await tryCreate(createStreamConfig('A', 10_001)), 10047);
+        assert.equal(await tryCreate(createStreamConfig('A', 9000)), undefined);
+        assert.equal(await tryCreate(createStreamConfig('B', 1001)), 10047);
+        assert.equal(await tryCreate({ ...createStreamConfig('B', 500), max_consumers: 3 }), 10026);
+        assert.equal(await tryCreate(createStreamConfig('B', 500)), undefined);
         const { config } = await api.streamInfo('B');
         for (const [bytes, code] of [
           [1001, 10047],
           [1000, undefined],
         ] as const) {
-          const desired = stream('B', bytes);
+          const desired = createStreamConfig('B', bytes);
           assert.equal(
             await checkPrediction(
               evaluateStreamUpdate(config, desired, await readValidationContext(api)),
@@ -84,7 +89,7 @@ for (const version of natsServerVersions) {
             code,
           );
         }
-        assert.equal(await tryCreate({ ...stream('C', 5001), storage: 'memory' }), 10028);
+        assert.equal(await tryCreate({ ...createStreamConfig('C', 5001), storage: 'memory' }), 10028);
         const consumer = { durable_name: 'c', ack_policy: 'explicit', max_ack_pending: 101 };
         const validationContext = await readValidationContext(api, { stream: config, consumers: [] });
         assert.equal(
@@ -99,15 +104,15 @@ for (const version of natsServerVersions) {
 
     it("rejects a stream that has no matching tier or exceeds the tier's stream limit", async () => {
       // Set `num_replicas` explicitly, because 2.9 finds no tier if it is omitted.
-      const stream = (name: string) => ({ name, subjects: [name], num_replicas: 1 });
-      await inAccount({ R3: { ...tierLimits, disk_storage: -1 } }, async (api) => {
-        const predicted = evaluateCreate('stream', stream('A'), await readValidationContext(api));
-        assert.equal(await checkPrediction(predicted, api.createStream(stream('A'))), 10120);
+      const createStreamConfig = (name: string) => ({ name, subjects: [name], num_replicas: 1 });
+      await withTieredAccount({ R3: { ...tierLimits, disk_storage: -1 } }, async (api) => {
+        const predicted = evaluateCreate('stream', createStreamConfig('A'), await readValidationContext(api));
+        assert.equal(await checkPrediction(predicted, api.createStream(createStreamConfig('A'))), 10120);
       });
-      await inAccount({ R1: { disk_storage: -1, streams: 1 } }, async (api) => {
-        await api.createStream(stream('A'));
-        const predicted = evaluateCreate('stream', stream('B'), await readValidationContext(api));
-        assert.equal(await checkPrediction(predicted, api.createStream(stream('B'))), 10027);
+      await withTieredAccount({ R1: { disk_storage: -1, streams: 1 } }, async (api) => {
+        await api.createStream(createStreamConfig('A'));
+        const predicted = evaluateCreate('stream', createStreamConfig('B'), await readValidationContext(api));
+        assert.equal(await checkPrediction(predicted, api.createStream(createStreamConfig('B'))), 10027);
       });
     });
   });

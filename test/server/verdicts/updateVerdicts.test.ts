@@ -7,20 +7,20 @@ import type { StreamConfig } from '../../../src/engine/model';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { itChecksPredictions, verdictCases } from '../../support/verdicts/itChecksPredictions';
-import type { StoredConfig } from '../../support/verdicts/proveVerdicts';
+import type { StoredConfig } from '../../support/verdicts/predictionChecker';
 
 /** The configuration that each server version stored for each case, for comparing versions. */
-const keptBy = new Map<string, Map<number, StoredConfig>>();
+const storedConfigsByVersion = new Map<string, Map<number, StoredConfig>>();
 
-eachServerTiered('configuration validation results', (running) => {
+eachServerTiered('configuration validation results', (runningServer) => {
   itChecksPredictions(
-    () => plainSettings(running().url),
-    ({ server: { version }, kept }) => keptBy.set(version, kept),
+    () => plainSettings(runningServer().url),
+    ({ server: { version }, storedConfigs: kept }) => storedConfigsByVersion.set(version, kept),
   );
 });
 
 /** Actual differences in how versions store the same request, as "tested field: differing field". */
-const realDifferences = [
+const knownVersionDifferences = [
   // 2.9 has no stream-level consumer limits to inherit these from.
   'inactive_threshold: inactive_threshold',
   'inactive_threshold: max_ack_pending',
@@ -36,12 +36,12 @@ const realDifferences = [
 describe('a configuration file exported from one server version', () => {
   it('shows only actual differences on another version, ignoring fields that either version does not support', () => {
     const differences = new Set<string>();
-    for (const [version, kept] of keptBy) {
-      for (const [other, theirs] of keptBy) {
-        if (other === version) continue;
-        for (const [number, { kind, live, stream }] of kept) {
-          const file = theirs.get(number)?.file;
-          if (file === undefined || touchesNewFields(number, version, other)) continue;
+    for (const [version, kept] of storedConfigsByVersion) {
+      for (const [otherVersion, otherStoredConfigs] of storedConfigsByVersion) {
+        if (otherVersion === version) continue;
+        for (const [caseIndex, { kind, live, stream }] of kept) {
+          const file = otherStoredConfigs.get(caseIndex)?.file;
+          if (file === undefined || touchesNewFields(caseIndex, version, otherVersion)) continue;
           const server = {
             version,
             clustered: false,
@@ -52,18 +52,23 @@ describe('a configuration file exported from one server version', () => {
             kind === 'stream'
               ? evaluateStreamUpdate(live as StreamConfig, file as StreamConfig, server)
               : evaluateConsumerUpdate(live, file, server);
-          for (const { field } of changes) differences.add(`${verdictCases[number]?.field}: ${field}`);
+          for (const { field } of changes) differences.add(`${verdictCases[caseIndex]?.field}: ${field}`);
         }
       }
     }
-    assert.deepEqual([...differences].sort(), keptBy.has('2.9.10') && keptBy.size > 1 ? realDifferences.sort() : []);
+    assert.deepEqual(
+      [...differences].sort(),
+      storedConfigsByVersion.has('2.9.10') && storedConfigsByVersion.size > 1 ? knownVersionDifferences.sort() : [],
+    );
   });
 });
 
 /** Returns whether a case uses a field that at least one of the versions does not support. */
-function touchesNewFields(number: number, ...versions: string[]): boolean {
-  const one = verdictCases[number];
-  if (one === undefined) return false;
-  const fields = [...Object.keys(one.from), ...Object.keys(one.prepare ?? {})];
-  return versions.some((version) => fields.some((field) => !isFieldSupported(fieldsOf(one.kind)[field], version)));
+function touchesNewFields(caseIndex: number, ...versions: string[]): boolean {
+  const verdictCase = verdictCases[caseIndex];
+  if (verdictCase === undefined) return false;
+  const fields = [...Object.keys(verdictCase.from), ...Object.keys(verdictCase.prepare ?? {})];
+  return versions.some((version) =>
+    fields.some((field) => !isFieldSupported(fieldsOf(verdictCase.kind)[field], version)),
+  );
 }

@@ -44,25 +44,29 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       for (const name of await api.streamNames()) await api.deleteStream(name);
     });
 
-    const server = (more: Partial<RuleContext> = {}): RuleContext => ({
+    const createRuleContext = (overrides: Partial<RuleContext> = {}): RuleContext => ({
       version,
       clustered: true,
       streams: new AccountStreams(),
-      ...more,
+      ...overrides,
     });
-    const stream = (more: Partial<StreamConfig>): StreamConfig => ({ name: 'S', subjects: ['S.>'], ...more });
+    const createStreamConfig = (overrides: Partial<StreamConfig>): StreamConfig => ({
+      name: 'S',
+      subjects: ['S.>'],
+      ...overrides,
+    });
     const name = () => cluster?.name ?? '';
-    const verdicts = (changes: FieldChange[]) => changes.map(({ field, verdict }) => `${field} ${verdict}`);
+    const formatVerdicts = (changes: FieldChange[]) => changes.map(({ field, verdict }) => `${field} ${verdict}`);
 
     async function changes(
       from: Partial<StreamConfig>,
       to: Partial<StreamConfig>,
       expected: string[],
     ): Promise<FieldChange[]> {
-      const live = (await api.createStream(stream(from))).config;
-      assert.deepEqual(evaluateStreamUpdate(live, live, server()), []);
-      const predicted = evaluateStreamUpdate(live, stream(to), server());
-      assert.deepEqual(verdicts(predicted), expected);
+      const live = (await api.createStream(createStreamConfig(from))).config;
+      assert.deepEqual(evaluateStreamUpdate(live, live, createRuleContext()), []);
+      const predicted = evaluateStreamUpdate(live, createStreamConfig(to), createRuleContext());
+      assert.deepEqual(formatVerdicts(predicted), expected);
       return predicted;
     }
 
@@ -73,8 +77,12 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
     ): Promise<void> {
       const predicted = await changes(from, to, expected);
       // Retry, because the server rejects another replica change while a replica is being added or removed.
-      const { config } = await eventually(() => api.updateStream(stream(to)));
-      assert.deepEqual(evaluateStreamUpdate(config, stream(to), server()), [], 'the server keeps what was sent');
+      const { config } = await eventually(() => api.updateStream(createStreamConfig(to)));
+      assert.deepEqual(
+        evaluateStreamUpdate(config, createStreamConfig(to), createRuleContext()),
+        [],
+        'the server keeps what was sent',
+      );
       assert.ok(predicted.length > 0);
     }
 
@@ -86,22 +94,25 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
 
     it('rejects more than five replicas', async () => {
       await changes({}, { num_replicas: 6 }, ['num_replicas refused']);
-      await assert.rejects(api.updateStream(stream({ num_replicas: 6 })), { serverCode: 10052 });
-      assert.deepEqual(verdicts(evaluateCreate('stream', stream({ name: 'T', num_replicas: 6 }), server())), [
-        'num_replicas refused',
-      ]);
+      await assert.rejects(api.updateStream(createStreamConfig({ num_replicas: 6 })), { serverCode: 10052 });
+      assert.deepEqual(
+        formatVerdicts(
+          evaluateCreate('stream', createStreamConfig({ name: 'T', num_replicas: 6 }), createRuleContext()),
+        ),
+        ['num_replicas refused'],
+      );
     });
 
     it('leaves replica counts and placements that the cluster cannot satisfy to the servers', async () => {
-      for (const more of [
+      for (const overrides of [
         { num_replicas: 5 },
         { placement: { tags: ['tape'] } },
         { placement: { cluster: 'elsewhere' } },
       ]) {
-        const predicted = await changes({}, more, [`${Object.keys(more)[0]} applies`]);
+        const predicted = await changes({}, overrides, [`${Object.keys(overrides)[0]} applies`]);
         assert.match(predicted[0]?.reason ?? '', /^The cluster will check whether enough servers/);
-        await assert.rejects(api.updateStream(stream(more)), { code: 'serverError' });
-        assert.deepEqual(evaluateCreate('stream', stream(more), server()), []);
+        await assert.rejects(api.updateStream(createStreamConfig(overrides)), { code: 'serverError' });
+        assert.deepEqual(evaluateCreate('stream', createStreamConfig(overrides), createRuleContext()), []);
         await api.deleteStream('S');
       }
     });
@@ -118,37 +129,42 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
     });
 
     it("follows the cluster's checks if they differ from a standalone server's", async () => {
-      const counters = stream({ allow_msg_counter: true, subject_delete_marker_ttl: 3600e9 });
-      assert.deepEqual(verdicts(evaluateCreate('stream', counters, server())), ['allow_msg_ttl refused']);
-      await assert.rejects(api.createStream(counters), { serverCode: 10052 });
+      const counterStreamConfig = createStreamConfig({ allow_msg_counter: true, subject_delete_marker_ttl: 3600e9 });
+      assert.deepEqual(formatVerdicts(evaluateCreate('stream', counterStreamConfig, createRuleContext())), [
+        'allow_msg_ttl refused',
+      ]);
+      await assert.rejects(api.createStream(counterStreamConfig), { serverCode: 10052 });
 
-      const filtered = (durable: string, filter: string): ConsumerConfig => ({
+      const createFilteredConsumerConfig = (durable: string, filter: string): ConsumerConfig => ({
         durable_name: durable,
         ack_policy: 'explicit',
         filter_subject: filter,
       });
-      const queue = (await api.createStream(stream({ retention: 'workqueue' }))).config;
-      const other = (await eventually(() => api.createConsumer('S', filtered('A', 'S.a')))).config;
-      const live = (await api.createConsumer('S', filtered('B', 'S.b'))).config;
+      const queue = (await api.createStream(createStreamConfig({ retention: 'workqueue' }))).config;
+      const other = (await eventually(() => api.createConsumer('S', createFilteredConsumerConfig('A', 'S.a')))).config;
+      const live = (await api.createConsumer('S', createFilteredConsumerConfig('B', 'S.b'))).config;
       const predicted = evaluateConsumerUpdate(
         live,
-        filtered('B', 'S.a'),
-        server({ stream: queue, consumers: [other] }),
+        createFilteredConsumerConfig('B', 'S.a'),
+        createRuleContext({ stream: queue, consumers: [other] }),
       );
-      assert.deepEqual(verdicts(predicted), ['filter_subject applies']);
-      assert.equal((await api.updateConsumer('S', filtered('B', 'S.a'))).config['filter_subject'], 'S.a');
+      assert.deepEqual(formatVerdicts(predicted), ['filter_subject applies']);
+      assert.equal(
+        (await api.updateConsumer('S', createFilteredConsumerConfig('B', 'S.a'))).config['filter_subject'],
+        'S.a',
+      );
     });
 
     it('still validates a consumer on the server if the cluster would not reply for another consumer', async () => {
-      await api.createStream(stream({}));
-      const write = (file: string, config: JsonObject) => writeFileSync(temp(file), JSON.stringify(config));
-      write('stream_S.json', stream({}));
-      write('stream_S_consumer_A.json', { durable_name: 'A', ack_policy: 'explicit', direct: true });
-      write('stream_S_consumer_B.json', { durable_name: 'B', ack_policy: 'explicit' });
+      await api.createStream(createStreamConfig({}));
+      const writeConfigFile = (file: string, config: JsonObject) => writeFileSync(temp(file), JSON.stringify(config));
+      writeConfigFile('stream_S.json', createStreamConfig({}));
+      writeConfigFile('stream_S_consumer_A.json', { durable_name: 'A', ack_policy: 'explicit', direct: true });
+      writeConfigFile('stream_S_consumer_B.json', { durable_name: 'B', ack_policy: 'explicit' });
       const request = { settings: plainSettings(cluster?.url ?? ''), source: temp(), updateStreams: true, workerFile };
       const { items, asked } = (await finishRun(planConfiguration(request, neverAborted))).result;
-      const seen = items.map(({ change }) => [change.consumer, change.action, change.judgedBy]);
-      assert.deepEqual(seen, [
+      const plannedActions = items.map(({ change }) => [change.consumer, change.action, change.judgedBy]);
+      assert.deepEqual(plannedActions, [
         [undefined, 'unchanged', 'rule'],
         ['A', 'refused', 'rule'],
         ['B', 'create', 'server'],
@@ -157,21 +173,23 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
     });
 
     it("reports that a mirror's duplicate_window is ignored on create and update", async () => {
-      const origin = (await api.createStream(stream({ name: 'O', subjects: ['O'] }))).config;
-      const withOrigin = server({ streams: new AccountStreams([origin]) });
+      const origin = (await api.createStream(createStreamConfig({ name: 'O', subjects: ['O'] }))).config;
+      const withOrigin = createRuleContext({ streams: new AccountStreams([origin]) });
       const mirror = (window?: number): StreamConfig => ({
         name: 'S',
         mirror: { name: 'O' },
         ...(window === undefined ? {} : { duplicate_window: window }),
       });
       const predicted = evaluateCreate('stream', mirror(60e9), withOrigin);
-      assert.deepEqual(verdicts(predicted), ['duplicate_window ignored']);
+      assert.deepEqual(formatVerdicts(predicted), ['duplicate_window ignored']);
       const live = (await eventually(() => api.createStream(mirror(60e9)))).config;
       assert.equal(live['duplicate_window'], undefined);
-      assert.deepEqual(verdicts(evaluateStreamUpdate(live, mirror(60e9), withOrigin)), ['duplicate_window ignored']);
+      assert.deepEqual(formatVerdicts(evaluateStreamUpdate(live, mirror(60e9), withOrigin)), [
+        'duplicate_window ignored',
+      ]);
       const changed = (await api.updateStream(mirror(60e9))).config;
       assert.equal(changed['duplicate_window'], undefined);
-      assert.deepEqual(verdicts(evaluateStreamUpdate(live, mirror(), withOrigin)), []);
+      assert.deepEqual(formatVerdicts(evaluateStreamUpdate(live, mirror(), withOrigin)), []);
       await api.deleteStream('S');
     });
 
@@ -189,24 +207,24 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         ['interest', 3, 3, ['num_replicas applies']],
         ['workqueue', 3, 1, ['num_replicas refused']],
       ];
-      for (const [retention, own, to, expected] of cases) {
-        const config = (await api.createStream(stream({ retention, num_replicas: own }))).config;
+      for (const [retention, streamReplicas, to, expected] of cases) {
+        const config = (await api.createStream(createStreamConfig({ retention, num_replicas: streamReplicas }))).config;
         const live = (await eventually(() => api.createConsumer('S', consumer(0)))).config;
         const request = { kind: 'consumer', stream: 'S', wanted: consumer(to), changed: ['num_replicas'] } as const;
         const answer = await new ServerValidator(api).validate({ ...request, live });
-        const validationContext = server({ stream: config, answer });
+        const validationContext = createRuleContext({ stream: config, answer });
         assert.deepEqual(
-          verdicts(evaluateConsumerUpdate(live, consumer(to), validationContext)),
+          formatVerdicts(evaluateConsumerUpdate(live, consumer(to), validationContext)),
           expected,
-          `${retention} ${own} ${to}`,
+          `${retention} ${streamReplicas} ${to}`,
         );
         // A consumer that is restored with its stream is validated only by local rules.
-        const withoutServerValidation = evaluateCreate('consumer', consumer(to), server({ stream: config }));
-        assert.deepEqual(verdicts(withoutServerValidation), expected[0]?.endsWith('refused') ? expected : []);
-        if (to > own) await assert.rejects(api.updateConsumer('S', consumer(to)), { serverCode: 10126 });
+        const withoutServerValidation = evaluateCreate('consumer', consumer(to), createRuleContext({ stream: config }));
+        assert.deepEqual(formatVerdicts(withoutServerValidation), expected[0]?.endsWith('refused') ? expected : []);
+        if (to > streamReplicas) await assert.rejects(api.updateConsumer('S', consumer(to)), { serverCode: 10126 });
         if (expected[0]?.endsWith('refused')) {
           await assert.rejects(api.updateConsumer('S', consumer(to)), { code: 'serverError' });
-          assert.deepEqual(verdicts(evaluateCreate('consumer', consumer(to), validationContext)), expected);
+          assert.deepEqual(formatVerdicts(evaluateCreate('consumer', consumer(to), validationContext)), expected);
         } else {
           const { config: returned } = await api.updateConsumer('S', consumer(to));
           assert.equal(returned.num_replicas, to);

@@ -6,14 +6,14 @@ import { promisify } from 'node:util';
  * runners.
  */
 export async function asRoot(program: string, ...args: string[]): Promise<void> {
-  await promisify(execFile)(...rootCommand(program, args));
+  await promisify(execFile)(...buildRootCommand(program, args));
 }
 
 /** Runs a program as root like {@link asRoot}, but synchronously. */
 export function asRootSync(program: string, ...args: string[]): void {
-  execFileSync(...rootCommand(program, args), { stdio: 'pipe' });
+  execFileSync(...buildRootCommand(program, args), { stdio: 'pipe' });
 }
 
-function rootCommand(program: string, args: string[]): [program: string, args: string[]] {
+function buildRootCommand(program: string, args: string[]): [program: string, args: string[]] {
   return process.getuid?.() === 0 ? [program, args] : ['sudo', ['-n', program, ...args]];
 }

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { writeManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
-import { archiveBytes, content, newSet, writeData } from '../../unit/backupSet/sampleSet';
+import { archiveBytes, buildManifestContent, startSampleSet, writeStreamData } from '../../unit/backupSet/sampleSet';
 import { backupRequest, plainSettings, runBackup } from '../engine/engineRun';
 
 /** Backs up every stream of a server and returns the path of the set. */
@@ -29,9 +29,11 @@ export function backdateSet(set: string, day: string): string {
 
 /** Writes a set of the context `local` without a server and returns its path. Its archives cannot be restored. */
 export async function createSampleSet(backupFolder: string, streams: string[], failed: string[] = []): Promise<string> {
-  const set = await newSet(backupFolder, streams);
-  for (const stream of streams) if (!failed.includes(stream)) await writeData(set, stream);
-  return await set.finish(content(streams, Object.fromEntries(failed.map((stream) => [stream, 'failed' as const]))));
+  const set = await startSampleSet(backupFolder, streams);
+  for (const stream of streams) if (!failed.includes(stream)) await writeStreamData(set, stream);
+  return await set.finish(
+    buildManifestContent(streams, Object.fromEntries(failed.map((stream) => [stream, 'failed' as const]))),
+  );
 }
 
 /** Writes a sample set without flushing any file, which is fast enough for thousands of streams or sets. */
@@ -47,7 +49,7 @@ export async function writeUnflushedSet(set: string, names: string[]): Promise<v
     write(`data/${name}/backup.json`, JSON.stringify({ config: { name }, state: { messages: 3 } }));
     write(`data/${name}/stream.tar.s2`, archiveBytes);
   }
-  const { streams, ...rest } = content(names);
+  const { streams, ...rest } = buildManifestContent(names);
   await writeManifest(set, { ...rest, streams: streams.map((stream) => ({ ...stream, folder: stream.name })), files });
 }
 
@@ -57,7 +59,7 @@ export async function writeUnflushedSet(set: string, names: string[]): Promise<v
  * `backupFolder`.
  */
 export async function createAbandonedSet(backupFolder: string, stagingFolder: string): Promise<string> {
-  const { path } = await newSet(stagingFolder, ['A']);
+  const { path } = await startSampleSet(stagingFolder, ['A']);
   // In desktop VS Code, execPath is Electron.
   const env = { ...process.env, ELECTRON_RUN_AS_NODE: '1' };
   const exited = spawn(process.execPath, ['-e', ''], { stdio: 'ignore', env });

@@ -31,7 +31,7 @@ export async function withSlowDisk<T>(megabytes: number, body: (disk: SlowDisk) 
     const owner = `root_owner=${process.getuid?.() ?? 0}:${process.getgid?.() ?? 0}`;
     await asRoot('mkfs.ext4', '-q', '-F', '-E', `nodiscard,${owner}`, '-m', '0', '-O', '^has_journal', image);
     await asRoot('mount', '-o', 'loop', image, folder);
-    const disk = new FrozenDisk(folder);
+    const disk = new FreezableDisk(folder);
     try {
       return await body(disk);
     } finally {
@@ -58,7 +58,7 @@ export async function findSlowDiskSkipReason(): Promise<string | undefined> {
   }
 }
 
-class FrozenDisk implements SlowDisk {
+class FreezableDisk implements SlowDisk {
   private frozen = false;
 
   constructor(readonly folder: string) {}

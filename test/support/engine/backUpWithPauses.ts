@@ -22,25 +22,25 @@ export async function backUpWithPauses(
   actions: Partial<Record<keyof typeof pausePoints, () => Promise<unknown>>>,
   signal?: AbortSignal,
 ): Promise<CompletedRun<BackupResult>> {
-  const waiting = new Map(
-    Object.entries(actions).map(([name, act]) => [pausePoints[name as keyof typeof pausePoints], act]),
+  const pendingActions = new Map(
+    Object.entries(actions).map(([name, action]) => [pausePoints[name as keyof typeof pausePoints], action]),
   );
-  const started: Promise<unknown>[] = [];
+  const startedActions: Promise<unknown>[] = [];
   const hold = (bytes: Buffer) => {
-    const found = [...waiting].find(([text]) => bytes.includes(text));
+    const found = [...pendingActions].find(([text]) => bytes.includes(text));
     if (found === undefined) return undefined;
-    waiting.delete(found[0]);
-    started.push(found[1]());
-    return started.at(-1);
+    pendingActions.delete(found[0]);
+    startedActions.push(found[1]());
+    return startedActions.at(-1);
   };
   const [target = ''] = request.settings.servers;
   const relay = await startRelay({ target, hold });
   try {
     const settings = { ...request.settings, servers: [new URL(relay.url).host] };
-    const ran = await runBackup({ ...request, settings, windowSize: 1024 * 1024 }, signal);
-    await Promise.all(started);
-    if (waiting.size > 0) throw new Error(`The backup never reached ${[...waiting.keys()].join(', ')}`);
-    return ran;
+    const completedRun = await runBackup({ ...request, settings, windowSize: 1024 * 1024 }, signal);
+    await Promise.all(startedActions);
+    if (pendingActions.size > 0) throw new Error(`The backup never reached ${[...pendingActions.keys()].join(', ')}`);
+    return completedRun;
   } finally {
     await relay.cut();
   }

@@ -6,12 +6,12 @@ import type { PrunedSet } from '../../../src/engine/results/runResults';
 import { finishRun, workerFile } from './engineRun';
 
 /** Returns the restore point of each stream in and below a folder, as a process that has just started sees it. */
-export async function readBackups(
+export async function readRestorePoints(
   folder: string,
   context = 'test',
   now?: number,
 ): Promise<Map<string, VerifiedBackup>> {
-  return await (await new CatalogReader().read([folder], context, { now })).backups();
+  return await (await new CatalogReader().read([folder], context, { now })).selectRecoveryBackups();
 }
 
 export async function runPrune(
@@ -24,6 +24,6 @@ export async function runPrune(
 }
 
 /** Returns the directories of the sets that a prune deleted, sorted. */
-export function deletedBy(sets: readonly PrunedSet[]): string[] {
+export function deletedSetDirectories(sets: readonly PrunedSet[]): string[] {
   return sets.flatMap(({ directory, outcome }) => (outcome === 'deleted' ? directory : [])).sort();
 }

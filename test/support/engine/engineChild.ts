@@ -12,12 +12,12 @@ import type { RunEvent } from '../../../src/engine/progress';
 import type { EngineCommand, EngineReport } from './engineProcess';
 
 const send = (report: EngineReport) => process.send?.(report);
-let cancel = new AbortController();
+let abortController = new AbortController();
 
 process.on('message', (command: EngineCommand | 'cancel') => {
-  if (command === 'cancel') return cancel.abort();
-  cancel = new AbortController();
-  perform(command, cancel.signal)
+  if (command === 'cancel') return abortController.abort();
+  abortController = new AbortController();
+  runCommand(command, abortController.signal)
     .then((result) => send({ kind: 'result', result }))
     .catch((error: Error) => {
       send({ kind: 'failed', error: error.stack ?? error.message, code: toBackupError(error).code });
@@ -26,7 +26,7 @@ process.on('message', (command: EngineCommand | 'cancel') => {
 process.on('disconnect', () => process.exit());
 setInterval(() => send({ kind: 'memory', bytes: process.memoryUsage.rss() }), 20);
 
-async function perform(command: EngineCommand, signal: AbortSignal): Promise<unknown> {
+async function runCommand(command: EngineCommand, signal: AbortSignal): Promise<unknown> {
   switch (command.verb) {
     case 'backup':
       return await awaitResult(backup(command.request, signal));

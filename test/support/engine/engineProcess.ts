@@ -34,21 +34,21 @@ export class EngineError extends Error {
 /** Runs the engine in a child process, so that its resident memory can be measured in isolation. */
 export class EngineProcess {
   /** Resident memory in MiB, sampled every 20 ms. */
-  resident = 0;
+  residentMiB = 0;
   /** Peak resident memory in MiB since {@link resetPeak}. */
-  peak = 0;
+  peakResidentMiB = 0;
   /** Whether the operation has reported progress. After that, it must finish with a result. */
   begun = false;
   /** Log messages from all operations. */
   readonly messages: string[] = [];
   private readonly child: ChildProcess;
-  private settle: { resolve: (result: unknown) => void; reject: (error: Error) => void } | undefined;
+  private pendingOperation: { resolve: (result: unknown) => void; reject: (error: Error) => void } | undefined;
 
   constructor() {
     this.child = fork(join(__dirname, 'engineChild.js'), { serialization: 'advanced' });
     this.child.on('message', (report: EngineReport) => this.handleReport(report));
     this.child.on('exit', (code, signal) => {
-      this.settle?.reject(new EngineError(`the engine ended (${code ?? signal})`));
+      this.pendingOperation?.reject(new EngineError(`the engine ended (${code ?? signal})`));
     });
   }
 
@@ -78,10 +78,10 @@ export class EngineProcess {
   }
 
   resetPeak(): void {
-    this.peak = this.resident;
+    this.peakResidentMiB = this.residentMiB;
   }
 
-  async end(): Promise<void> {
+  async kill(): Promise<void> {
     if (this.child.exitCode !== null || this.child.signalCode !== null) return;
     const ended = once(this.child, 'exit');
     this.child.kill('SIGKILL');
@@ -91,7 +91,7 @@ export class EngineProcess {
   private run(command: EngineCommand): Promise<unknown> {
     this.begun = false;
     return new Promise((resolve, reject) => {
-      this.settle = { resolve, reject };
+      this.pendingOperation = { resolve, reject };
       this.child.send(command);
     });
   }
@@ -99,8 +99,8 @@ export class EngineProcess {
   private handleReport(report: EngineReport): void {
     switch (report.kind) {
       case 'memory':
-        this.resident = report.bytes / (1024 * 1024);
-        this.peak = Math.max(this.peak, this.resident);
+        this.residentMiB = report.bytes / (1024 * 1024);
+        this.peakResidentMiB = Math.max(this.peakResidentMiB, this.residentMiB);
         return;
       case 'begun':
         this.begun = true;
@@ -109,9 +109,9 @@ export class EngineProcess {
         this.messages.push(report.text);
         return;
       case 'result':
-        return this.settle?.resolve(report.result);
+        return this.pendingOperation?.resolve(report.result);
       case 'failed':
-        return this.settle?.reject(new EngineError(report.error, report.code));
+        return this.pendingOperation?.reject(new EngineError(report.error, report.code));
     }
   }
 }

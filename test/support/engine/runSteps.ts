@@ -32,12 +32,12 @@ export interface StepTargets {
 /** Runs the engine operations behind the commands of guided steps, as if the user confirmed every prompt. */
 export async function runSteps(steps: readonly GuidedStep[], targets: StepTargets): Promise<void> {
   for (const { command, text, between } of steps) {
-    const result = command === undefined ? undefined : await run(command, targets, between);
+    const result = command === undefined ? undefined : await runStepCommand(command, targets, between);
     assert.deepEqual([result?.error, result?.differences ?? []], [undefined, []], text);
   }
 }
 
-async function run(
+async function runStepCommand(
   command: RecoveryCommand,
   { here: settings, home = settings, folder, files }: StepTargets,
   between: GuidedStep['between'],
@@ -51,12 +51,12 @@ async function run(
     }
     case 'changeStreams': {
       const plan = (await finishRun(planStreamChange({ settings, ...command.options }, neverAborted))).result;
-      return await apply(settings, plan, folder);
+      return await applyPlan(settings, plan, folder);
     }
     case 'restoreConfiguration': {
       if (files === undefined) return undefined;
       const request = { settings, source: files, workerFile, ...command.options };
-      return await apply(settings, (await finishRun(planConfiguration(request, neverAborted))).result, folder);
+      return await applyPlan(settings, (await finishRun(planConfiguration(request, neverAborted))).result, folder);
     }
     case 'copyStream': {
       const { streams, renameTo, existing = 'fail', config = {} } = command.options;
@@ -67,14 +67,14 @@ async function run(
         cleanUp: [renameTo],
       };
       const endpoints = between === undefined ? {} : between === 'toOrigin' ? { to: home } : { from: home };
-      return await copy(streams, restoreOptions, { ...targets, ...endpoints });
+      return await copyStreams(streams, restoreOptions, { ...targets, ...endpoints });
     }
     case 'promoteMirror': {
       const { stream, as } = command.options;
       const mirrorState = (await finishRun(inspectMirror({ settings, stream }, neverAborted))).result;
       const promotionOptions = { as, confirmed: [stream, mirrorState.origin], assumeLost: [mirrorState.origin] };
       const promotion = decidePromotion(mirrorState, promotionOptions);
-      if (promotion.way === 'copy') return await copy([stream], promotion.restore, targets);
+      if (promotion.way === 'copy') return await copyStreams([stream], promotion.restore, targets);
       return await withClient(`nats://${settings.servers[0]}`, async (nc) => {
         // Cancel as soon as the origin is deleted. At that point, cancellation must have no effect.
         const lateCancel = new AbortController();
@@ -89,13 +89,17 @@ async function run(
   }
 }
 
-async function apply(settings: ConnectionSettings, plan: ConfigurationPlan, undoFolder: string): Promise<undefined> {
+async function applyPlan(
+  settings: ConnectionSettings,
+  plan: ConfigurationPlan,
+  undoFolder: string,
+): Promise<undefined> {
   const request = { settings, confirmed: [], undoFolder };
   const { failed, applied } = (await finishRun(applyConfiguration(request, plan, neverAborted))).result;
   assert.deepEqual([failed, applied.length], [[], 1]);
 }
 
-async function copy(
+async function copyStreams(
   streams: string[],
   restoreOptions: Partial<RestoreRequest>,
   { from, to, folder }: { from: ConnectionSettings; to: ConnectionSettings; folder: string },

@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import files, { type FileHandle } from 'node:fs/promises';
 import { injectFault, injectFaultSync } from './injectFault';
-import { replace } from './wrapMethod';
+import { wrapMethod } from './wrapMethod';
 
 const pathMethods = ['mkdir', 'rename', 'rm', 'rmdir', 'utimes', 'stat', 'lstat'] as const;
 const handleMethods = ['read', 'write', 'writeFile', 'sync', 'stat'] as const;
@@ -10,33 +10,33 @@ const descriptorMethods = ['writeSync', 'fsyncSync', 'fdatasyncSync'] as const;
 /** Wraps this thread's file system functions for fault injection. */
 export function interceptFiles(): void {
   const paths = new Map<unknown, string>();
-  replace(fs, 'openSync', (original) => (path, ...rest) => {
+  wrapMethod(fs, 'openSync', (original) => (path, ...rest) => {
     injectFaultSync('openSync', String(path));
     const file = original(path, ...rest);
     paths.set(file, String(path));
     return file;
   });
-  replace(fs, 'rmSync', (original) => (path, ...rest) => {
+  wrapMethod(fs, 'rmSync', (original) => (path, ...rest) => {
     injectFaultSync('rmSync', String(path));
     return original(path, ...rest);
   });
   for (const name of descriptorMethods) {
-    replace(fs, name, (original) => (file, ...rest) => {
+    wrapMethod(fs, name, (original) => (file, ...rest) => {
       injectFaultSync(name, paths.get(file) ?? '');
       return original(file, ...rest);
     });
   }
   for (const name of pathMethods) {
-    replace(files, name, (original) => async (path, ...rest) => {
+    wrapMethod(files, name, (original) => async (path, ...rest) => {
       await injectFault(name, String(path));
       return await original(path, ...rest);
     });
   }
-  replace(files, 'open', (original) => async (path, ...rest) => {
+  wrapMethod(files, 'open', (original) => async (path, ...rest) => {
     await injectFault('open', String(path));
     const handle = (await original(path, ...rest)) as FileHandle;
     for (const name of handleMethods) {
-      replace(handle, name, (original) => async (...args) => {
+      wrapMethod(handle, name, (original) => async (...args) => {
         await injectFault(name, String(path));
         return await original.apply(handle, args);
       });

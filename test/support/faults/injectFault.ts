@@ -4,7 +4,7 @@ import { BroadcastChannel, isMainThread } from 'node:worker_threads';
 import { matchFault } from './plan';
 
 /** Name of the broadcast channel on which a worker thread asks the test thread to run the hook. */
-export const hookChannel = 'jetstream-backup-fault-hook';
+export const hookChannelName = 'jetstream-backup-fault-hook';
 
 let hook: () => Promise<void> = () => Promise.resolve();
 
@@ -35,7 +35,7 @@ export function injectFaultSync(call: string, target: string | number): void {
 function applyEffectSync(call: string, { effect, state }: NonNullable<ReturnType<typeof matchFault>>): void {
   if (effect === 'hook') {
     if (isMainThread) throw new Error(`${call} blocks the test's thread, so a hook cannot run`);
-    const channel = new BroadcastChannel(hookChannel);
+    const channel = new BroadcastChannel(hookChannelName);
     channel.postMessage(call);
     state.waitForHook();
     channel.close();
@@ -48,6 +48,10 @@ function applyEffectSync(call: string, { effect, state }: NonNullable<ReturnType
 
 /** Creates the error that Node would throw for a system error code such as `ENOSPC`. */
 export function systemError(code: string, call: string): NodeJS.ErrnoException {
-  const numbers: Record<string, number> = constants.errno;
-  return Object.assign(new Error(`${code}: by a test, ${call}`), { code, errno: -(numbers[code] ?? 0), syscall: call });
+  const errnoByCode: Record<string, number> = constants.errno;
+  return Object.assign(new Error(`${code}: by a test, ${call}`), {
+    code,
+    errno: -(errnoByCode[code] ?? 0),
+    syscall: call,
+  });
 }

@@ -1,7 +1,7 @@
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
 /** Effect of a fault on a call: fail with a system error, add a delay, or run a hook just before the call. */
-export type Effect = { fail: string } | { lateMs: number } | 'hook';
+export type FaultEffect = { fail: string } | { lateMs: number } | 'hook';
 
 /** Serializable description of a fault, which every thread receives at startup. */
 export interface FaultPlan {
@@ -15,53 +15,53 @@ export interface FaultPlan {
   nth: number;
   /** Whether consecutive reads or writes of one file are counted separately. */
   everyPiece?: boolean;
-  effect: Effect;
+  effect: FaultEffect;
   shared: SharedArrayBuffer;
 }
 
-const key = 'jetstream-backup-faults';
-const textLength = 1000;
+const environmentDataKey = 'jetstream-backup-faults';
+const maxCallNameBytes = 1000;
 
 /**
  * Fault state in shared memory: the call count, a flag for whether the hook has run, and the name of the call that was
  * hit.
  */
-export class SharedState {
-  static readonly size = 8 + textLength;
-  private readonly numbers: Int32Array;
-  private readonly text: Uint8Array;
+export class SharedFaultState {
+  static readonly size = 8 + maxCallNameBytes;
+  private readonly counters: Int32Array;
+  private readonly callNameBytes: Uint8Array;
 
   constructor(memory: SharedArrayBuffer) {
-    this.numbers = new Int32Array(memory, 0, 2);
-    this.text = new Uint8Array(memory, 8, textLength);
+    this.counters = new Int32Array(memory, 0, 2);
+    this.callNameBytes = new Uint8Array(memory, 8, maxCallNameBytes);
   }
 
-  count(): number {
-    return Atomics.add(this.numbers, 0, 1) + 1;
+  incrementCallCount(): number {
+    return Atomics.add(this.counters, 0, 1) + 1;
   }
 
   get hit(): string | undefined {
-    return Buffer.from(this.text).toString().replace(/\0+$/, '') || undefined;
+    return Buffer.from(this.callNameBytes).toString().replace(/\0+$/, '') || undefined;
   }
 
   set hit(call: string) {
-    this.text.set(Buffer.from(call).subarray(0, textLength));
+    this.callNameBytes.set(Buffer.from(call).subarray(0, maxCallNameBytes));
   }
 
   /** Blocks this thread until the hook has run on the test thread. */
   waitForHook(): void {
-    Atomics.wait(this.numbers, 1, 0);
+    Atomics.wait(this.counters, 1, 0);
   }
 
   markHookDone(): void {
-    Atomics.store(this.numbers, 1, 1);
-    Atomics.notify(this.numbers, 1);
+    Atomics.store(this.counters, 1, 1);
+    Atomics.notify(this.counters, 1);
   }
 }
 
 /** Sets the fault plan for this thread and for all threads that start afterward. */
-export function setPlan(plan: FaultPlan | undefined): void {
-  setEnvironmentData(key, plan);
+export function setFaultPlan(plan: FaultPlan | undefined): void {
+  setEnvironmentData(environmentDataKey, plan);
 }
 
 /** The last call that was counted on this thread. */
@@ -71,14 +71,14 @@ let lastCallKey = '';
 export function matchFault(
   call: string,
   location: string | number,
-): { effect: Effect; state: SharedState } | undefined {
-  const plan = getEnvironmentData(key) as FaultPlan | undefined;
+): { effect: FaultEffect; state: SharedFaultState } | undefined {
+  const plan = getEnvironmentData(environmentDataKey) as FaultPlan | undefined;
   if (plan === undefined || !plan.calls.includes(call) || !matchesTarget(plan.place, location)) return undefined;
-  const state = new SharedState(plan.shared);
+  const state = new SharedFaultState(plan.shared);
   const callKey = `${call} ${location}`;
   if (callKey === lastCallKey && typeof location === 'string' && plan.everyPiece !== true) return undefined;
   lastCallKey = callKey;
-  if (state.count() !== plan.nth) return undefined;
+  if (state.incrementCallCount() !== plan.nth) return undefined;
   state.hit = callKey;
   return { effect: plan.effect, state };
 }

@@ -1,26 +1,26 @@
 import { Socket } from 'node:net';
 import { systemError } from './injectFault';
 import { matchFault } from './plan';
-import { replace } from './wrapMethod';
+import { wrapMethod } from './wrapMethod';
 
 /** Wraps this thread's sockets for fault injection. The call names are `write` for sending and `data` for receiving. */
 export function interceptSockets(): void {
-  replace(
+  wrapMethod(
     Socket.prototype,
     'write',
     (original) =>
       function (...args) {
         const socket = this as Socket;
-        const lateMs = injectSocketFault(socket, 'write');
-        if (lateMs !== undefined) {
+        const delayMs = injectSocketFault(socket, 'write');
+        if (delayMs !== undefined) {
           // Corking delays the data without reordering it.
           socket.cork();
-          setTimeout(() => socket.uncork(), lateMs);
+          setTimeout(() => socket.uncork(), delayMs);
         }
         return original.apply(this, args);
       },
   );
-  replace(
+  wrapMethod(
     Socket.prototype,
     'emit',
     (original) =>

@@ -1,11 +1,11 @@
 import { BroadcastChannel } from 'node:worker_threads';
 import './preload';
-import { hookChannel, setHook } from './injectFault';
-import { SharedState, setPlan, type Effect, type FaultPlan } from './plan';
+import { hookChannelName, setHook } from './injectFault';
+import { SharedFaultState, setFaultPlan, type FaultEffect, type FaultPlan } from './plan';
 
 /** Selects one call that the engine makes, on any thread, and the effect to apply to it. */
 export interface Fault extends Pick<FaultPlan, 'calls' | 'place' | 'nth' | 'everyPiece'> {
-  effect: Exclude<Effect, 'hook'> | (() => Promise<void>);
+  effect: Exclude<FaultEffect, 'hook'> | (() => Promise<void>);
 }
 
 /**
@@ -19,18 +19,18 @@ export async function withFault<T>(
   fault: Fault,
   body: (hit: () => string | undefined) => Promise<T>,
 ): Promise<{ value: T; hit: string | undefined }> {
-  const shared = new SharedArrayBuffer(SharedState.size);
-  const state = new SharedState(shared);
+  const shared = new SharedArrayBuffer(SharedFaultState.size);
+  const state = new SharedFaultState(shared);
   const { effect, ...selector } = fault;
   const hook = typeof effect === 'function' ? effect : () => Promise.resolve();
-  const channel = new BroadcastChannel(hookChannel);
+  const channel = new BroadcastChannel(hookChannelName);
   channel.onmessage = () => void hook().finally(() => state.markHookDone());
   setHook(hook);
-  setPlan({ ...selector, effect: typeof effect === 'function' ? 'hook' : effect, shared });
+  setFaultPlan({ ...selector, effect: typeof effect === 'function' ? 'hook' : effect, shared });
   try {
     return { value: await body(() => state.hit), hit: state.hit };
   } finally {
-    setPlan(undefined);
+    setFaultPlan(undefined);
     channel.close();
   }
 }

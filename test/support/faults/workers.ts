@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import threads, { Worker, type WorkerOptions } from 'node:worker_threads';
 
-const preload = ['--require', join(__dirname, 'preload.js')];
+const preloadArgs = ['--require', join(__dirname, 'preload.js')];
 
 /** Enables fault injection in the worker threads that this thread starts. */
 export function interceptWorkers(): void {
   threads.Worker = class extends Worker {
     constructor(file: string | URL, options: WorkerOptions = {}) {
-      super(file, { ...options, execArgv: [...process.execArgv, ...preload] });
+      super(file, { ...options, execArgv: [...process.execArgv, ...preloadArgs] });
     }
   };
 }

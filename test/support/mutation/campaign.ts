@@ -11,7 +11,7 @@ import { checkArchive } from '../../../src/engine/jobs/restore/checks/archiveChe
 import type { ArchiveSummary, StreamConfig } from '../../../src/engine/model';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { WorkerPool } from '../../../src/engine/transfer/threads/workerPool';
-import { s2 } from '../../unit/archive/makeArchive';
+import { encodeS2 } from '../../unit/archive/makeArchive';
 import { workerFile } from '../engine/engineRun';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { connectTestClient } from '../servers/testClient';
@@ -21,7 +21,7 @@ import { SeededRandom } from './seededRandom';
 import { mutateBytes } from './mutateBytes';
 import { mutateNatsArchive } from './mutateNatsArchive';
 import { mutateTar } from './mutateTar';
-import { sampleArchives } from './sampleArchives';
+import { createSampleArchives } from './sampleArchives';
 
 /**
  * Matches rejections that archive verification cannot predict: the server rejects the configuration with an error code,
@@ -66,14 +66,18 @@ export async function runCampaign({
 }: CampaignOptions): Promise<CampaignResult> {
   const result: CampaignResult = { archives: 0, whole: 0, longest: 0, faults: [] };
   let checker = await MutationChecker.start(version);
-  const until = performance.now() + enough;
+  const deadline = performance.now() + enough;
   try {
-    for (let each = seed; each < seed + count && (performance.now() < until || result.whole === 0); each++) {
-      const { whole, elapsedMs, fault } = await checker.checkSeed(each);
+    for (
+      let archiveSeed = seed;
+      archiveSeed < seed + count && (performance.now() < deadline || result.whole === 0);
+      archiveSeed++
+    ) {
+      const { whole, elapsedMs, fault } = await checker.checkSeed(archiveSeed);
       result.archives++;
       if (whole) result.whole++;
       result.longest = Math.max(result.longest, elapsedMs);
-      if (fault !== undefined) result.faults.push(`${version} seed ${each}: ${fault}`);
+      if (fault !== undefined) result.faults.push(`${version} seed ${archiveSeed}: ${fault}`);
       if (checker.isAlive) continue;
       await checker.stop();
       checker = await MutationChecker.start(version);
@@ -104,7 +108,7 @@ class MutationChecker {
   static async start(version: string): Promise<MutationChecker> {
     const server = await startNatsServer({ version });
     const nc = await connectTestClient({ servers: server.url, reconnect: false });
-    return new MutationChecker(server, nc, await sampleArchives(nc));
+    return new MutationChecker(server, nc, await createSampleArchives(nc));
   }
 
   async stop(): Promise<void> {
@@ -122,18 +126,18 @@ class MutationChecker {
   async checkSeed(seed: number): Promise<MutationOutcome> {
     const random = new SeededRandom(seed);
     const sample = random.pick(this.samples);
-    const changed = { ...sample, bytes: await mutateArchive(sample, random) };
-    const begin = performance.now();
-    const verified = await this.verify(changed);
-    const elapsedMs = performance.now() - begin;
+    const mutatedArchive = { ...sample, bytes: await mutateArchive(sample, random) };
+    const startedAt = performance.now();
+    const verified = await this.verify(mutatedArchive);
+    const elapsedMs = performance.now() - startedAt;
     if (typeof verified === 'string')
       return { whole: false, elapsedMs, ...(verified === '' ? {} : { fault: verified }) };
     if (verified.oddMessages !== undefined) return { whole: false, elapsedMs };
     if (!this.wouldBeSent(sample.config, verified)) return { whole: true, elapsedMs };
     // Retry once. The server deletes the previous stream's files after it replies, which can make the next restore
     // fail.
-    let fault = await this.restore(changed, verified);
-    if (fault !== undefined && this.isAlive) fault = await this.restore(changed, verified);
+    let fault = await this.restore(mutatedArchive, verified);
+    if (fault !== undefined && this.isAlive) fault = await this.restore(mutatedArchive, verified);
     return { whole: true, elapsedMs, ...(fault === undefined ? {} : { fault }) };
   }
 
@@ -204,13 +208,13 @@ class MutationChecker {
 export async function mutateArchive({ config, bytes }: RawArchive, random: SeededRandom): Promise<Buffer> {
   if (random.oneIn(20)) return mutateBytes(bytes, random);
   const parts: Buffer[] = [];
-  const decoder = new S2Decoder((some) => parts.push(Buffer.from(some)));
+  const decoder = new S2Decoder((chunk) => parts.push(Buffer.from(chunk)));
   decoder.write(bytes);
-  let plain: Buffer = Buffer.concat(parts);
-  if (random.oneIn(10)) return s2(mutateBytes(plain, random));
-  const isV2 = plain.toString('latin1', 0, 8) === 'NATSARC1';
+  let decompressed: Buffer = Buffer.concat(parts);
+  if (random.oneIn(10)) return encodeS2(mutateBytes(decompressed, random));
+  const isV2 = decompressed.toString('latin1', 0, 8) === 'NATSARC1';
   for (let rounds = random.oneIn(5) ? 2 : 1; rounds > 0; rounds--) {
-    plain = isV2 ? mutateNatsArchive(plain, random) : await mutateTar(plain, config.name, random);
+    decompressed = isV2 ? mutateNatsArchive(decompressed, random) : await mutateTar(decompressed, config.name, random);
   }
-  return s2(plain);
+  return encodeS2(decompressed);
 }

@@ -23,36 +23,39 @@ export async function compareRestored(
   const expected = [
     ...(exact ? [messages, Number(firstSeq)] : []),
     Number(lastSeq),
-    summary.consumers.map((consumer) => positionOf(consumer, formatPosition)).sort(),
+    summary.consumers.map((consumer) => formatConsumerPosition(consumer, formatPosition)).sort(),
   ];
   const consumers = (await jsm.consumers.list(stream).next()).map((info) => {
-    const pair = ({ consumer_seq, stream_seq }: typeof info.delivered) => formatPosition(consumer_seq, stream_seq);
-    const pending = pendingOf(info.config.max_deliver, info.num_ack_pending);
-    return `${info.name} ${pair(info.delivered)} ${pair(info.ack_floor)} ${pending}`;
+    const formatPair = ({ consumer_seq, stream_seq }: typeof info.delivered) =>
+      formatPosition(consumer_seq, stream_seq);
+    const pending = formatAckPending(info.config.max_deliver, info.num_ack_pending);
+    return `${info.name} ${formatPair(info.delivered)} ${formatPair(info.ack_floor)} ${pending}`;
   });
   const found = [...(exact ? [state.messages, first] : []), state.last_seq, consumers.sort()];
   if (JSON.stringify(expected) !== JSON.stringify(found))
     return `expected ${JSON.stringify(expected)}, found ${JSON.stringify(found)}`;
   if (!exact || state.last_seq - state.first_seq > maxSequencesToRead) return undefined;
-  let read = 0;
+  let readableCount = 0;
   for (let seq = state.first_seq; seq <= state.last_seq; seq++) {
-    if (await jsm.streams.getMessage(stream, { seq }).then(Boolean, () => false)) read++;
+    if (await jsm.streams.getMessage(stream, { seq }).then(Boolean, () => false)) readableCount++;
   }
-  return read === state.messages ? undefined : `found ${state.messages} messages, ${read} can be read`;
+  return readableCount === state.messages
+    ? undefined
+    : `found ${state.messages} messages, ${readableCount} can be read`;
 }
 
-function positionOf(
+function formatConsumerPosition(
   { name, position, config }: ArchiveSummary['consumers'][number],
   formatPosition: (consumer: number, seq: number) => string,
 ): string {
-  const pair = ({ consumer, stream }: SequencePair) => formatPosition(Number(consumer), Number(stream));
-  return `${name} ${pair(position.delivered)} ${pair(position.ackFloor)} ${pendingOf(config['max_deliver'], position.ackPending)}`;
+  const formatPair = ({ consumer, stream }: SequencePair) => formatPosition(Number(consumer), Number(stream));
+  return `${name} ${formatPair(position.delivered)} ${formatPair(position.ackFloor)} ${formatAckPending(config['max_deliver'], position.ackPending)}`;
 }
 
 /**
  * Formats the pending ack count. It is not comparable with a delivery limit, because the server omits messages that
  * reached the limit.
  */
-function pendingOf(maxDeliver: unknown, ackPending: number): string {
+function formatAckPending(maxDeliver: unknown, ackPending: number): string {
   return Number(maxDeliver ?? -1) > 0 ? 'some' : String(ackPending);
 }

@@ -19,61 +19,61 @@ interface BlockRecord {
  * @param key Text from which the hash key is derived.
  */
 export async function mutateBlock(block: Buffer, key: string, random: SeededRandom): Promise<Buffer> {
-  let parts = parseRecords(block);
-  if (parts.length === 0) return block;
-  const part = random.pick(parts);
-  switch (random.below(6)) {
+  let records = parseRecords(block);
+  if (records.length === 0) return block;
+  const record = random.pick(records);
+  switch (random.intBelow(6)) {
     case 0:
-      parts = mutateOrder(parts, random);
+      records = mutateOrder(records, random);
       break;
     case 1:
-      part.sequence += BigInt(random.below(7) - 3);
+      record.sequence += BigInt(random.intBelow(7) - 3);
       break;
     case 2:
-      part.sequence ^= 1n << BigInt(random.below(64));
+      record.sequence ^= 1n << BigInt(random.intBelow(64));
       break;
     case 3:
-      part.time += BigInt(random.below(3) - 1) * 10n ** 18n;
+      record.time += BigInt(random.intBelow(3) - 1) * 10n ** 18n;
       break;
     default:
-      shiftBoundary(part, random);
+      shiftBoundary(record, random);
   }
-  return Buffer.concat(await Promise.all(parts.map((each) => encodeRecord(each, key))));
+  return Buffer.concat(await Promise.all(records.map((each) => encodeRecord(each, key))));
 }
 
 /** Moves the boundary between the body and the subject or headers. The record hash cannot detect this change. */
-function shiftBoundary(part: BlockRecord, random: SeededRandom): void {
-  const { subject, headers, body } = part;
-  const distance = random.below(9) - 4;
+function shiftBoundary(record: BlockRecord, random: SeededRandom): void {
+  const { subject, headers, body } = record;
+  const distance = random.intBelow(9) - 4;
   if (headers === undefined) {
-    const all = Buffer.concat([subject, body]);
-    const boundary = Math.min(all.length, Math.max(0, subject.length + distance));
-    Object.assign(part, { subject: all.subarray(0, boundary), body: all.subarray(boundary) });
+    const combined = Buffer.concat([subject, body]);
+    const boundary = Math.min(combined.length, Math.max(0, subject.length + distance));
+    Object.assign(record, { subject: combined.subarray(0, boundary), body: combined.subarray(boundary) });
   } else {
-    const all = Buffer.concat([headers, body]);
-    const boundary = Math.min(all.length, Math.max(0, headers.length + distance));
-    Object.assign(part, { headers: all.subarray(0, boundary), body: all.subarray(boundary) });
+    const combined = Buffer.concat([headers, body]);
+    const boundary = Math.min(combined.length, Math.max(0, headers.length + distance));
+    Object.assign(record, { headers: combined.subarray(0, boundary), body: combined.subarray(boundary) });
   }
 }
 
 function parseRecords(block: Buffer): BlockRecord[] {
-  const parts: BlockRecord[] = [];
+  const records: BlockRecord[] = [];
   for (let at = 0; at < block.length;) {
-    const word = block.readUInt32LE(at);
-    const end = at + (word % headersFlag);
+    const lengthField = block.readUInt32LE(at);
+    const end = at + (lengthField % headersFlag);
     let position = at + 22 + block.readUInt16LE(at + 20);
     const subject = block.subarray(at + 22, position);
     let headers: Buffer | undefined;
-    if (word >= headersFlag) {
+    if (lengthField >= headersFlag) {
       const begin = position + 4;
       position = begin + block.readUInt32LE(position);
       headers = block.subarray(begin, position);
     }
     const [sequence, time] = [block.readBigUInt64LE(at + 4), block.readBigUInt64LE(at + 12)];
-    parts.push({ sequence, time, subject, headers, body: block.subarray(position, end - 8) });
+    records.push({ sequence, time, subject, headers, body: block.subarray(position, end - 8) });
     at = end;
   }
-  return parts;
+  return records;
 }
 
 async function encodeRecord({ sequence, time, subject, headers, body }: BlockRecord, key: string): Promise<Buffer> {

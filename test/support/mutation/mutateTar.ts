@@ -15,10 +15,10 @@ export interface TarFile {
  * Mutates a decompressed V1 archive. It usually recomputes the enclosing checksums, so that the mutation reaches the
  * innermost parser.
  */
-export async function mutateTar(plain: Buffer, stream: string, random: SeededRandom): Promise<Buffer> {
-  let files = parseTarFiles(plain);
+export async function mutateTar(decompressed: Buffer, stream: string, random: SeededRandom): Promise<Buffer> {
+  let files = parseTarFiles(decompressed);
   const file = random.pick(files);
-  switch (random.below(8)) {
+  switch (random.intBelow(8)) {
     case 0:
       files = mutateOrder(files, random);
       break;
@@ -35,7 +35,7 @@ export async function mutateTar(plain: Buffer, stream: string, random: SeededRan
       file.content = await mutateFile(file, stream, random);
   }
   if (!random.oneIn(4)) await repairChecksums(files, stream);
-  return Buffer.concat([...files.flatMap(tarBytes), Buffer.alloc(1024)]);
+  return Buffer.concat([...files.flatMap(serializeTarFile), Buffer.alloc(1024)]);
 }
 
 async function mutateFile({ path, content }: TarFile, stream: string, random: SeededRandom): Promise<Buffer> {
@@ -69,17 +69,17 @@ async function repairChecksums(files: TarFile[], stream: string): Promise<void> 
 }
 
 /** Parses a tar archive into its files, in archive order. */
-export function parseTarFiles(plain: Buffer): TarFile[] {
+export function parseTarFiles(decompressed: Buffer): TarFile[] {
   const files: TarFile[] = [];
   let extended = Buffer.alloc(0);
-  for (let at = 0; plain[at] !== 0 && at < plain.length;) {
-    const header = Buffer.from(plain.subarray(at, at + 512));
+  for (let at = 0; decompressed[at] !== 0 && at < decompressed.length;) {
+    const header = Buffer.from(decompressed.subarray(at, at + 512));
     const size = parseInt(header.toString('latin1', 124, 135), 8);
     const end = at + 512 + Math.ceil(size / 512) * 512;
-    if (header.toString('latin1', 156, 157) === 'x') extended = Buffer.from(plain.subarray(at, end));
+    if (header.toString('latin1', 156, 157) === 'x') extended = Buffer.from(decompressed.subarray(at, end));
     else {
       const path = header.toString('latin1', 0, 100).replace(/\0.*$/s, '');
-      files.push({ extended, header, path, content: Buffer.from(plain.subarray(at + 512, at + 512 + size)) });
+      files.push({ extended, header, path, content: Buffer.from(decompressed.subarray(at + 512, at + 512 + size)) });
     }
     at = end;
   }
@@ -87,12 +87,17 @@ export function parseTarFiles(plain: Buffer): TarFile[] {
 }
 
 /** Serializes a file with its headers and zero padding to the end of its last block. */
-export function tarBytes({ extended, header, content }: TarFile): Buffer[] {
-  const sized = Buffer.from(header);
-  sized.write(`${content.length.toString(8).padStart(11, '0')}\0`, 124, 'latin1');
+export function serializeTarFile({ extended, header, content }: TarFile): Buffer[] {
+  const resizedHeader = Buffer.from(header);
+  resizedHeader.write(`${content.length.toString(8).padStart(11, '0')}\0`, 124, 'latin1');
   const size = parseInt(header.toString('latin1', 124, 135), 8);
-  const isSame = size === content.length;
-  return [extended, isSame ? header : withChecksum(sized), content, Buffer.alloc(-content.length & 511)];
+  const isSizeUnchanged = size === content.length;
+  return [
+    extended,
+    isSizeUnchanged ? header : withChecksum(resizedHeader),
+    content,
+    Buffer.alloc(-content.length & 511),
+  ];
 }
 
 function withChecksum(changed: Buffer): Buffer {

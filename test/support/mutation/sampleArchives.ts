@@ -3,7 +3,7 @@ import { waitTimeoutMs } from '../waitTimeout';
 import { takeSnapshot, type RawArchive } from '../servers/rawArchive';
 
 /** Returns server snapshots of small streams that together cover the features that an archive encodes differently. */
-export async function sampleArchives(nc: NatsConnection): Promise<RawArchive[]> {
+export async function createSampleArchives(nc: NatsConnection): Promise<RawArchive[]> {
   const jsm = await nc.jetstreamManager();
   // Keep one stream, because the server deletes the account folder along with its last stream.
   await jsm.streams.add({ name: 'ALWAYS', subjects: ['always'] });
@@ -23,15 +23,19 @@ async function createMixedStream(nc: NatsConnection, jsm: JetStreamManager): Pro
   await jsm.streams.add({ name: 'MIXED', subjects: ['mixed.>'] });
   const js = nc.jetstream();
   for (let id = 1; id <= 24; id++) {
-    const values = headers();
-    values.set('Trace', `trace-${id}`);
-    await js.publish(`mixed.${id % 3}`, id % 5 === 0 ? '' : `body ${id}`, id % 2 === 0 ? { headers: values } : {});
+    const messageHeaders = headers();
+    messageHeaders.set('Trace', `trace-${id}`);
+    await js.publish(
+      `mixed.${id % 3}`,
+      id % 5 === 0 ? '' : `body ${id}`,
+      id % 2 === 0 ? { headers: messageHeaders } : {},
+    );
   }
   for (const seq of [1, 7, 8, 24]) await jsm.streams.deleteMessage('MIXED', seq, seq % 2 === 0);
   await jsm.consumers.add('MIXED', { durable_name: 'UNUSED', ack_policy: AckPolicy.Explicit });
   await jsm.consumers.add('MIXED', { durable_name: 'BUSY', ack_policy: AckPolicy.Explicit });
-  const some = await (await js.consumers.get('MIXED', 'BUSY')).fetch({ max_messages: 9, expires: waitTimeoutMs });
-  for await (const message of some) if (message.seq < 4 || message.seq % 2 === 0) await message.ackAck();
+  const batch = await (await js.consumers.get('MIXED', 'BUSY')).fetch({ max_messages: 9, expires: waitTimeoutMs });
+  for await (const message of batch) if (message.seq < 4 || message.seq % 2 === 0) await message.ackAck();
 }
 
 /** Creates a stream whose older messages were removed by a limit, which leaves no trace in the blocks. */

@@ -7,7 +7,7 @@ export class SeededRandom {
   }
 
   /** Returns an integer from 0 to `bound` - 1. */
-  below(bound: number): number {
+  intBelow(bound: number): number {
     // Mulberry32.
     this.state = (this.state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(this.state ^ (this.state >>> 15), this.state | 1);
@@ -16,12 +16,12 @@ export class SeededRandom {
   }
 
   pick<T>(values: readonly T[]): T {
-    const value = values[this.below(values.length)];
+    const value = values[this.intBelow(values.length)];
     if (value === undefined) throw new Error('there is nothing to pick from');
     return value;
   }
 
   oneIn(count: number): boolean {
-    return this.below(count) === 0;
+    return this.intBelow(count) === 0;
   }
 }

@@ -13,7 +13,7 @@ import { startCluster, type Cluster } from './cluster';
 const neverAborted = new AbortController().signal;
 
 /** Number of messages in each stream that {@link AccountCluster.createStream} creates. */
-export const placedMessages = 20;
+export const messagesPerStream = 20;
 
 /** A cluster with two application accounts and a system account. Each server is tagged with its name. */
 export class AccountCluster {
@@ -60,7 +60,7 @@ export class AccountCluster {
       await jsm.streams.add({ ...config, num_replicas: 1, placement: { cluster: '', tags: [servers[0] ?? ''] } });
       const noPlacement: object = { placement: undefined };
       await jsm.streams.update(name, { ...config, num_replicas: 1, ...noPlacement });
-      for (let id = 1; id <= placedMessages; id += 1) {
+      for (let id = 1; id <= messagesPerStream; id += 1) {
         // If the stream is on another server, its subject interest takes a moment to reach this one.
         await eventually(() => nc.jetstream().publish(name, `message ${id}`, { msgID: String(id) }));
       }
@@ -87,7 +87,7 @@ export class AccountCluster {
     return await planServerRemoval({ settings, systemSettings, backups: new Map(), peer, ...overrides }, neverAborted);
   }
 
-  async messagesOf(stream: string): Promise<number> {
+  async readMessageCount(stream: string): Promise<number> {
     const nc = await connect({ servers: this.cluster.url });
     try {
       return (await (await nc.jetstreamManager()).streams.info(stream)).state.messages;

@@ -27,29 +27,30 @@ const oids = {
 /** Creates an X.509 certificate (ECDSA P-256) in memory, so that the tests do not need `openssl`. */
 export function createCertificate(commonName: string, request: CertificateRequest = {}): Certificate {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
-  const own = { name: commonName, key: privateKey };
-  const issuer = request.issuer === undefined ? own : { name: nameOf(request.issuer), key: request.issuer.key };
-  const algorithm = sequence(oid(oids.ecdsaWithSha256));
-  const tbs = sequence(
-    der(0xa0, integer(Buffer.from([2]))),
-    integer(randomBytes(8)),
+  const selfIssuer = { name: commonName, key: privateKey };
+  const issuer =
+    request.issuer === undefined ? selfIssuer : { name: commonNameOf(request.issuer), key: request.issuer.key };
+  const algorithm = derSequence(oid(oids.ecdsaWithSha256));
+  const tbs = derSequence(
+    encodeDer(0xa0, derInteger(Buffer.from([2]))),
+    derInteger(randomBytes(8)),
     algorithm,
-    distinguishedName(issuer.name),
-    validity(request.expired === true),
-    distinguishedName(commonName),
+    encodeDistinguishedName(issuer.name),
+    encodeValidity(request.expired === true),
+    encodeDistinguishedName(commonName),
     publicKey.export({ type: 'spki', format: 'der' }),
-    ...(hasExtensions(request) ? [der(0xa3, sequence(...extensions(request)))] : []),
+    ...(hasExtensions(request) ? [encodeDer(0xa3, derSequence(...encodeExtensions(request)))] : []),
   );
-  const certificate = sequence(tbs, algorithm, bitString(sign('sha256', tbs, issuer.key)));
+  const certificate = derSequence(tbs, algorithm, bitString(sign('sha256', tbs, issuer.key)));
   const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
   names.set(key, commonName);
-  return { cert: pem('CERTIFICATE', certificate), key };
+  return { cert: encodePem('CERTIFICATE', certificate), key };
 }
 
 /** Common names by private key, which avoids parsing the issuer's name from its certificate. */
 const names = new Map<string, string>();
 
-function nameOf({ key }: Certificate): string {
+function commonNameOf({ key }: Certificate): string {
   const name = names.get(key);
   if (name === undefined) throw new Error(`not one of ours: ${createPublicKey(key).asymmetricKeyType}`);
   return name;
@@ -60,51 +61,52 @@ function hasExtensions({ names: altNames, issuer }: CertificateRequest): boolean
   return altNames !== undefined || issuer === undefined;
 }
 
-function extensions({ names: altNames, issuer }: CertificateRequest): Buffer[] {
+function encodeExtensions({ names: altNames, issuer }: CertificateRequest): Buffer[] {
   const list: Buffer[] = [];
-  const derTrue = der(0x01, Buffer.from([0xff]));
-  if (issuer === undefined) list.push(sequence(oid(oids.basicConstraints), derTrue, octets(sequence(derTrue))));
+  const derTrue = encodeDer(0x01, Buffer.from([0xff]));
+  if (issuer === undefined)
+    list.push(derSequence(oid(oids.basicConstraints), derTrue, derOctetString(derSequence(derTrue))));
   if (altNames !== undefined) {
     const entries = altNames.map((name) =>
-      isIPv4(name) ? der(0x87, Buffer.from(name.split('.').map(Number))) : der(0x82, Buffer.from(name)),
+      isIPv4(name) ? encodeDer(0x87, Buffer.from(name.split('.').map(Number))) : encodeDer(0x82, Buffer.from(name)),
     );
-    list.push(sequence(oid(oids.subjectAltName), octets(sequence(...entries))));
+    list.push(derSequence(oid(oids.subjectAltName), derOctetString(derSequence(...entries))));
   }
   return list;
 }
 
-function validity(expired: boolean): Buffer {
-  const hour = 3_600_000;
-  const at = (time: number) => {
+function encodeValidity(expired: boolean): Buffer {
+  const hourMs = 3_600_000;
+  const encodeUtcTime = (time: number) => {
     const digits = new Date(time).toISOString().replace(/\D/g, '').slice(2, 14);
-    return der(0x17, Buffer.from(`${digits}Z`));
+    return encodeDer(0x17, Buffer.from(`${digits}Z`));
   };
-  const end = Date.now() + (expired ? -1 : 24) * hour;
-  return sequence(at(Date.now() - 24 * hour), at(end));
+  const end = Date.now() + (expired ? -1 : 24) * hourMs;
+  return derSequence(encodeUtcTime(Date.now() - 24 * hourMs), encodeUtcTime(end));
 }
 
-function distinguishedName(commonName: string): Buffer {
-  return sequence(der(0x31, sequence(oid(oids.commonName), der(0x0c, Buffer.from(commonName)))));
+function encodeDistinguishedName(commonName: string): Buffer {
+  return derSequence(encodeDer(0x31, derSequence(oid(oids.commonName), encodeDer(0x0c, Buffer.from(commonName)))));
 }
 
-function der(tag: number, ...content: Buffer[]): Buffer {
+function encodeDer(tag: number, ...content: Buffer[]): Buffer {
   const body = Buffer.concat(content);
   const { length } = body;
   const size = length < 128 ? [length] : length < 256 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
   return Buffer.concat([Buffer.from([tag, ...size]), body]);
 }
 
-const sequence = (...content: Buffer[]) => der(0x30, ...content);
-const octets = (content: Buffer) => der(0x04, content);
-const oid = (hex: string) => der(0x06, Buffer.from(hex, 'hex'));
-const bitString = (content: Buffer) => der(0x03, Buffer.from([0]), content);
+const derSequence = (...content: Buffer[]) => encodeDer(0x30, ...content);
+const derOctetString = (content: Buffer) => encodeDer(0x04, content);
+const oid = (hex: string) => encodeDer(0x06, Buffer.from(hex, 'hex'));
+const bitString = (content: Buffer) => encodeDer(0x03, Buffer.from([0]), content);
 
 /** Encodes a positive DER integer. Clears the sign bit and avoids a leading zero byte. */
-function integer(bytes: Buffer): Buffer {
-  return der(0x02, Buffer.from([((bytes[0] ?? 0) & 0x7f) | (bytes.length > 1 ? 0x40 : 0)]), bytes.subarray(1));
+function derInteger(bytes: Buffer): Buffer {
+  return encodeDer(0x02, Buffer.from([((bytes[0] ?? 0) & 0x7f) | (bytes.length > 1 ? 0x40 : 0)]), bytes.subarray(1));
 }
 
-function pem(label: string, content: Buffer): string {
+function encodePem(label: string, content: Buffer): string {
   const lines = content.toString('base64').replace(/.{64}(?=.)/g, '$&\n');
   return `-----BEGIN ${label}-----\n${lines}\n-----END ${label}-----\n`;
 }

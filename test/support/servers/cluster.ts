@@ -5,7 +5,7 @@ import { startNatsServer, waitForStoreCleanup, type NatsServer } from './natsSer
 import { isAddressInUse, pickStablePort } from './stablePort';
 import { natsServerVersions } from './tools';
 
-const defaultSize = 3;
+const defaultClusterSize = 3;
 /** Maximum attempts to start a cluster. Another process may be using a port that was chosen for routes. */
 const maxStartAttempts = 5;
 
@@ -50,7 +50,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
     await Promise.all(servers.map((server) => server.stop()));
   };
   try {
-    await eventually(() => probe(servers));
+    await eventually(() => checkClusterReady(servers));
     return { name, version: options.version, servers, url: servers[0]?.url ?? '', stop };
   } catch (error) {
     await stop();
@@ -60,7 +60,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 
 async function startServers(name: string, options: ClusterOptions): Promise<NatsServer[]> {
   for (let attempt = 1; ; attempt += 1) {
-    const ports = Array.from({ length: options.size ?? defaultSize }, pickStablePort);
+    const ports = Array.from({ length: options.size ?? defaultClusterSize }, pickStablePort);
     const { routeVia = (address) => Promise.resolve(address) } = options;
     const addresses = await Promise.all(ports.map((port) => routeVia(`127.0.0.1:${port}`)));
     const routes = addresses.map((address) => `nats-route://${address}`).join(', ');
@@ -81,15 +81,15 @@ async function startServers(name: string, options: ClusterOptions): Promise<Nats
     const failures = started.flatMap((each) => (each.status === 'rejected' ? [each.reason as Error] : []));
     if (failures.length === 0) return servers;
     await Promise.all(servers.map((server) => server.stop()));
-    const collided = failures.every(({ message }) => isAddressInUse(message));
-    if (!collided || attempt === maxStartAttempts) throw new AggregateError(failures, failures[0]?.message);
+    const isPortConflict = failures.every(({ message }) => isAddressInUse(message));
+    if (!isPortConflict || attempt === maxStartAttempts) throw new AggregateError(failures, failures[0]?.message);
   }
 }
 
 /**
  * Checks readiness by creating a stream with a replica on every server, which requires all servers and a meta leader.
  */
-async function probe(servers: readonly NatsServer[]): Promise<void> {
+async function checkClusterReady(servers: readonly NatsServer[]): Promise<void> {
   for (const [index, server] of servers.entries()) {
     const name = `PROBE-${index}`;
     // Use a plain client with its short timeout. A request that is sent before the election gets no reply and must be
@@ -118,11 +118,11 @@ export function eachCluster(title: string, body: (cluster: () => Cluster, versio
       after(async () => {
         await cluster?.stop();
       });
-      const running = () => {
+      const getCluster = () => {
         if (cluster === undefined) throw new Error('the cluster is not running');
         return cluster;
       };
-      body(running, version);
+      body(getCluster, version);
     });
   }
 }

@@ -29,10 +29,10 @@ function describeWithServer(title: string, body: SuiteBody, options: NatsServerO
     after(async () => {
       await server?.stop();
     });
-    const running = () => {
+    const getServer = () => {
       if (server === undefined) throw new Error('the server is not running');
       return server;
     };
-    body(running, options.version);
+    body(getServer, options.version);
   });
 }

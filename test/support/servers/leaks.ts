@@ -17,7 +17,7 @@ const creds = `${jwtBlock}\n\n-----BEGIN USER NKEY SEED-----\n${seed}\n------END
 const pem = '-----BEGIN PRIVATE KEY-----\nMIIEvQIBADANBgkqhkiG9w0BAQEF\n-----END PRIVATE KEY-----\n';
 
 /** Credentials that are recognizable by their format in any field. */
-export const keys: readonly Credential[] = [
+export const recognizableCredentials: readonly Credential[] = [
   { kind: 'an NKEY seed', value: seed, secrets: [seed] },
   { kind: 'a JWT', value: jwt, secrets: [jwt, 'c2lnbmF0dXJl'] },
   { kind: 'the text of a credentials file', value: creds, secrets: [seed, jwt] },
@@ -26,7 +26,7 @@ export const keys: readonly Credential[] = [
 ];
 
 /** Passwords and tokens, which are indistinguishable from ordinary text. */
-export const passwords: readonly Credential[] = [
+export const samplePasswords: readonly Credential[] = [
   ...['hunter2', 'geheim', 'op:hunter2', 'p@ss/w:rd%', 'a/b?c#d', 'x7!', '/hunter2', 'env://hunter2', 'ge,heim'].map(
     (value) => ({ kind: `the password ${value}`, value, secrets: [value.replace(/^(?:\w+:(?:\/\/)?|ge,)/, '')] }),
   ),
@@ -56,12 +56,12 @@ const companionFields: Record<string, ContextFile> = {
 };
 
 /** Returns a context with `value` in one field, plus any companion field that it needs to take effect. */
-export function contextWith(field: string, value: string, url: string): ContextFile {
+export function buildContextWithField(field: string, value: string, url: string): ContextFile {
   return { url, ...companionFields[field], [field]: value };
 }
 
 /** Names of all string fields of a context. */
-export const textFields = Object.keys(emptyContextFile).filter((field) => emptyContextFile[field] === '');
+export const contextStringFields = Object.keys(emptyContextFile).filter((field) => emptyContextFile[field] === '');
 
 /**
  * Asserts that a value contains no secret anywhere, including its message, stack, causes, code and non-enumerable

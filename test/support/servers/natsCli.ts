@@ -14,7 +14,7 @@ export interface NatsCliResult {
 export async function natsCli(args: string[], options: { configHome?: string } = {}): Promise<NatsCliResult> {
   const home = options.configHome ?? mkdtempSync(join(tmpdir(), 'nats-cli-'));
   try {
-    return await run(args, home);
+    return await execNatsCli(args, home);
   } finally {
     if (options.configHome === undefined) rmSync(home, { recursive: true, force: true });
   }
@@ -24,11 +24,11 @@ export async function natsCli(args: string[], options: { configHome?: string } =
  * Backs up an account into one folder with the last NATS CLI version that supported this. Only the last stream's data
  * is kept.
  */
-export async function oldNatsBackup(url: string, folder: string): Promise<void> {
+export async function backUpWithOldNatsCli(url: string, folder: string): Promise<void> {
   const home = mkdtempSync(join(tmpdir(), 'nats-cli-'));
   try {
     const args = ['--server', url, 'backup', folder, '--data'];
-    const result = await run(args, home, oldNatsCliPath());
+    const result = await execNatsCli(args, home, oldNatsCliPath());
     if (result.code !== 0) throw new Error(`nats ${args.join(' ')} failed:\n${result.stdout}${result.stderr}`);
   } finally {
     rmSync(home, { recursive: true, force: true });
@@ -36,7 +36,7 @@ export async function oldNatsBackup(url: string, folder: string): Promise<void> 
 }
 
 /** Runs {@link natsCli} and returns its stdout. Throws with the command's output if the exit code is not 0. */
-export async function natsCliOk(args: string[], options: { configHome?: string } = {}): Promise<string> {
+export async function runNatsCliOrThrow(args: string[], options: { configHome?: string } = {}): Promise<string> {
   const result = await natsCli(args, options);
   if (result.code !== 0) {
     throw new Error(`nats ${args.join(' ')} exited with ${result.code}:\n${result.stdout}${result.stderr}`);
@@ -44,10 +44,10 @@ export async function natsCliOk(args: string[], options: { configHome?: string }
   return result.stdout;
 }
 
-function run(args: string[], configHome: string, program = natsCliPath()): Promise<NatsCliResult> {
+function execNatsCli(args: string[], configHome: string, program = natsCliPath()): Promise<NatsCliResult> {
   // Drop NATS_URL, NATS_CONTEXT, NATS_USER and similar variables, which would point at the developer's own server.
-  const others = Object.entries(process.env).filter(([name]) => !name.startsWith('NATS_'));
-  const env = { ...Object.fromEntries(others), XDG_CONFIG_HOME: configHome, NO_COLOR: '1' };
+  const nonNatsVariables = Object.entries(process.env).filter(([name]) => !name.startsWith('NATS_'));
+  const env = { ...Object.fromEntries(nonNatsVariables), XDG_CONFIG_HOME: configHome, NO_COLOR: '1' };
   return new Promise((resolve) => {
     execFile(program, args, { env, maxBuffer: 64 * 1024 * 1024 }, (error, stdout, stderr) => {
       const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 1;

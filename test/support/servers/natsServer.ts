@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../eventually';
-import { reportOnFailure } from '../evidence';
+import { reportOnFailure } from '../failureDiagnostics';
 import { waitTimeoutMs } from '../waitTimeout';
 import { isAddressInUse, pickStablePort } from './stablePort';
 import { natsServerPath } from './tools';
@@ -50,7 +50,7 @@ export interface NatsServer {
 }
 
 /** Data directories of the running servers, by port. */
-const stores = new Map<number, string>();
+const storeDirectoriesByPort = new Map<number, string>();
 
 /**
  * Waits until the server on `port` has removed a deleted stream's folder, which it does after replying. After the last
@@ -59,24 +59,25 @@ const stores = new Map<number, string>();
  * after the removal. Such a folder is harmless.
  */
 export async function waitForStoreCleanup(port: number, stream: string): Promise<void> {
-  const store = join(stores.get(port) ?? '', 'jetstream');
-  if (!stores.has(port) || !existsSync(store)) return;
+  const store = join(storeDirectoriesByPort.get(port) ?? '', 'jetstream');
+  if (!storeDirectoriesByPort.has(port) || !existsSync(store)) return;
   const accounts = readdirSync(store).map((account) => join(store, account, 'streams'));
-  const since = Date.now();
+  const startedAt = Date.now();
   await eventually(() => {
     const hasFolder = accounts.some((streams) => existsSync(join(streams, stream)));
-    if (hasFolder && Date.now() < since + 5_000) throw new Error(`${stream} still has a folder`);
+    if (hasFolder && Date.now() < startedAt + 5_000) throw new Error(`${stream} still has a folder`);
     const isAccountFolderPending = accounts.some((streams) => existsSync(streams) && readdirSync(streams).length === 0);
-    if (isAccountFolderPending && Date.now() < since + 500) throw new Error('the folder of the account is still there');
+    if (isAccountFolderPending && Date.now() < startedAt + 500)
+      throw new Error('the folder of the account is still there');
   });
 }
 
 /** Starts a server on 127.0.0.1 and resolves when it accepts connections. */
 export async function startNatsServer(options: NatsServerOptions): Promise<NatsServer> {
-  if (options.port !== undefined) return await startAt(options, options.port);
+  if (options.port !== undefined) return await startOnPort(options, options.port);
   for (;;) {
     try {
-      return await startAt(options, pickStablePort());
+      return await startOnPort(options, pickStablePort());
     } catch (error) {
       // Retry only for the client port. No other port is chosen here, so retrying another conflict would loop forever.
       if (!(error instanceof PortTakenError)) throw error;
@@ -86,14 +87,14 @@ export async function startNatsServer(options: NatsServerOptions): Promise<NatsS
 
 class PortTakenError extends Error {}
 
-async function startAt(options: NatsServerOptions, clientPort: number): Promise<NatsServer> {
+async function startOnPort(options: NatsServerOptions, clientPort: number): Promise<NatsServer> {
   const folder = mkdtempSync(join(tmpdir(), 'nats-server-'));
   const storeDirectory = options.storeDirectory ?? join(folder, 'store');
   const configFile = join(folder, 'server.conf');
   const domain = options.domain === undefined ? '' : `, domain: ${options.domain}`;
   const fileStoreLimit = options.maxFileStore === undefined ? '' : `, max_file_store: ${options.maxFileStore}`;
-  const enabled = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit} }`;
-  const jetstream = options.jetstream === false ? '' : enabled;
+  const jetstreamBlock = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit} }`;
+  const jetstream = options.jetstream === false ? '' : jetstreamBlock;
   // Put the JetStream block last so that it takes precedence. Without store_dir, all servers would share one directory.
   writeFileSync(configFile, `${options.config ?? ''}\n${jetstream}\n`);
   const args = ['--addr', '127.0.0.1', '--port', String(clientPort), '--ports_file_dir', folder];
@@ -111,19 +112,19 @@ async function startAt(options: NatsServerOptions, clientPort: number): Promise<
   };
   try {
     const port = await waitForPort(child, folder, log);
-    stores.set(port, storeDirectory);
+    storeDirectoriesByPort.set(port, storeDirectory);
     const unregister = reportOnFailure(`nats-server ${options.version} at ${port}`, () => recentLogProblems(log()));
     child.once('exit', () => {
-      stores.delete(port);
+      storeDirectoriesByPort.delete(port);
       unregister();
     });
     const signal = (name: NodeJS.Signals) => void child.kill(name);
     const url = `nats://127.0.0.1:${port}`;
     const pid = child.pid ?? 0;
-    const startAgain = () => startAt({ ...options, storeDirectory }, port);
+    const startAgain = () => startOnPort({ ...options, storeDirectory }, port);
     const end = async () => await endProcess(child, 'SIGTERM');
-    const known = { version: options.version, host: '127.0.0.1', port, url, pid, storeDirectory };
-    return { ...known, log, signal, end, restart: startAgain, stop };
+    const serverDetails = { version: options.version, host: '127.0.0.1', port, url, pid, storeDirectory };
+    return { ...serverDetails, log, signal, end, restart: startAgain, stop };
   } catch (error) {
     await stop();
     const isPortInUse = isAddressInUse(log()) && log().includes(`127.0.0.1:${clientPort}`);
@@ -155,14 +156,14 @@ async function waitForPort(child: ChildProcess, folder: string, log: () => strin
   const deadline = Date.now() + waitTimeoutMs;
   while (Date.now() < deadline) {
     if (child.exitCode !== null || child.signalCode !== null) break;
-    const port = log().includes('Server is ready') ? portIn(portsFile) : undefined;
+    const port = log().includes('Server is ready') ? readClientPort(portsFile) : undefined;
     if (port !== undefined) return port;
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
   throw new Error(`nats-server did not start:\n${log()}`);
 }
 
-function portIn(portsFile: string): number | undefined {
+function readClientPort(portsFile: string): number | undefined {
   try {
     const ports = JSON.parse(readFileSync(portsFile, 'utf8')) as { nats?: string[]; tls?: string[] };
     const address = ports.nats?.[0] ?? ports.tls?.[0];

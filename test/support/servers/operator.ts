@@ -38,10 +38,10 @@ export function createOperatorSetup(tiers?: TieredLimits): Operator {
   const operator = createOperator();
   const system = createAccount();
   const account = createAccount();
-  const operatorJwt = encode(operator, operator, 'O', { type: 'operator', system_account: system.getPublicKey() });
-  const systemJwt = encode(operator, system, 'SYS', { type: 'account', limits: accountLimits });
+  const operatorJwt = encodeJwt(operator, operator, 'O', { type: 'operator', system_account: system.getPublicKey() });
+  const systemJwt = encodeJwt(operator, system, 'SYS', { type: 'account', limits: accountLimits });
   const limits = { ...accountLimits, ...(tiers === undefined ? jetStreamLimits : { tiered_limits: tiers }) };
-  const accountJwt = encode(operator, account, 'A', { type: 'account', limits });
+  const accountJwt = encodeJwt(operator, account, 'A', { type: 'account', limits });
   const config = `
     operator: ${operatorJwt}
     system_account: ${system.getPublicKey()}
@@ -49,15 +49,15 @@ export function createOperatorSetup(tiers?: TieredLimits): Operator {
     resolver_preload: { ${system.getPublicKey()}: ${systemJwt}, ${account.getPublicKey()}: ${accountJwt} }`;
   return {
     config,
-    createUser: (name, options = {}) => makeUser(account, name, options),
-    createSystemUser: () => makeUser(system, 'sys', {}),
+    createUser: (name, options = {}) => createOperatorUser(account, name, options),
+    createSystemUser: () => createOperatorUser(system, 'sys', {}),
   };
 }
 
-function makeUser(account: KeyPair, name: string, { expires, bearer }: UserOptions): OperatorUser {
+function createOperatorUser(account: KeyPair, name: string, { expires, bearer }: UserOptions): OperatorUser {
   const user = createUser();
   const claims = { type: 'user', pub: {}, sub: {}, ...unlimited, ...(bearer ? { bearer_token: true } : {}) };
-  const jwt = encode(account, user, name, claims, expires);
+  const jwt = encodeJwt(account, user, name, claims, expires);
   const seed = new TextDecoder().decode(user.getSeed());
   const creds = [
     '-----BEGIN NATS USER JWT-----',
@@ -73,7 +73,7 @@ function makeUser(account: KeyPair, name: string, { expires, bearer }: UserOptio
 }
 
 /** Encodes a NATS JWT. The issuer's key signs the header and the claims. */
-function encode(issuer: KeyPair, subject: KeyPair, name: string, nats: object, exp?: number): string {
+function encodeJwt(issuer: KeyPair, subject: KeyPair, name: string, nats: object, exp?: number): string {
   const claims = {
     jti: createHash('sha256').update(randomUUID()).digest('hex').toUpperCase(),
     iat: Math.floor(Date.now() / 1000) - 3600,

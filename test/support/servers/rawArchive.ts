@@ -42,7 +42,7 @@ export async function takeSnapshot(nc: NatsConnection, stream: string): Promise<
 }
 
 /**
- * Starts a restore under any name, sends the first `upTo` bytes and then stops, leaving the server to handle the stall.
+ * Starts a restore under any name, sends the first `bytesToSend` bytes and then stops, leaving the server to handle the stall.
  *
  * @param configOverrides Fields that override the archive's configuration.
  * @returns The subject to which the next chunk would be sent.
@@ -51,7 +51,7 @@ export async function startPartialRestore(
   nc: NatsConnection,
   { config, state, bytes }: RawArchive,
   configOverrides: RawArchive['config'],
-  upTo: number,
+  bytesToSend: number,
 ): Promise<string> {
   const request = { config: { ...config, ...configOverrides }, state };
   const { deliver_subject: subject, error } = await requestApi(
@@ -61,8 +61,8 @@ export async function startPartialRestore(
   );
   if (subject === undefined || subject === '')
     throw new Error(`no restore of ${configOverrides.name}: ${error?.description}`);
-  for (let at = 0; at < upTo; at += chunkSize) {
-    const chunk = bytes.subarray(at, Math.min(upTo, at + chunkSize));
+  for (let at = 0; at < bytesToSend; at += chunkSize) {
+    const chunk = bytes.subarray(at, Math.min(bytesToSend, at + chunkSize));
     const send = () => nc.request(subject, chunk, { timeout: waitTimeoutMs });
     // If another server handles the restore, its subscription takes a moment to reach this one.
     await (at === 0 ? eventually(send) : send());
@@ -86,8 +86,8 @@ export async function restoreRaw(
     const ack = await nc.request(subject, bytes.subarray(at, at + chunkSize), { timeout: waitTimeoutMs });
     if (ack.data.length > 0) return ack.string();
   }
-  const end = await nc.request(subject, undefined, { timeout: waitTimeoutMs });
-  return end.json<ApiResponse>().error?.description;
+  const finalReply = await nc.request(subject, undefined, { timeout: waitTimeoutMs });
+  return finalReply.json<ApiResponse>().error?.description;
 }
 
 async function requestApi(nc: NatsConnection, subject: string, request: object): Promise<ApiResponse> {

@@ -26,7 +26,7 @@ export interface Relay {
   /** Number of bytes sent to the server so far. */
   readonly sent: number;
   /** Resolves when the total traffic in both directions reaches `bytes`. */
-  passed(bytes: number): Promise<void>;
+  waitForBytes(bytes: number): Promise<void>;
   /** Stops forwarding in both directions without closing the connections, so that neither side is notified. */
   freeze(): void;
   /** Discards all further data from the server. Data from the client is still forwarded. */
@@ -39,23 +39,23 @@ export interface Relay {
   /** Sends `text` to the clients as if it came from the server. */
   sendToClients(text: string): void;
   /** Closes all connections immediately. New connections are still accepted. */
-  drop(): void;
+  dropConnections(): void;
   /** Closes all connections immediately and refuses new ones. */
   cut(): Promise<void>;
 }
 
 /** Starts a relay on 127.0.0.1. Call `cut` to stop it. */
-export async function startRelay({ target, ...pace }: RelayOptions): Promise<Relay> {
+export async function startRelay({ target, ...throttleOptions }: RelayOptions): Promise<Relay> {
   const [host = '', port = ''] = target.split(':');
   const sockets = new Set<Socket>();
   const upstreams = new Set<Socket>();
   const clients = new Set<Socket>();
-  let heldRequest: { text: string; resolve: () => void } | undefined;
-  const waiting: { bytes: number; resolve: () => void }[] = [];
+  let dropTrigger: { text: string; resolve: () => void } | undefined;
+  const trafficWaiters: { bytes: number; resolve: () => void }[] = [];
   let received = 0;
   let sent = 0;
   const notifyWaiters = () => {
-    for (const each of waiting) if (sent + received >= each.bytes) each.resolve();
+    for (const each of trafficWaiters) if (sent + received >= each.bytes) each.resolve();
   };
   const server = createServer({ noDelay: true }, (client) => {
     const upstream = connect({ port: Number(port), host, noDelay: true });
@@ -66,12 +66,12 @@ export async function startRelay({ target, ...pace }: RelayOptions): Promise<Rel
       socket.on('error', () => undefined).on('close', () => [client, upstream].forEach((each) => each.destroy()));
     }
     client.on('data', (bytes: Buffer) => {
-      if (heldRequest === undefined || !bytes.includes(heldRequest.text)) return;
+      if (dropTrigger === undefined || !bytes.includes(dropTrigger.text)) return;
       upstream.unpipe().resume();
-      heldRequest.resolve();
-      heldRequest = undefined;
+      dropTrigger.resolve();
+      dropTrigger = undefined;
     });
-    const count = (add: (bytes: number) => void) => throttle(pace, (bytes) => (add(bytes), notifyWaiters()));
+    const count = (add: (bytes: number) => void) => throttle(throttleOptions, (bytes) => (add(bytes), notifyWaiters()));
     client.pipe(count((bytes) => (sent += bytes))).pipe(upstream);
     upstream.pipe(count((bytes) => (received += bytes))).pipe(client);
   });
@@ -85,9 +85,9 @@ export async function startRelay({ target, ...pace }: RelayOptions): Promise<Rel
     get sent() {
       return sent;
     },
-    passed: (bytes) =>
+    waitForBytes: (bytes) =>
       new Promise((resolve) => {
-        waiting.push({ bytes, resolve });
+        trafficWaiters.push({ bytes, resolve });
         notifyWaiters();
       }),
     freeze: () => {
@@ -96,11 +96,11 @@ export async function startRelay({ target, ...pace }: RelayOptions): Promise<Rel
     dropReplies: () => {
       for (const upstream of upstreams) upstream.unpipe().resume();
     },
-    dropRepliesAfter: (text) => new Promise((resolve) => (heldRequest = { text, resolve })),
+    dropRepliesAfter: (text) => new Promise((resolve) => (dropTrigger = { text, resolve })),
     sendToClients: (text) => {
       for (const client of clients) client.write(text);
     },
-    drop: () => {
+    dropConnections: () => {
       for (const socket of sockets) socket.destroy();
     },
     cut: async () => {

@@ -4,14 +4,14 @@ import { randomInt } from 'node:crypto';
  * Port range below the ephemeral ports. From 32768 up, the operating system assigns ports to listeners on port 0 and to
  * outgoing connections.
  */
-const [first, end] = [10_000, 32_768];
+const [minPort, firstEphemeralPort] = [10_000, 32_768];
 
 /**
  * Returns a random non-ephemeral port, so that a stopped server can restart at the same address. Another test may pick
  * the same port, so the caller must be prepared to retry. See {@link isAddressInUse}.
  */
 export function pickStablePort(): number {
-  return randomInt(first, end);
+  return randomInt(minPort, firstEphemeralPort);
 }
 
 /** Returns whether an error message or log reports that an address is already in use. */

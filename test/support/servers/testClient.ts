@@ -21,9 +21,9 @@ export async function connectTestClient(options: ConnectionOptions): Promise<Nat
   const nc = await connect({ timeout: waitTimeoutMs, ...options });
   const jetstream = nc.jetstream.bind(nc);
   const manager = nc.jetstreamManager.bind(nc);
-  nc.jetstream = (more) => jetstream({ timeout: requestTimeoutMs, ...more });
-  nc.jetstreamManager = async (more) => {
-    const jsm = await manager({ timeout: requestTimeoutMs, ...more });
+  nc.jetstream = (overrides) => jetstream({ timeout: requestTimeoutMs, ...overrides });
+  nc.jetstreamManager = async (overrides) => {
+    const jsm = await manager({ timeout: requestTimeoutMs, ...overrides });
     guardAgainstDeletionRace(jsm, Number(new URL(`nats://${nc.getServer()}`).port));
     return jsm;
   };

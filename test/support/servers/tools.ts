@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 
-interface Versions {
+interface ToolVersions {
   natsServer: string[];
   natsServerBetween: string[];
   natsCli: string;
@@ -11,16 +11,18 @@ interface Versions {
 
 export const repositoryRoot = join(__dirname, '..', '..', '..', '..');
 
-const versions = JSON.parse(readFileSync(join(repositoryRoot, 'scripts', 'versions.json'), 'utf8')) as Versions;
-const missing = new Set((process.env['JETSTREAM_TEST_MISSING_SERVERS'] ?? '').split(',').filter(Boolean));
+const versions = JSON.parse(readFileSync(join(repositoryRoot, 'scripts', 'versions.json'), 'utf8')) as ToolVersions;
+const missingServerVersions = new Set((process.env['JETSTREAM_TEST_MISSING_SERVERS'] ?? '').split(',').filter(Boolean));
 
 /** Server versions under test: the oldest supported, the newest with archive V1, and the newest with archive V2. */
-export const natsServerVersions: readonly string[] = versions.natsServer.filter((version) => !missing.has(version));
+export const natsServerVersions: readonly string[] = versions.natsServer.filter(
+  (version) => !missingServerVersions.has(version),
+);
 
 /**
  * The last release of each minor version between the tested ones. Only extended runs such as `npm run prove` use them.
  */
-export const natsServersBetween: readonly string[] = versions.natsServerBetween;
+export const intermediateServerVersions: readonly string[] = versions.natsServerBetween;
 
 /** Returns whether a server version writes and reads archive V2. */
 export function hasArchiveV2(version: string): boolean {
@@ -29,20 +31,20 @@ export function hasArchiveV2(version: string): boolean {
 }
 
 export function natsServerPath(version: string): string {
-  return toolPath(`NATS_SERVER_${version.replaceAll('.', '_')}`, 'nats-server', version);
+  return resolveToolPath(`NATS_SERVER_${version.replaceAll('.', '_')}`, 'nats-server', version);
 }
 
 /** Returns the path of the NATS CLI that is used to test backup interoperability. */
 export function natsCliPath(): string {
-  return toolPath('NATS_CLI', 'nats', versions.natsCli);
+  return resolveToolPath('NATS_CLI', 'nats', versions.natsCli);
 }
 
 /** Returns the path of the last NATS CLI version that wrote configuration backups (`nats backup`). */
 export function oldNatsCliPath(): string {
-  return toolPath('NATS_CLI_OLD', 'nats', versions.natsCliOld);
+  return resolveToolPath('NATS_CLI_OLD', 'nats', versions.natsCliOld);
 }
 
-function toolPath(variable: string, name: string, version: string): string {
+function resolveToolPath(variable: string, name: string, version: string): string {
   const configuredPath = process.env[variable];
   if (configuredPath && !isAbsolute(configuredPath))
     throw new Error(`${variable} is ${configuredPath}: give the program's absolute path.`);

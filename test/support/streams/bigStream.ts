@@ -20,7 +20,7 @@ export interface BigStreamOptions {
  */
 export async function createBigStream(url: string, options: BigStreamOptions): Promise<void> {
   const { name, megabytes, messageSize = 32 * 1024, replicas = 1, credentials, mixed = false } = options;
-  const body = async (...[nc, jsm]: Parameters<Parameters<typeof withClient>[1]>) => {
+  const createAndFill = async (...[nc, jsm]: Parameters<Parameters<typeof withClient>[1]>) => {
     await jsm.streams.add({
       name,
       subjects: [`${name.toLowerCase()}.>`],
@@ -41,5 +41,5 @@ export async function createBigStream(url: string, options: BigStreamOptions): P
       await Promise.all(batch);
     }
   };
-  await withClient(url, body, credentials);
+  await withClient(url, createAndFill, credentials);
 }

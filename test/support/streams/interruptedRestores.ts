@@ -8,13 +8,13 @@ import { withClient } from './sampleStreams';
 /**
  * Creates a healthy stream ORDERS in a cluster, and the leftovers of three interrupted restores: SAVED has some of its
  * 60 messages, NAME is only a reserved name, and EMPTY is an empty stream that lacks one of its three replicas.
- * @param restoring Connection that uploads the partial archives.
- * @param backups Folder that receives a complete backup of SAVED, for the context `shop`.
+ * @param restoreConnection Connection that uploads the partial archives.
+ * @param backupFolder Folder that receives a complete backup of SAVED, for the context `shop`.
  */
 export async function createInterruptedRestores(
   url: string,
-  restoring: NatsConnection,
-  backups: string,
+  restoreConnection: NatsConnection,
+  backupFolder: string,
 ): Promise<void> {
   await withClient(url, async (nc, jsm) => {
     await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 });
@@ -22,11 +22,16 @@ export async function createInterruptedRestores(
     for (let id = 0; id < 60; id += 1) {
       await eventually(() => nc.jetstream().publish('saved', randomBytes(50_000), { msgID: String(id) }));
     }
-    await runBackup(backupRequest(plainSettings(url, 'shop'), backups, { streams: ['SAVED'] }));
+    await runBackup(backupRequest(plainSettings(url, 'shop'), backupFolder, { streams: ['SAVED'] }));
     const archive = await takeSnapshot(nc, 'SAVED');
     await jsm.streams.delete('SAVED');
-    await startPartialRestore(restoring, archive, { name: 'SAVED' }, archive.bytes.length / 2);
-    await startPartialRestore(restoring, archive, { name: 'NAME', subjects: ['name'] }, 1000);
-    await startPartialRestore(restoring, archive, { name: 'EMPTY', subjects: ['empty'], num_replicas: 3 }, 1000);
+    await startPartialRestore(restoreConnection, archive, { name: 'SAVED' }, archive.bytes.length / 2);
+    await startPartialRestore(restoreConnection, archive, { name: 'NAME', subjects: ['name'] }, 1000);
+    await startPartialRestore(
+      restoreConnection,
+      archive,
+      { name: 'EMPTY', subjects: ['empty'], num_replicas: 3 },
+      1000,
+    );
   });
 }

@@ -3,12 +3,12 @@ import type { NatsConnection } from 'nats';
 
 const second = 1_000_000_000;
 
-interface Reply {
+interface ApiReply {
   error?: { code: number; err_code: number; description: string };
 }
 
 /** Sends a raw JetStream API request and returns the parsed reply. */
-export async function sendRawApiRequest(nc: NatsConnection, subject: string, request: object): Promise<Reply> {
+export async function sendRawApiRequest(nc: NatsConnection, subject: string, request: object): Promise<ApiReply> {
   const reply = await nc.request(`$JS.API.${subject}`, JSON.stringify(request), { timeout: 20_000 });
   return reply.json();
 }

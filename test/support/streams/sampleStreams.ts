@@ -2,7 +2,7 @@ import { AckPolicy, headers, NatsError, StorageType, type JetStreamManager, type
 import { waitTimeoutMs } from '../waitTimeout';
 import { connectTestClient } from '../servers/testClient';
 
-const noMessageFound = 10037;
+const noMessageFoundCode = 10037;
 
 /**
  * Creates and fills sample streams through the client library, covering each kind of data that a backup must preserve.
@@ -48,12 +48,12 @@ async function createEvents(nc: NatsConnection, jsm: JetStreamManager): Promise<
   await jsm.streams.add({ name: 'EVENTS', subjects: ['events.*'], storage: StorageType.File });
   const js = nc.jetstream();
   for (let id = 1; id <= 60; id += 1) {
-    const values = headers();
-    values.set('Trace', `trace-${id}`);
-    values.append('Tag', 'a');
-    values.append('Tag', 'b');
+    const messageHeaders = headers();
+    messageHeaders.set('Trace', `trace-${id}`);
+    messageHeaders.append('Tag', 'a');
+    messageHeaders.append('Tag', 'b');
     const body = id % 5 === 0 ? '' : `event ${id}`;
-    await js.publish(`events.${id % 3}`, body, { headers: values, msgID: `id-${id}` });
+    await js.publish(`events.${id % 3}`, body, { headers: messageHeaders, msgID: `id-${id}` });
   }
   for (const seq of [1, 17, 18, 19, 33, 60]) await jsm.streams.deleteMessage('EVENTS', seq);
 }
@@ -69,7 +69,7 @@ async function createBucket(nc: NatsConnection): Promise<void> {
 }
 
 /** A message as a client reads it. */
-export interface ReadMessage {
+export interface MessageContents {
   seq: number;
   subject: string;
   time: string;
@@ -77,24 +77,24 @@ export interface ReadMessage {
   body: string;
 }
 
-interface Sequences {
+interface SequencePair {
   consumer: number;
   stream: number;
 }
 
 /** The stream contents that a restore must reproduce. */
-export interface ReadStream {
-  messages: ReadMessage[];
+export interface RestorableStreamState {
+  messages: MessageContents[];
   firstSeq: number;
   lastSeq: number;
-  consumers: { name: string; ackFloor: Sequences; delivered: Sequences; ackPending: number; pending: number }[];
+  consumers: { name: string; ackFloor: SequencePair; delivered: SequencePair; ackPending: number; pending: number }[];
 }
 
 /** Reads every message of a stream individually, and the position of each consumer. */
-export async function readStream(url: string, stream: string): Promise<ReadStream> {
+export async function readStream(url: string, stream: string): Promise<RestorableStreamState> {
   return await withClient(url, async (_, jsm) => {
     const { state } = await jsm.streams.info(stream);
-    const messages: ReadMessage[] = [];
+    const messages: MessageContents[] = [];
     for (let seq = state.first_seq; seq <= state.last_seq; seq += 1) {
       const found = await jsm.streams.getMessage(stream, { seq }).catch(undefinedIfDeleted);
       if (found === undefined) continue;
@@ -119,8 +119,8 @@ export async function readStream(url: string, stream: string): Promise<ReadStrea
       consumers: consumers
         .map((info) => ({
           name: info.name,
-          ackFloor: sequences(info.ack_floor),
-          delivered: sequences(info.delivered),
+          ackFloor: toSequencePair(info.ack_floor),
+          delivered: toSequencePair(info.delivered),
           ackPending: info.num_ack_pending,
           pending: info.num_pending,
         }))
@@ -130,7 +130,7 @@ export async function readStream(url: string, stream: string): Promise<ReadStrea
 }
 
 function undefinedIfDeleted(error: unknown): undefined {
-  if (error instanceof NatsError && error.api_error?.err_code === noMessageFound) return undefined;
+  if (error instanceof NatsError && error.api_error?.err_code === noMessageFoundCode) return undefined;
   throw error;
 }
 
@@ -153,6 +153,6 @@ export async function withClient<T>(
 }
 
 /** Extracts a sequence pair without the last-activity time, which backups do not preserve. */
-function sequences(pair: { consumer_seq: number; stream_seq: number }): Sequences {
+function toSequencePair(pair: { consumer_seq: number; stream_seq: number }): SequencePair {
   return { consumer: pair.consumer_seq, stream: pair.stream_seq };
 }

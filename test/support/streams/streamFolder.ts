@@ -4,13 +4,13 @@ import { archiveNames, backupJsonName } from '../../../src/engine/backupSet/layo
 import type { ArchiveFormat } from '../../../src/engine/model';
 import {
   block,
-  blockFile,
-  metaFiles,
-  natsArchive,
-  s2,
-  stateEntry,
-  streamMeta,
-  tar,
+  toBlockFile,
+  buildMetaFiles,
+  buildV2Archive,
+  encodeS2,
+  createStateEntry,
+  buildStreamMetaFiles,
+  buildTar,
   type TestFile,
 } from '../../unit/archive/makeArchive';
 
@@ -49,27 +49,27 @@ export async function buildSyntheticArchive({
     const range = { first_seq: messages.length === 0 ? 0 : 1, last_seq: messages.length };
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     const state = { messages: messages.length, bytes, consumer_count: consumers.length, ...range };
-    const none = { consumer_seq: 0, stream_seq: 0 };
+    const zeroPosition = { consumer_seq: 0, stream_seq: 0 };
     const consumerEntries = consumers.map((each) => ({
       name: `consumers/${each.name}`,
-      body: JSON.stringify({ config: each.config, state: { delivered: none, ack_floor: none } }),
+      body: JSON.stringify({ config: each.config, state: { delivered: zeroPosition, ack_floor: zeroPosition } }),
     }));
-    return s2(
-      natsArchive([
-        stateEntry(state),
+    return encodeS2(
+      buildV2Archive([
+        createStateEntry(state),
         ...consumerEntries,
         ...messages.map((each) => ({ ...each, name: each.subject })),
       ]),
     );
   }
-  const files: TestFile[] = await streamMeta(name, config);
-  if (messages.length > 0) files.push(blockFile(1, await block(name, 1, messages)));
+  const files: TestFile[] = await buildStreamMetaFiles(name, config);
+  if (messages.length > 0) files.push(toBlockFile(1, await block(name, 1, messages)));
   for (const each of consumers) {
     const meta = { Created: '2026-11-24T00:23:39.6Z', Name: each.name, ...each.config };
-    files.push(...(await metaFiles(name, meta, each.name)));
+    files.push(...(await buildMetaFiles(name, meta, each.name)));
     files.push({ path: `obs/${each.name}/o.dat`, content: unusedConsumerState });
   }
-  return s2(tar(files));
+  return encodeS2(buildTar(files));
 }
 
 /** Writes a synthetic backup as a stream backup folder, and returns the folder. */

@@ -16,9 +16,9 @@ async function createStreams(nc: NatsConnection): Promise<void> {
   const jsm = await nc.jetstreamManager();
   const js = nc.jetstream();
   await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] });
-  const values = headers();
-  values.set('Trace', 'trace-1');
-  for (let id = 1; id <= 1200; id += 1) nc.publish(`orders.${id % 7}`, 'x'.repeat(200), { headers: values });
+  const messageHeaders = headers();
+  messageHeaders.set('Trace', 'trace-1');
+  for (let id = 1; id <= 1200; id += 1) nc.publish(`orders.${id % 7}`, 'x'.repeat(200), { headers: messageHeaders });
   // A flush only shows that the server has read the messages. A consumer of new messages must start after it stored them.
   await eventually(async () => assert.equal((await jsm.streams.info('ORDERS')).state.messages, 1200));
   await jsm.consumers.add('ORDERS', { durable_name: 'DISPATCH', ack_policy: AckPolicy.Explicit });

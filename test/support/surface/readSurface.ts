@@ -28,9 +28,9 @@ export function readSurface(root: string): Surface {
 
 function readContributions(root: string): Pick<Surface, 'names' | 'inputs'> {
   const text = readFileSync(join(root, 'package.json'), 'utf8');
-  const withoutProse = (key: string, value: unknown) =>
+  const omitDescriptions = (key: string, value: unknown) =>
     /^(description|markdownDescription|enumDescriptions)$/.test(key) ? undefined : value;
-  const { contributes } = JSON.parse(text, withoutProse) as { contributes: Contributions };
+  const { contributes } = JSON.parse(text, omitDescriptions) as { contributes: Contributions };
   const { commands, views, configuration, taskDefinitions, languageModelTools } = contributes;
   const inputs: Record<string, Schema> = {};
   for (const [key, schema] of Object.entries(configuration.properties)) inputs[`setting ${key}`] = schema;

@@ -4,7 +4,7 @@ import type { Definitions, Schema } from './schema';
 /** Converts TypeScript types to schemas. Named types become definitions, so recursive types are supported. */
 export class SchemaBuilder {
   readonly definitions: Definitions = {};
-  private readonly names = new Map<ts.Type, string>();
+  private readonly definitionNames = new Map<ts.Type, string>();
 
   constructor(private readonly checker: ts.TypeChecker) {}
 
@@ -41,10 +41,10 @@ export class SchemaBuilder {
   }
 
   private define(type: ts.Type, typeName: string): string {
-    let name = this.names.get(type);
+    let name = this.definitionNames.get(type);
     if (name !== undefined) return name;
-    name = typeName in this.definitions ? `${typeName} ${this.names.size}` : typeName;
-    this.names.set(type, name);
+    name = typeName in this.definitions ? `${typeName} ${this.definitionNames.size}` : typeName;
+    this.definitionNames.set(type, name);
     // Reserves the name while the members are converted.
     this.definitions[name] = {};
     this.definitions[name] = type.isUnion() ? this.buildUnion(type.types) : this.buildObject(type);
@@ -63,7 +63,7 @@ export class SchemaBuilder {
           ? this.buildUnion(declared.types.filter(({ flags }) => !(flags & ts.TypeFlags.Undefined)))
           : this.build(declared);
     }
-    const others = type.getStringIndexType();
-    return { type: 'object', properties, required, ...(others && { additionalProperties: this.build(others) }) };
+    const indexType = type.getStringIndexType();
+    return { type: 'object', properties, required, ...(indexType && { additionalProperties: this.build(indexType) }) };
   }
 }

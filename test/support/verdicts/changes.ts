@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from '../../../src/engine/model';
-import type { VerdictCase } from './proveVerdicts';
+import type { VerdictCase } from './predictionChecker';
 
 /** One second in nanoseconds, the server's unit of time. */
 export const second = 1_000_000_000;
@@ -7,9 +7,9 @@ export const hour = 3600 * second;
 
 /** Marker for an unset field in a list of values. */
 export const none = Symbol('none');
-type FieldValue = JsonValue | typeof none;
+type OptionalFieldValue = JsonValue | typeof none;
 
-function setting(field: string, value: FieldValue): JsonObject {
+function toFieldObject(field: string, value: OptionalFieldValue): JsonObject {
   return value === none ? {} : { [field]: value };
 }
 
@@ -31,13 +31,13 @@ export function createCaseBuilders(kind: VerdictCase['kind']) {
   /** Builds one case for each transition from a value to the next. */
   const walk = (
     field: string,
-    values: FieldValue[],
+    values: OptionalFieldValue[],
     base: JsonObject = {},
     overrides: Partial<VerdictCase> = {},
   ): VerdictCase[] =>
     values.slice(1).map((value, index) => {
-      const from = { ...base, ...setting(field, values[index] ?? none) };
-      return change(field, from, { ...base, ...setting(field, value) }, overrides);
+      const from = { ...base, ...toFieldObject(field, values[index] ?? none) };
+      return change(field, from, { ...base, ...toFieldObject(field, value) }, overrides);
     });
 
   /** Builds one case for each change from an unset field to an invalid value. */

@@ -21,48 +21,51 @@ export function readSchema(kind: ConfigurationKind | 'draft'): SchemaObject {
 }
 
 /** Returns every field of a schema in schema order, keyed by a path such as `outer.inner`. */
-export function schemaFields(kind: ConfigurationKind): Map<string, SchemaObject> {
+export function listSchemaFields(kind: ConfigurationKind): Map<string, SchemaObject> {
   const schema = readSchema(kind);
   const definitions = schema.definitions as Record<string, SchemaObject>;
-  const resolved = (part: SchemaObject): SchemaObject => {
+  const resolveRef = (part: SchemaObject): SchemaObject => {
     const definition = definitions[String(part.$ref).replace('#/definitions/', '')];
     return part.$ref === undefined ? part : { ...definition, ...part };
   };
   const fields = new Map<string, SchemaObject>();
   const visit = (part: SchemaObject, prefix: string): void => {
-    const items = part.items === undefined ? part : resolved(part.items as SchemaObject);
+    const items = part.items === undefined ? part : resolveRef(part.items as SchemaObject);
     for (const [name, field] of Object.entries((items.properties ?? {}) as Record<string, SchemaObject>)) {
-      fields.set(`${prefix}${name}`, resolved(field));
-      visit(resolved(field), `${prefix}${name}.`);
+      fields.set(`${prefix}${name}`, resolveRef(field));
+      visit(resolveRef(field), `${prefix}${name}.`);
     }
   };
-  visit(resolved(schema.then as SchemaObject), '');
+  visit(resolveRef(schema.then as SchemaObject), '');
   return fields;
 }
 
 /** Returns whether nats-server 2.`minor` supports a field, according to the field's description. */
-export function isKnownTo(minor: number, description: string): boolean {
+export function isSupportedByMinorVersion(minor: number, description: string): boolean {
   const since = Number(/Requires server 2\.(\d+) or later\.$/.exec(description)?.[1] ?? 9);
   const until = Number(/Supported up to server 2\.(\d+)\.$/.exec(description)?.[1] ?? Infinity);
   return minor >= since && minor <= until;
 }
 
 /** Validates a configuration against its schema. Returns each error as `/path message`. */
-export function schemaProblems(kind: ConfigurationKind, configuration: unknown): string[] {
+export function findSchemaProblems(kind: ConfigurationKind, configuration: unknown): string[] {
   const validate = validators[kind]();
   validate(configuration);
   return (validate.errors ?? []).map(({ instancePath, message }) => `${instancePath} ${message}`);
 }
 
-const validators = { stream: once(() => compile('stream')), consumer: once(() => compile('consumer')) };
+const validators = {
+  stream: memoize(() => compileValidator('stream')),
+  consumer: memoize(() => compileValidator('consumer')),
+};
 
-function compile(kind: ConfigurationKind) {
+function compileValidator(kind: ConfigurationKind) {
   const ajv = new Ajv({ strictTypes: false, allErrors: true });
   ajv.addVocabulary(vscodeKeywords);
   return ajv.compile(readSchema(kind));
 }
 
-function once<T>(create: () => T): () => T {
+function memoize<T>(create: () => T): () => T {
   let cached: T | undefined;
   return () => (cached ??= create());
 }

@@ -8,8 +8,8 @@ import type { ConnectionSettings } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { inParallel } from '../../../src/engine/util/inParallel';
 import { consumerCases } from './consumerCases';
-import { getsReply, unknownDifferences } from './knownDifferences';
-import { PredictionChecker, type Mismatch } from './proveVerdicts';
+import { doesServerReply, findUnexpectedMismatches } from './knownDifferences';
+import { PredictionChecker, type Mismatch } from './predictionChecker';
 import { discoverServerFields } from './serverFields';
 import { streamCases } from './streamCases';
 
@@ -33,7 +33,7 @@ export function itChecksPredictions(
       await withApi(settings(), async ({ connection, rules: { version } }) => {
         const found = await discoverServerFields(connection, version, kind);
         assert.ok(found.length >= 25, `only ${found.join(', ')}`);
-        assert.deepEqual(found, fieldsInTable(kind, version));
+        assert.deepEqual(found, listSupportedTableFields(kind, version));
         const tested = new Set(verdictCases.filter((each) => each.kind === kind).map(({ field }) => field));
         const untested = found.filter((field) => !tested.has(field));
         assert.deepEqual(untested, [], 'fields without a change to test');
@@ -44,18 +44,18 @@ export function itChecksPredictions(
   it('match the behavior of the server', async function () {
     await withApi(settings(), async (api) => {
       const checker = new PredictionChecker(api);
-      const numbered = verdictCases
+      const indexedCases = verdictCases
         .map((each, number) => ({ each, number }))
-        .filter(({ each }) => getsReply(checker.server, each));
-      const concurrentCases = numbered.filter(({ each }) => each.alone !== true);
+        .filter(({ each }) => doesServerReply(checker.server, each));
+      const concurrentCases = indexedCases.filter(({ each }) => each.alone !== true);
       await inParallel(concurrentCases, 16, ({ each, number }) => checker.checkCase(each, number));
-      for (const { each, number } of numbered) if (each.alone === true) await checker.checkCase(each, number);
+      for (const { each, number } of indexedCases) if (each.alone === true) await checker.checkCase(each, number);
       const { tried, refusedByServer, refusedByRule } = checker.counts;
       const summary = `${tried} requests, ${refusedByServer} refused by its answer and ${refusedByRule} by a rule`;
       (this.test as Test).title += `: ${summary}`;
       assert.ok(tried >= verdictCases.length, summary);
       onChecked?.(checker);
-      const mismatches = unknownDifferences(checker.mismatches, checker.server);
+      const mismatches = findUnexpectedMismatches(checker.mismatches, checker.server);
       if (mismatches.length > 0) assert.fail(`${mismatches.length} mismatches:\n${formatMismatches(mismatches)}`);
     });
   });
@@ -80,7 +80,7 @@ async function withApi<T>(settings: ConnectionSettings, body: (api: JetStreamApi
   }
 }
 
-function fieldsInTable(kind: ConfigurationKind, version: string): string[] {
+function listSupportedTableFields(kind: ConfigurationKind, version: string): string[] {
   return Object.entries(fieldsOf(kind))
     .flatMap(([name, field]) => (isFieldSupported(field, version) ? [name] : []))
     .sort();

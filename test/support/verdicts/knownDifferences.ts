@@ -1,5 +1,5 @@
 import type { RuleContext } from '../../../src/engine/config/verdict/evaluateConfiguration';
-import type { Mismatch, VerdictCase } from './proveVerdicts';
+import type { Mismatch, VerdictCase } from './predictionChecker';
 
 /** A rejection that is left to the server, because a plan cannot predict it and it loses no data. */
 interface KnownDifference {
@@ -19,7 +19,7 @@ const knownDifferences: KnownDifference[] = [
 ];
 
 /** Filters out the known mismatches, and adds one for each known difference that no longer occurs. */
-export function unknownDifferences(mismatches: readonly Mismatch[], server: TestedServer): Mismatch[] {
+export function findUnexpectedMismatches(mismatches: readonly Mismatch[], server: TestedServer): Mismatch[] {
   const known = knownDifferences.filter(({ appliesTo }) => appliesTo(server));
   const obsolete = known.filter(({ matches }) => !mismatches.some(matches));
   return [
@@ -32,6 +32,6 @@ export function unknownDifferences(mismatches: readonly Mismatch[], server: Test
  * Returns whether the server replies to a case's request at all. For a durable consumer with `direct` set, a cluster
  * looks up the leader of the wrong stream, so no server replies or creates the consumer.
  */
-export function getsReply({ clustered }: TestedServer, { kind, field }: VerdictCase): boolean {
+export function doesServerReply({ clustered }: TestedServer, { kind, field }: VerdictCase): boolean {
   return !clustered || kind === 'stream' || field !== 'direct';
 }

@@ -21,13 +21,15 @@ export async function discoverServerFields(
   version: string,
   kind: ConfigurationKind,
 ): Promise<string[]> {
-  const names = jsonNamesInBinary(version).filter((name) => !requestFields.has(name));
-  const known = await inParallel(names, 32, async (name) => ((await isKnown(connection, kind, name)) ? [name] : []));
+  const names = readJsonNamesFromBinary(version).filter((name) => !requestFields.has(name));
+  const known = await inParallel(names, 32, async (name) =>
+    (await isFieldKnownToServer(connection, kind, name)) ? [name] : [],
+  );
   return known.flat().sort();
 }
 
 /** Returns the names in all `json:"…"` tags of the server binary. */
-function jsonNamesInBinary(version: string): string[] {
+function readJsonNamesFromBinary(version: string): string[] {
   const program = readFileSync(natsServerPath(version), 'latin1');
   return [...new Set([...program.matchAll(/json:"([a-z][a-z0-9_]*)/g)].map(([, name]) => name ?? ''))];
 }
@@ -36,7 +38,11 @@ function jsonNamesInBinary(version: string): string[] {
  * Probes one field. The stream name in the request differs from the one in the subject, so nothing is created if the
  * field is ignored.
  */
-async function isKnown(connection: ServerConnection, kind: ConfigurationKind, field: string): Promise<boolean> {
+async function isFieldKnownToServer(
+  connection: ServerConnection,
+  kind: ConfigurationKind,
+  field: string,
+): Promise<boolean> {
   const probe =
     kind === 'stream'
       ? apiRequest(connection, ['STREAM', 'CREATE', 'PROBE'], 'Probing', { name: 'OTHER', [field]: invalidValue })

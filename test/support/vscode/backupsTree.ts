@@ -8,10 +8,13 @@ import type { RowTree } from '../../../src/extension/views/rowTree';
 import { newMemento } from './extensionState';
 
 /** Creates a Backups tree with its own services and one open folder. */
-export async function backupsTree(owned: Disposables, folder: string): Promise<{ tree: RowTree; sets: BackupSets }> {
-  const requests = owned.add(new RefreshRequests());
-  const opened = owned.add(new OpenedFolders(newMemento()));
-  const sets = owned.add(new BackupSets(new Settings(), opened, requests));
-  await opened.add(folder);
-  return { tree: owned.add(createBackupsTree(sets)), sets };
+export async function createTestBackupsTree(
+  disposables: Disposables,
+  folder: string,
+): Promise<{ tree: RowTree; sets: BackupSets }> {
+  const requests = disposables.add(new RefreshRequests());
+  const openedFolders = disposables.add(new OpenedFolders(newMemento()));
+  const sets = disposables.add(new BackupSets(new Settings(), openedFolders, requests));
+  await openedFolders.add(folder);
+  return { tree: disposables.add(createBackupsTree(sets)), sets };
 }

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 /**
  * Writes context files in the format of the NATS CLI.
  *
- * @param config Value of `XDG_CONFIG_HOME`.
+ * @param configHome Value of `XDG_CONFIG_HOME`.
  * @param contexts Fields by context name. A string is written verbatim, even if it is invalid.
  */
-export function writeContextFiles(config: string, contexts: Record<string, object | string>): void {
-  const folder = join(config, 'nats', 'context');
+export function writeContextFiles(configHome: string, contexts: Record<string, object | string>): void {
+  const folder = join(configHome, 'nats', 'context');
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const [name, fields] of Object.entries(contexts)) {
     const text = typeof fields === 'string' ? fields : JSON.stringify(fields);

@@ -16,10 +16,10 @@ import { Settings } from '../../../src/extension/services/settings';
 import { Log } from '../../../src/extension/ui/log';
 import { ContextsTree } from '../../../src/extension/views/contexts/contextsView';
 import { OpenRows } from '../../../src/extension/views/contexts/openRows';
-import { newMemento, newSecrets } from './extensionState';
+import { newMemento, createSecretStorage } from './extensionState';
 
 /** The Contexts tree and the services that it depends on. */
-export interface TestedTree {
+export interface ContextsTreeFixture {
   tree: ContextsTree;
   drift: Drift;
   lastBackups: LastBackups;
@@ -27,23 +27,25 @@ export interface TestedTree {
   openRows: OpenRows;
 }
 
-/** Creates a Contexts tree with its own services, which are disposed with `owned`. */
-export function createContextsTree(owned: Disposables, schedules?: Schedules): TestedTree {
+/** Creates a Contexts tree with its own services, which are disposed with `disposables`. */
+export function createContextsTree(disposables: Disposables, schedules?: Schedules): ContextsTreeFixture {
   // Do not dispose the log. Disposing one output channel closes all channels with the same name.
   const log = new Log();
   const settings = new Settings();
-  const requests = owned.add(new RefreshRequests());
-  const guard = owned.add(new ContextGuard(settings));
-  const secrets = new ContextSecrets(newSecrets());
-  const contexts = owned.add(new Contexts(new ContextStore(), secrets, new ProgramConsent(newMemento()), guard, log));
-  const connections = owned.add(new Connections(contexts, guard, log));
-  const sets = owned.add(new BackupSets(settings, owned.add(new OpenedFolders(newMemento())), requests));
-  const drift = owned.add(new Drift(sets, requests, log));
-  const lastBackups = owned.add(new LastBackups(sets, settings, log));
-  const tree = owned.add(
+  const requests = disposables.add(new RefreshRequests());
+  const guard = disposables.add(new ContextGuard(settings));
+  const secrets = new ContextSecrets(createSecretStorage());
+  const contexts = disposables.add(
+    new Contexts(new ContextStore(), secrets, new ProgramConsent(newMemento()), guard, log),
+  );
+  const connections = disposables.add(new Connections(contexts, guard, log));
+  const sets = disposables.add(new BackupSets(settings, disposables.add(new OpenedFolders(newMemento())), requests));
+  const drift = disposables.add(new Drift(sets, requests, log));
+  const lastBackups = disposables.add(new LastBackups(sets, settings, log));
+  const tree = disposables.add(
     new ContextsTree(contexts, { connections, drift, lastBackups, ...(schedules && { schedules }) }, requests),
   );
-  const live = owned.add(new LiveUpdates(contexts, connections, settings, log));
-  const openRows = owned.add(new OpenRows(contexts, connections, live, tree.update));
+  const live = disposables.add(new LiveUpdates(contexts, connections, settings, log));
+  const openRows = disposables.add(new OpenRows(contexts, connections, live, tree.update));
   return { tree, drift, lastBackups, openRows };
 }

@@ -2,42 +2,42 @@ import assert from 'node:assert/strict';
 import { TreeItem } from 'vscode';
 import { Disposables } from '../../../src/extension/services/disposables';
 import type { Row } from '../../../src/extension/views/row';
-import { createContextsTree, type TestedTree } from './contextsTree';
+import { createContextsTree, type ContextsTreeFixture } from './contextsTree';
 
 /**
  * Reads the Contexts tree in a host test as VS Code does. A path is the list of labels from a context down to a row.
  * Every row on a path is expanded, so that it receives live updates.
  */
 export class ContextsTreeDriver {
-  private readonly owned = new Disposables();
-  private readonly tested: TestedTree;
+  private readonly disposables = new Disposables();
+  private readonly fixture: ContextsTreeFixture;
 
   /**
    * Creates the tree.
    * @param configHome The test's own `XDG_CONFIG_HOME`, which isolates it from the contexts of other tests.
    */
   constructor(configHome: string) {
-    const shared = process.env['XDG_CONFIG_HOME'];
-    assert.ok(shared, 'XDG_CONFIG_HOME is not set');
+    const sharedConfigHome = process.env['XDG_CONFIG_HOME'];
+    assert.ok(sharedConfigHome, 'XDG_CONFIG_HOME is not set');
     // The context store reads the variable once, in its constructor.
     process.env['XDG_CONFIG_HOME'] = configHome;
     try {
-      this.tested = createContextsTree(this.owned);
+      this.fixture = createContextsTree(this.disposables);
     } finally {
-      process.env['XDG_CONFIG_HOME'] = shared;
+      process.env['XDG_CONFIG_HOME'] = sharedConfigHome;
     }
   }
 
   /** Returns `label | description` of each child of a row, or of each context if the path is empty. */
   async rows(...path: string[]): Promise<string[]> {
     const rows = await this.expand(path);
-    const items = await Promise.all(rows.map((row) => this.tested.tree.getTreeItem(row)));
+    const items = await Promise.all(rows.map((row) => this.fixture.tree.getTreeItem(row)));
     return items.map(({ label, description }) => [label as string, description].filter(Boolean).join(' | '));
   }
 
   /** Returns the tooltip of a row as plain text. */
   async tooltip(...path: string[]): Promise<string> {
-    const { tooltip } = this.tested.tree.resolveTreeItem(new TreeItem(''), await this.find(path));
+    const { tooltip } = this.fixture.tree.resolveTreeItem(new TreeItem(''), await this.find(path));
     assert.ok(typeof tooltip === 'object', `${path.join('/')} has no tooltip`);
     return tooltip.value
       .replaceAll('**', '')
@@ -47,20 +47,20 @@ export class ContextsTreeDriver {
   }
 
   /** Returns the kind of a row's decoration, such as `differs`, or an empty string if it has none. */
-  async mark(...path: string[]): Promise<string> {
+  async readDecoration(...path: string[]): Promise<string> {
     return (await this.find(path)).item().resourceUri?.query ?? '';
   }
 
   dispose(): void {
-    this.owned.dispose();
+    this.disposables.dispose();
   }
 
   private async expand(path: readonly string[]): Promise<Row[]> {
-    const { tree, openRows } = this.tested;
+    const { tree, openRows } = this.fixture;
     if (path.length === 0) return await tree.getChildren();
     const row = await this.find(path);
     const children = await tree.getChildren(row);
-    openRows.opened(row);
+    openRows.handleExpand(row);
     return children;
   }
 

@@ -11,15 +11,15 @@ export function newMemento(): Memento {
 }
 
 /** Creates an in-memory SecretStorage for a test. All listeners are notified of each change, as VS Code windows are. */
-export function newSecrets(): SecretStorage {
+export function createSecretStorage(): SecretStorage {
   const values = new Map<string, string>();
   const changes = new EventEmitter<SecretStorageChangeEvent>();
-  const changed = (key: string) => Promise.resolve(changes.fire({ key }));
+  const notifyChange = (key: string) => Promise.resolve(changes.fire({ key }));
   return {
     keys: () => Promise.resolve([...values.keys()]),
     get: (key) => Promise.resolve(values.get(key)),
-    store: (key, value) => (values.set(key, value), changed(key)),
-    delete: (key) => (values.delete(key), changed(key)),
+    store: (key, value) => (values.set(key, value), notifyChange(key)),
+    delete: (key) => (values.delete(key), notifyChange(key)),
     onDidChange: changes.event,
   } as SecretStorage;
 }

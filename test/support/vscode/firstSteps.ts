@@ -10,7 +10,7 @@ import { inputTimeoutMs } from './vscodeWindow';
  */
 export async function planOrdersLimitChange(vscode: VscodePage, workspace: string): Promise<void> {
   const lens = (title: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();
-  await vscode.notification(/Configuration of shop/);
+  await vscode.waitForNotification(/Configuration of shop/);
   const file = join(workspace, 'jetstream-backups', 'shop', 'config', 'stream_ORDERS.json');
   writeFileSync(file, readFileSync(file, 'utf8').replace('"max_msgs": -1', '"max_msgs": 1000'));
   await vscode.expandTreeRow('Backups', /configuration of/);
@@ -28,9 +28,9 @@ export async function planOrdersLimitChange(vscode: VscodePage, workspace: strin
 /** Answers the restore prompts for an existing ORDERS stream so that the backup is restored under a new name. */
 export async function restoreOrdersUnderNewName(vscode: VscodePage): Promise<void> {
   await vscode.pickQuickPick('Restore under a new name…');
-  await vscode.inputPrompt(/^New name for/);
+  await vscode.waitForInputPrompt(/^New name for/);
   await vscode.typeInput('ORDERS_restored');
   await vscode.pickQuickPick('Prefix with the new name');
   await vscode.answerDialog('Restore');
-  await vscode.notification(/The restored state was read back and matches the backup/);
+  await vscode.waitForNotification(/The restored state was read back and matches the backup/);
 }

@@ -5,7 +5,7 @@ import { waitTimeoutMs } from '../waitTimeout';
 /**
  * Shortcut that `openVscode` binds to opening the notification center. It has no effect if the center is already open.
  */
-export const notificationsKey = 'Control+Alt+Shift+N';
+export const notificationCenterShortcut = 'Control+Alt+Shift+N';
 
 /**
  * Delays before the notification center is opened: if no notification is visible, and if only other notifications are.
@@ -26,13 +26,13 @@ export function shownNotifications(page: Page): Locator {
  */
 export async function findNotification(page: Page, text: string | RegExp): Promise<Locator> {
   const found = shownNotifications(page).filter({ hasText: text }).first();
-  const begin = Date.now();
-  let openAt = begin + delayIfNoneMs;
-  while (Date.now() < begin + waitTimeoutMs) {
+  const startedAt = Date.now();
+  let openAt = startedAt + delayIfNoneMs;
+  while (Date.now() < startedAt + waitTimeoutMs) {
     if (await found.isVisible()) return found;
-    const shouldOpenCenter = (await shownNotifications(page).count()) === 0 || Date.now() > begin + delayIfOthersMs;
+    const shouldOpenCenter = (await shownNotifications(page).count()) === 0 || Date.now() > startedAt + delayIfOthersMs;
     if (shouldOpenCenter && Date.now() > openAt) {
-      await page.keyboard.press(notificationsKey);
+      await page.keyboard.press(notificationCenterShortcut);
       openAt = Date.now() + delayIfNoneMs;
     }
     await delay(50);

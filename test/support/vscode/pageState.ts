@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 
 /** Selectors of the UI parts to describe as text, because a log cannot contain screenshots. */
-const parts = {
+const uiPartSelectors = {
   dialog: '.monaco-dialog-box',
   menu: '.monaco-menu',
   'quick input': '.quick-input-widget',
@@ -17,7 +17,7 @@ const parts = {
 /** Describes the visible VS Code UI and the focused element. */
 export async function describePage(page: Page): Promise<string> {
   const shown = await Promise.all(
-    Object.entries(parts).map(async ([name, selector]) => {
+    Object.entries(uiPartSelectors).map(async ([name, selector]) => {
       const texts = await page.locator(selector).filter({ visible: true }).allInnerTexts();
       const lines = texts.slice(0, 25).map((text) => text.replaceAll(/\s+/g, ' ').trim().slice(0, 160));
       return lines.length === 0 ? [] : [`${name}: ${lines.filter(Boolean).join(' ¦ ')}`];
@@ -30,14 +30,14 @@ export async function describePage(page: Page): Promise<string> {
 }
 
 /** Returns the last lines of the extension's logs in a VS Code user data directory. */
-export function extensionLog(userDataDir: string): string {
+export function readExtensionLog(userDataDir: string): string {
   const files = readdirSync(userDataDir, { recursive: true, encoding: 'utf8' });
   const logs = files.filter((file) => /jetstream[^/\\]*[/\\]?[^/\\]*\.log$/i.test(file));
   return logs.map((file) => lastLines(readFileSync(join(userDataDir, file), 'utf8'), 15)).join('\n');
 }
 
 /** Counts the extension hosts that have started so far, from the logs in a VS Code user data directory. */
-export function startedExtensionHosts(userDataDir: string): number {
+export function countStartedExtensionHosts(userDataDir: string): number {
   const files = readdirSync(userDataDir, { recursive: true, encoding: 'utf8' });
   const logs = files.filter((file) => file.endsWith('remoteexthost.log'));
   const texts = logs.map((file) => readFileSync(join(userDataDir, file), 'utf8'));

@@ -17,20 +17,20 @@ export class RowCommands {
    * Runs the command and resolves immediately afterward. The retry prompt is watched in the background while the test
    * continues.
    */
-  async invoke(act: () => Promise<void>): Promise<void> {
-    const number = ++this.invocationCount;
-    await act();
+  async invoke(action: () => Promise<void>): Promise<void> {
+    const invocationId = ++this.invocationCount;
+    await action();
     // Usually no retry prompt appears. If a retry fails, the test fails on the command's missing effect.
-    void this.retryIfPrompted(number, act).catch(() => undefined);
+    void this.retryIfPrompted(invocationId, action).catch(() => undefined);
   }
 
-  private async retryIfPrompted(number: number, act: () => Promise<void>): Promise<void> {
+  private async retryIfPrompted(invocationId: number, action: () => Promise<void>): Promise<void> {
     const retryPrompt = shownNotifications(this.page).filter({ hasText: 'VS Code lost the selection' }).first();
     await retryPrompt.waitFor({ timeout: inputTimeoutMs });
-    if (number !== this.invocationCount) return;
+    if (invocationId !== this.invocationCount) return;
     console.log('Retrying a command because VS Code lost the selected row');
     await retryPrompt.hover();
     await retryPrompt.getByRole('button', { name: 'Clear Notification' }).click();
-    if (number === this.invocationCount) await act();
+    if (invocationId === this.invocationCount) await action();
   }
 }

@@ -32,7 +32,7 @@ class FakeInput {
 }
 
 /** Notification, modal dialog or folder dialog that has not been answered. */
-interface Message {
+interface PendingMessage {
   kind: 'notification' | 'dialog' | 'folder';
   text: string;
   buttons: readonly string[];
@@ -49,7 +49,7 @@ class RowTarget implements CommandTarget {
 /** Answers the prompts of the extension under test in a host test. Every method waits for the prompt that it needs. */
 export class ScriptedPrompts {
   private inputs: FakeInput[] = [];
-  private readonly messages = new Set<Message>();
+  private readonly messages = new Set<PendingMessage>();
 
   /**
    * Runs `jetstream.<command>` on the given rows, with the clicked row first. Without rows, runs it as the Command
@@ -105,7 +105,7 @@ export class ScriptedPrompts {
   }
 
   /** Waits for a message that matches and leaves it open. */
-  async waitFor(kind: Message['kind'], text: RegExp): Promise<void> {
+  async waitFor(kind: PendingMessage['kind'], text: RegExp): Promise<void> {
     await eventually(() => this.findMessage(kind, text));
   }
 
@@ -131,7 +131,7 @@ export class ScriptedPrompts {
       this.inputs.push(input);
       return input;
     };
-    const show = (message: Omit<Message, 'answer'>) =>
+    const show = (message: Omit<PendingMessage, 'answer'>) =>
       new Promise<string | undefined>((answer) => this.messages.add({ ...message, answer }));
     const showMessage = (message: string, ...rest: (string | vscode.MessageOptions)[]) => {
       const { modal = false, detail } = rest.find((each) => typeof each !== 'string') ?? {};
@@ -160,14 +160,14 @@ export class ScriptedPrompts {
     this.messages.clear();
   }
 
-  private async answer(kind: Message['kind'], text: RegExp, button: string | undefined): Promise<string> {
+  private async answer(kind: PendingMessage['kind'], text: RegExp, button: string | undefined): Promise<string> {
     const message = await this.takeMessage(kind, text);
     assert.ok(button === undefined || message.buttons.includes(button), `no ${button} in ${message.buttons.join()}`);
     message.answer(button);
     return message.text;
   }
 
-  private async takeMessage(kind: Message['kind'], text: RegExp): Promise<Message> {
+  private async takeMessage(kind: PendingMessage['kind'], text: RegExp): Promise<PendingMessage> {
     return await eventually(() => {
       const message = this.findMessage(kind, text);
       this.messages.delete(message);
@@ -175,7 +175,7 @@ export class ScriptedPrompts {
     });
   }
 
-  private findMessage(kind: Message['kind'], text: RegExp): Message {
+  private findMessage(kind: PendingMessage['kind'], text: RegExp): PendingMessage {
     const message = [...this.messages].find((each) => each.kind === kind && text.test(each.text));
     assert.ok(message, `no ${kind} matches ${text}. Open:\n${this.describeOpenPrompts()}`);
     return message;

@@ -5,12 +5,12 @@ import type * as Browsers from '../../../scripts/vscode/browser.mjs';
 import type * as Servers from '../../../scripts/vscode/server.mjs';
 import type * as Tools from '../../../scripts/tools/vscodeServer.mjs';
 import type * as UserData from '../../../scripts/vscode/userData.mjs';
-import { waitForEvidence, gatherEvidence, reportOnFailure } from '../evidence';
-import { notificationsKey } from './notifications';
-import { describePage, extensionLog } from './pageState';
+import { waitForFailureDiagnostics, collectFailureDiagnostics, reportOnFailure } from '../failureDiagnostics';
+import { notificationCenterShortcut } from './notifications';
+import { describePage, readExtensionLog } from './pageState';
 import { scriptModule } from '../scriptModule';
 import { VscodePage } from './vscodePage';
-import { themeKey } from './vscodeWindow';
+import { toggleThemeShortcut } from './vscodeWindow';
 
 export interface VscodeOptions {
   /** The folder that VS Code opens. */
@@ -45,7 +45,7 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
   const folder = mkdtempSync(join(tmpdir(), 'served-vscode-'));
   const disposers: (() => Promise<void>)[] = [() => removeFolder(folder)];
   const close = async () => {
-    await waitForEvidence();
+    await waitForFailureDiagnostics();
     for (const dispose of disposers.splice(0).reverse()) await dispose();
   };
   try {
@@ -55,8 +55,8 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     userData.writeUserSettings(userDataDir, { 'workbench.reduceMotion': 'on', ...theme, ...options.settings });
     const bind = (key: string, command: string) => ({ key: key.toLowerCase().replace('control', 'ctrl'), command });
     const bindings = [
-      bind(themeKey, 'workbench.action.toggleLightDarkThemes'),
-      bind(notificationsKey, 'notifications.showList'),
+      bind(toggleThemeShortcut, 'workbench.action.toggleLightDarkThemes'),
+      bind(notificationCenterShortcut, 'notifications.showList'),
     ];
     writeFileSync(join(userDataDir, 'User', 'keybindings.json'), JSON.stringify(bindings));
     mkdirSync(extensionsDir);
@@ -80,13 +80,13 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     const vscode = new VscodePage(page, { url, emptyUrl, ...folders, close, serverLog: server.log });
     const unregister = reportOnFailure(`VS Code on ${options.workspace}`, async () => {
       const screenshotPath = await vscode.saveScreenshot(`failed-${process.pid}-${(screenshotCount += 1)}`);
-      return [screenshotPath, extensionLog(folder), await describePage(page)].join('\n');
+      return [screenshotPath, readExtensionLog(folder), await describePage(page)].join('\n');
     });
     disposers.push(() => Promise.resolve(unregister()));
     await vscode.open();
     return vscode;
   } catch (error) {
-    const state = await gatherEvidence();
+    const state = await collectFailureDiagnostics();
     await close();
     throw new Error(`VS Code did not open: ${(error as Error).message}\n${state}`, { cause: error });
   }

@@ -22,7 +22,7 @@ const maxAttempts = 5;
 const sampleIntervalMs = 5;
 
 /** Measures the CPU usage of the calling thread while `body` runs. */
-export async function measureThread<T>(body: () => Promise<T>): Promise<ThreadLoad & { result: T }> {
+export async function measureThreadLoad<T>(body: () => Promise<T>): Promise<ThreadLoad & { result: T }> {
   const [begin, processUsage] = [threadCpuTime(), process.cpuUsage()];
   let last = begin;
   let longestBlock = 0;
@@ -37,7 +37,7 @@ export async function measureThread<T>(body: () => Promise<T>): Promise<ThreadLo
     sample();
     const total = threadCpuTime() - begin;
     // The two clocks advance in different steps, so after a few milliseconds the thread's can be ahead of the process's.
-    const share = total === 0 ? 0 : Math.min(1, total / milliseconds(process.cpuUsage(processUsage)));
+    const share = total === 0 ? 0 : Math.min(1, total / toCpuMilliseconds(process.cpuUsage(processUsage)));
     return { result, longestBlock, total, share };
   } finally {
     clearInterval(timer);
@@ -47,15 +47,15 @@ export async function measureThread<T>(body: () => Promise<T>): Promise<ThreadLo
 /**
  * Runs `work` and returns its result. Fails if `work` blocks the event loop for too long in every attempt.
  *
- * @param largestShare Maximum fraction of the process's CPU time that this thread may use.
+ * @param maxCpuShare Maximum fraction of the process's CPU time that this thread may use.
  */
-export async function assertNonBlocking<T>(label: string, work: () => Promise<T>, largestShare = 1): Promise<T> {
+export async function assertNonBlocking<T>(label: string, work: () => Promise<T>, maxCpuShare = 1): Promise<T> {
   const failures: string[] = [];
   while (failures.length < maxAttempts) {
-    const { result, longestBlock, total, share } = await measureThread(work);
-    const allowed = maxBlockMs * measureCpuSlowdown();
-    if (longestBlock <= allowed && share <= largestShare) return result;
-    const block = `${longestBlock.toFixed(0)} ms without yielding (${allowed.toFixed(0)} ms are allowed at this machine's speed)`;
+    const { result, longestBlock, total, share } = await measureThreadLoad(work);
+    const allowedBlockMs = maxBlockMs * measureCpuSlowdown();
+    if (longestBlock <= allowedBlockMs && share <= maxCpuShare) return result;
+    const block = `${longestBlock.toFixed(0)} ms without yielding (${allowedBlockMs.toFixed(0)} ms are allowed at this machine's speed)`;
     failures.push(`${block}, ${total.toFixed(0)} ms in all, ${(share * 100).toFixed(0)} % of the process`);
   }
   assert.fail(`${label} held up the thread each time:\n${failures.join('\n')}`);
@@ -85,9 +85,9 @@ function threadCpuTime(): number {
   // supported VS Code uses.
   const { threadCpuUsage } = process as typeof process & { threadCpuUsage?: () => NodeJS.CpuUsage };
   if (threadCpuUsage === undefined) throw new Error(`Node ${process.version} cannot report a thread's CPU time`);
-  return milliseconds(threadCpuUsage());
+  return toCpuMilliseconds(threadCpuUsage());
 }
 
-function milliseconds({ user, system }: NodeJS.CpuUsage): number {
+function toCpuMilliseconds({ user, system }: NodeJS.CpuUsage): number {
   return (user + system) / 1000;
 }

@@ -34,14 +34,14 @@ export class VscodePage extends VscodePrompts {
    */
   async treeRows(viewTitle: string): Promise<string[]> {
     const rows = this.view(viewTitle).locator('.monaco-list-row');
-    const read = await rows.evaluateAll((found) =>
+    const renderedRows = await rows.evaluateAll((found) =>
       (found as unknown as RowElement[]).map((row) => {
         const parts = [...row.querySelectorAll('.label-name, .label-description')].map((part) => part.innerText);
         return { index: Number(row.getAttribute('data-index')), text: parts.filter(Boolean).join(' | ') };
       }),
     );
     // The DOM order is the order in which the rows were rendered, not the display order.
-    return read.sort((a, b) => a.index - b.index).map(({ text }) => text);
+    return renderedRows.sort((a, b) => a.index - b.index).map(({ text }) => text);
   }
 
   /** Waits for the first row of a tree view that contains `text`, and returns it. */
@@ -84,7 +84,7 @@ export class VscodePage extends VscodePrompts {
   }
 
   /** Chooses an entry of a tree row's context menu. */
-  async contextMenu(viewTitle: string, text: string | RegExp, entry: string): Promise<void> {
+  async runContextMenuEntry(viewTitle: string, text: string | RegExp, entry: string): Promise<void> {
     await this.rowCommands.invoke(async () => {
       await this.openContextMenu(await this.treeRow(viewTitle, text));
       await this.chooseMenuEntry(entry);
@@ -132,7 +132,7 @@ export class VscodePage extends VscodePrompts {
   }
 
   /** Returns the entries of a tree row's context menu from top to bottom. */
-  async menuEntries(viewTitle: string, text: string | RegExp): Promise<string[]> {
+  async readMenuEntries(viewTitle: string, text: string | RegExp): Promise<string[]> {
     await this.openContextMenu(await this.treeRow(viewTitle, text));
     const entries = this.page.locator('.monaco-menu .action-label:not(.separator)');
     await entries.first().waitFor();
@@ -149,7 +149,7 @@ export class VscodePage extends VscodePrompts {
    *
    * @param screenshot Name of a screenshot to save while the tooltip is visible.
    */
-  async rowTooltip(viewTitle: string, text: string | RegExp, screenshot?: string): Promise<string> {
+  async readRowTooltip(viewTitle: string, text: string | RegExp, screenshot?: string): Promise<string> {
     await this.clearTooltips();
     const label = await (await this.treeRow(viewTitle, text)).locator('.label-name').innerText();
     // Skip placeholder tooltips. A tooltip has no content until the extension resolves it, and shows only the label
@@ -203,7 +203,7 @@ export class VscodePage extends VscodePrompts {
   }
 
   /** Clicks the button with the given tooltip in a view's title bar. */
-  async titleButton(viewTitle: string, button: string): Promise<void> {
+  async clickTitleButton(viewTitle: string, button: string): Promise<void> {
     const header = this.view(viewTitle).locator('.pane-header');
     await header.hover();
     await header.getByRole('button', { name: button }).click();
@@ -217,7 +217,7 @@ export class VscodePage extends VscodePrompts {
   }
 
   /** Clicks the inline button with the given tooltip in a tree row. */
-  async rowButton(viewTitle: string, text: string | RegExp, button: string): Promise<void> {
+  async clickRowButton(viewTitle: string, text: string | RegExp, button: string): Promise<void> {
     await this.rowCommands.invoke(() => this.clickInRow(viewTitle, text, button));
   }
 

@@ -43,7 +43,7 @@ export class VscodePrompts extends VscodeWindow {
   }
 
   /** Returns the command titles that the palette lists for a search text. */
-  async commandsMatching(text: string): Promise<string[]> {
+  async findMatchingCommands(text: string): Promise<string[]> {
     await this.searchPalette(text);
     await this.quickInput.locator('.monaco-list-row').first().waitFor();
     const labels = await this.quickInput.locator('.monaco-list-row .label-name').allInnerTexts();
@@ -80,7 +80,7 @@ export class VscodePrompts extends VscodeWindow {
   }
 
   /** Clicks a button in the title bar of the open quick input. */
-  async clickInTitle(button: string): Promise<void> {
+  async clickQuickInputButton(button: string): Promise<void> {
     await this.quickInput.getByRole('button', { name: button }).click();
   }
 
@@ -137,12 +137,12 @@ export class VscodePrompts extends VscodeWindow {
   }
 
   /** Waits until the prompt of the open input box matches `text`. */
-  async inputPrompt(text: RegExp): Promise<void> {
+  async waitForInputPrompt(text: RegExp): Promise<void> {
     await this.quickInput.locator('.quick-input-message').filter({ hasText: text }).waitFor();
   }
 
   /** Waits for a modal dialog that contains `text`, and returns it. */
-  async dialog(text: string | RegExp): Promise<Locator> {
+  async waitForDialog(text: string | RegExp): Promise<Locator> {
     const found = this.page.locator('.monaco-dialog-box').filter({ hasText: text });
     await found.waitFor();
     return found;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { eventually } from '../eventually';
 import { findNotification, shownNotifications } from './notifications';
-import { startedExtensionHosts } from './pageState';
+import { countStartedExtensionHosts } from './pageState';
 import { waitTimeoutMs } from '../waitTimeout';
 import { repositoryRoot } from '../servers/tools';
 import { retryInputUntil } from './retryInputUntil';
@@ -30,14 +30,14 @@ export const inputTimeoutMs = 10_000;
  * Shortcut that `openVscode` binds to toggling between the light and dark themes. The Command Palette would take
  * seconds.
  */
-export const themeKey = 'Control+Alt+Shift+L';
+export const toggleThemeShortcut = 'Control+Alt+Shift+L';
 
 /** Page object for the VS Code window: screenshots, themes, layout and notifications. */
 export class VscodeWindow {
   readonly url: string;
   readonly userDataDir: string;
   readonly extensionsDir: string;
-  private opened = 0;
+  private openCount = 0;
 
   constructor(
     readonly page: Page,
@@ -54,14 +54,14 @@ export class VscodeWindow {
    * only 30 s for the host, and then treats the extension's commands as unknown.
    */
   async open(url = this.url): Promise<void> {
-    this.opened += 1;
+    this.openCount += 1;
     await this.page.goto(url);
     await this.page.locator('.monaco-workbench .activitybar').waitFor();
     // Let clicks pass through tooltips. A user would move the pointer away from a tooltip that covers the target.
     await this.page.addStyleTag({ content: '.context-view:has(.workbench-hover) { pointer-events: none !important }' });
     if (!this.parts.hasLogFiles) return;
     await eventually(() =>
-      assert.ok(startedExtensionHosts(this.userDataDir) >= this.opened, 'the extension host did not start'),
+      assert.ok(countStartedExtensionHosts(this.userDataDir) >= this.openCount, 'the extension host did not start'),
     );
   }
 
@@ -98,7 +98,7 @@ export class VscodeWindow {
   private async useTheme(theme: 'dark' | 'light'): Promise<void> {
     const themedWorkbench = this.page.locator(`.monaco-workbench.${theme === 'dark' ? 'vs-dark' : 'vs'}`);
     await retryInputUntil(
-      () => this.page.keyboard.press(themeKey),
+      () => this.page.keyboard.press(toggleThemeShortcut),
       () => themedWorkbench.isVisible(),
     );
   }
@@ -135,7 +135,7 @@ export class VscodeWindow {
   }
 
   /** Returns the text on the clipboard. */
-  async clipboard(): Promise<string> {
+  async readClipboard(): Promise<string> {
     await this.page.context().grantPermissions(['clipboard-read']);
     return this.page.evaluate<string>('navigator.clipboard.readText()');
   }
@@ -152,7 +152,7 @@ export class VscodeWindow {
   }
 
   /** Waits for a notification that contains `text`, and returns it. */
-  notification(text: string | RegExp): Promise<Locator> {
+  waitForNotification(text: string | RegExp): Promise<Locator> {
     return findNotification(this.page, text);
   }
 
@@ -162,7 +162,7 @@ export class VscodeWindow {
     for (;;) {
       try {
         // The toast may disappear before the click. The retry then finds it in the notification center.
-        const found = await this.notification(text);
+        const found = await this.waitForNotification(text);
         return await found.getByRole('button', { name: button, exact: true }).click({ timeout: inputTimeoutMs });
       } catch (error) {
         if (Date.now() > deadline) throw error;

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import {
   block,
-  blockFile,
-  indexFile,
-  natsArchive,
-  s2,
-  stateEntry,
-  streamMeta,
-  tar,
+  toBlockFile,
+  buildIndexFile,
+  buildV2Archive,
+  encodeS2,
+  createStateEntry,
+  buildStreamMetaFiles,
+  buildTar,
   type TestFile,
   type TestRecord,
 } from './makeArchive';
 import { verify } from './verify';
 
-const second = 1_000_000_000n;
+const nanosPerSecond = 1_000_000_000n;
 
 /**
  * One message per second, alternating between subjects a and b. Each record has 31 bytes plus one byte per elapsed
@@ -23,30 +23,34 @@ const records: TestRecord[] = Array.from({ length: 6 }, (_, at) => ({
   seq: at + 1,
   subject: at % 2 === 0 ? 'a' : 'b',
   body: 'x'.repeat(at + 1),
-  time: BigInt(at + 1) * second,
+  time: BigInt(at + 1) * nanosPerSecond,
 }));
-const part = (seq: number) => ({ messages: 1, bytes: 31 + seq, oldest: 1000 * seq });
+const expectedPart = (seq: number) => ({ messages: 1, bytes: 31 + seq, oldest: 1000 * seq });
 
 describe('message distribution in an archive summary', () => {
-  async function tarArchive(more: TestRecord[], index?: (content: Uint8Array) => Promise<TestFile>, config = {}) {
-    const content = await block('S', 1, [...records, ...more]);
-    const files = [...(await streamMeta('S', config)), blockFile(1, content)];
-    return s2(tar(index === undefined ? files : [...files, await index(content)]));
+  async function buildV1Archive(
+    extraRecords: TestRecord[],
+    index?: (content: Uint8Array) => Promise<TestFile>,
+    config = {},
+  ) {
+    const content = await block('S', 1, [...records, ...extraRecords]);
+    const files = [...(await buildStreamMetaFiles('S', config)), toBlockFile(1, content)];
+    return encodeS2(buildTar(index === undefined ? files : [...files, await index(content)]));
   }
 
   it('is included only if requested for a restore', async () => {
-    const archive = await tarArchive([]);
+    const archive = await buildV1Archive([]);
     assert.equal((await verify(archive)).spread, undefined);
     const { spread } = await verify(archive, { sent: {} });
     assert.deepEqual(spread, {
-      parts: records.map((_, at) => part(at + 1)),
+      parts: records.map((_, at) => expectedPart(at + 1)),
       abovePerSubject: { messages: 0, exact: true },
     });
   });
 
   it('excludes messages that index.db marks as removed, and uses its subject counts', async () => {
-    const archive = await tarArchive([], (content) =>
-      indexFile('S', {
+    const archive = await buildV1Archive([], (content) =>
+      buildIndexFile('S', {
         ...{ messages: 3, bytes: 107, first: 3, last: 6, lastBlock: 1, lastContent: content },
         subjects: [
           ['a', 1],
@@ -57,14 +61,17 @@ describe('message distribution in an archive summary', () => {
     );
     const { messages, spread } = await verify(archive, { sent: { max_msgs_per_subject: 1 } });
     assert.equal(messages, 3);
-    assert.deepEqual(spread, { parts: [3, 4, 6].map(part), abovePerSubject: { messages: 1, exact: true } });
+    assert.deepEqual(spread, { parts: [3, 4, 6].map(expectedPart), abovePerSubject: { messages: 1, exact: true } });
   });
 
   it('excludes messages deleted by a tombstone if there is no index', async () => {
-    const archive = await tarArchive([{ seq: 2, kind: 'tombstone' }], undefined, { max_msgs_per_subject: 1 });
+    const archive = await buildV1Archive([{ seq: 2, kind: 'tombstone' }], undefined, { max_msgs_per_subject: 1 });
     const { spread } = await verify(archive, { sent: {} });
     // The subject of the deleted message is not tracked, so the count is inexact.
-    assert.deepEqual(spread, { parts: [1, 3, 4, 5, 6].map(part), abovePerSubject: { messages: 4, exact: false } });
+    assert.deepEqual(spread, {
+      parts: [1, 3, 4, 5, 6].map(expectedPart),
+      abovePerSubject: { messages: 4, exact: false },
+    });
     const sent = { max_msgs_per_subject: 2 };
     assert.equal((await verify(archive, { sent })).spread?.abovePerSubject.messages, 2);
   });
@@ -74,10 +81,10 @@ describe('message distribution in an archive summary', () => {
       ...{ name: subject, seq, body: String(body) },
       ...(time === undefined ? {} : { time }),
     }));
-    const plain = natsArchive([stateEntry({ messages: 6, first_seq: 1, last_seq: 6 }), ...entries]);
+    const plain = buildV2Archive([createStateEntry({ messages: 6, first_seq: 1, last_seq: 6 }), ...entries]);
     for (const chunk of [1, 2, 5, plain.length]) {
-      const { spread } = await verify(s2(plain, chunk), { sent: { max_msgs_per_subject: 2 } });
-      const parts = records.map((_, at) => part(at + 1));
+      const { spread } = await verify(encodeS2(plain, chunk), { sent: { max_msgs_per_subject: 2 } });
+      const parts = records.map((_, at) => expectedPart(at + 1));
       assert.deepEqual(spread, { parts, abovePerSubject: { messages: 2, exact: true } });
     }
   });

@@ -1,19 +1,29 @@
 import assert from 'node:assert/strict';
 import { createArchiveVerifier } from '../../../src/engine/archive/open';
-import { block, blockFile, consumerFiles, messages, natsArchive, s2, stateEntry, streamMeta, tar } from './makeArchive';
-import { natsArchiveWire } from './vectors';
-import { failureOf, verify } from './verify';
+import {
+  block,
+  toBlockFile,
+  buildConsumerFiles,
+  createMessages,
+  buildV2Archive,
+  encodeS2,
+  createStateEntry,
+  buildStreamMetaFiles,
+  buildTar,
+} from './makeArchive';
+import { realV2Archive } from './vectors';
+import { getVerificationErrorCode, verify } from './verify';
 
-async function smallTar(): Promise<Buffer> {
-  const records = [...messages(1, 2), { seq: 3, subject: 'a.c', headers: 'NATS/1.0\r\nK: V\r\n\r\n', body: 'x' }];
-  const consumer = await consumerFiles('S', 'c', [22, 2, 0, 0, 0, 0, 0, 0]);
-  return tar([...(await streamMeta('S')), blockFile(1, await block('S', 1, records)), ...consumer]);
+async function buildSmallTar(): Promise<Buffer> {
+  const records = [...createMessages(1, 2), { seq: 3, subject: 'a.c', headers: 'NATS/1.0\r\nK: V\r\n\r\n', body: 'x' }];
+  const consumer = await buildConsumerFiles('S', 'c', [22, 2, 0, 0, 0, 0, 0, 0]);
+  return buildTar([...(await buildStreamMetaFiles('S')), toBlockFile(1, await block('S', 1, records)), ...consumer]);
 }
 
 describe('archive verifier', () => {
   it('summarizes a real V2 archive for any slice size', async () => {
-    for (const slice of [1, 2, 9, 100, natsArchiveWire.length]) {
-      const { consumers, ...summary } = await verify(natsArchiveWire, { slice });
+    for (const slice of [1, 2, 9, 100, realV2Archive.length]) {
+      const { consumers, ...summary } = await verify(realV2Archive, { slice });
       assert.deepEqual(summary, {
         format: 'v2',
         messages: 2,
@@ -46,45 +56,53 @@ describe('archive verifier', () => {
   });
 
   it('rejects a real V2 archive that is truncated or has a modified byte', async () => {
-    for (let size = 0; size < natsArchiveWire.length; size++) {
-      assert.equal(await failureOf(natsArchiveWire.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
+    for (let size = 0; size < realV2Archive.length; size++) {
+      assert.equal(
+        await getVerificationErrorCode(realV2Archive.subarray(0, size)),
+        'archiveTruncated',
+        `${size} bytes`,
+      );
     }
-    for (let at = 0; at < natsArchiveWire.length; at++) {
-      const changed = Buffer.from(natsArchiveWire);
+    for (let at = 0; at < realV2Archive.length; at++) {
+      const changed = Buffer.from(realV2Archive);
       changed[at]! ^= 0xff;
-      assert.notEqual(await failureOf(changed), undefined, `byte ${at}`);
+      assert.notEqual(await getVerificationErrorCode(changed), undefined, `byte ${at}`);
     }
   });
 
   it('rejects a V1 archive that is truncated at a chunk boundary or inside a chunk', async () => {
-    const plain = await smallTar();
-    assert.equal((await verify(s2(plain, 700), { slice: 1 })).messages, 3);
+    const plain = await buildSmallTar();
+    assert.equal((await verify(encodeS2(plain, 700), { slice: 1 })).messages, 3);
     // Test the offsets around every tar block boundary, and a sample of the others.
     for (let size = 0; size < plain.length; size++) {
       if (size % 13 !== 0 && (size + 1) % 512 > 2) continue;
-      assert.equal(await failureOf(s2(plain.subarray(0, size))), 'archiveTruncated', `${size} plain bytes`);
+      assert.equal(
+        await getVerificationErrorCode(encodeS2(plain.subarray(0, size))),
+        'archiveTruncated',
+        `${size} plain bytes`,
+      );
     }
-    const intact = s2(plain, 5000);
+    const intact = encodeS2(plain, 5000);
     for (let size = 0; size < intact.length; size += 17) {
-      assert.equal(await failureOf(intact.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
+      assert.equal(await getVerificationErrorCode(intact.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
     }
   });
 
   it('rejects a V1 archive with a modified byte', async () => {
-    const intact = s2(await smallTar(), 3000);
+    const intact = encodeS2(await buildSmallTar(), 3000);
     for (let at = 0; at < intact.length; at += at < 40 ? 1 : 19) {
       const changed = Buffer.from(intact);
       changed[at]! ^= 1 << (at & 7);
-      assert.notEqual(await failureOf(changed), undefined, `byte ${at}`);
+      assert.notEqual(await getVerificationErrorCode(changed), undefined, `byte ${at}`);
     }
   });
 
   it('detects the format after eight uncompressed bytes and updates its byte counts', async () => {
     for (const [plain, format] of [
-      [natsArchive([stateEntry({})]), 'v2'],
-      [(await smallTar()).subarray(0, 512), 'v1'],
+      [buildV2Archive([createStateEntry({})]), 'v2'],
+      [(await buildSmallTar()).subarray(0, 512), 'v1'],
     ] as const) {
-      const archive = s2(plain, 1);
+      const archive = encodeS2(plain, 1);
       const verifier = createArchiveVerifier();
       // The stream identifier, then one nine-byte chunk per uncompressed byte.
       verifier.write(archive.subarray(0, 10 + 7 * 9));
@@ -97,7 +115,7 @@ describe('archive verifier', () => {
   it('rethrows the first error on every later call', () => {
     const verifier = createArchiveVerifier({ stream: 'S' });
     const caught: unknown[] = [];
-    for (const bytes of [Buffer.from('no'), natsArchiveWire]) {
+    for (const bytes of [Buffer.from('no'), realV2Archive]) {
       try {
         verifier.write(bytes);
       } catch (error) {
@@ -111,22 +129,22 @@ describe('archive verifier', () => {
   });
 
   it('does not modify its input', async () => {
-    const archive = s2(await smallTar());
+    const archive = encodeS2(await buildSmallTar());
     const copy = Buffer.from(archive);
     await verify(archive);
     assert.deepEqual(archive, copy);
   });
 
   it('rejects input that is neither a V1 nor a V2 archive', async () => {
-    assert.equal(await failureOf(Buffer.alloc(0)), 'archiveTruncated');
-    assert.equal(await failureOf(s2(Buffer.alloc(0))), 'archiveTruncated');
-    assert.equal(await failureOf(s2(Buffer.alloc(4096, 'text'))), 'archiveDamaged');
-    assert.equal(await failureOf(s2(Buffer.alloc(1024))), 'archiveDamaged');
-    assert.equal(await failureOf(Buffer.from('{"config":{}}')), 'archiveDamaged');
+    assert.equal(await getVerificationErrorCode(Buffer.alloc(0)), 'archiveTruncated');
+    assert.equal(await getVerificationErrorCode(encodeS2(Buffer.alloc(0))), 'archiveTruncated');
+    assert.equal(await getVerificationErrorCode(encodeS2(Buffer.alloc(4096, 'text'))), 'archiveDamaged');
+    assert.equal(await getVerificationErrorCode(encodeS2(Buffer.alloc(1024))), 'archiveDamaged');
+    assert.equal(await getVerificationErrorCode(Buffer.from('{"config":{}}')), 'archiveDamaged');
   });
 
   it('reports the stream, the problem, its location and the remedy', async () => {
-    await assert.rejects(verify(natsArchiveWire.subarray(0, 300), { stream: 'V' }), {
+    await assert.rejects(verify(realV2Archive.subarray(0, 300), { stream: 'V' }), {
       message:
         'The archive of stream "V" is incomplete: it ends inside chunk 2 ' +
         '(chunk 2, byte 300 of the archive). Use another backup, or create a new one.',

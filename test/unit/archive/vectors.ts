@@ -3,7 +3,7 @@
  * with one pending message. It is one S2 chunk with 34 literals, 39 short copies (one of which repeats its offset) and
  * 2 long copies.
  */
-export const natsArchiveWire = Buffer.from(
+export const realV2Archive = Buffer.from(
   'ff06000053327354774f002602005debbb29d105c44e415453415243310ad8fd90c0c2d8e9ea310000bf0173746174652e6a736f6e7b22' +
     '6d65737361676573223a322c22627974010a3836312c2266697273745f736571223a150e9c7473223a22323032362d31312d3234543030' +
     '3a32333a33392e3538373635343230345a222c226c61113900330d0d6238001c36323030333435310538246e756d5f7375626a65630130' +
@@ -18,5 +18,5 @@ export const natsArchiveWire = Buffer.from(
   'hex',
 );
 
-/** SHA-256 of the 721 uncompressed bytes of {@link natsArchiveWire}. */
+/** SHA-256 of the 721 uncompressed bytes of {@link realV2Archive}. */
 export const natsArchivePlainSha256 = '366b67eab4053ca7569bf18d420e0132caeb546171cd1d49ce52d80d2ce0b891';

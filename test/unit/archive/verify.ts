@@ -15,7 +15,7 @@ export function verify(
 }
 
 /** Verifies an archive and returns the error code, or undefined if it is valid. */
-export async function failureOf(archive: Uint8Array, stream?: string): Promise<string | undefined> {
+export async function getVerificationErrorCode(archive: Uint8Array, stream?: string): Promise<string | undefined> {
   try {
     await verify(archive, stream === undefined ? {} : { stream });
     return undefined;

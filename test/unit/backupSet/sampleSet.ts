@@ -9,12 +9,12 @@ export const startedAt = new Date('2026-11-23T12:00:00.789Z');
 export const archiveBytes = Buffer.from('ff060000734e61507059', 'hex');
 
 /** Starts a set for the given streams, without any data yet. */
-export async function newSet(backupFolder: string, streams: string[]): Promise<BackupSetWriter> {
+export async function startSampleSet(backupFolder: string, streams: string[]): Promise<BackupSetWriter> {
   return await createSet({ backupFolder, context: 'local', startedAt, streams });
 }
 
 /** Writes the two data files of a stream, as a backup does. */
-export async function writeData(
+export async function writeStreamData(
   set: BackupSetWriter,
   stream: string,
   format: ArchiveFormat = 'v1',
@@ -29,13 +29,18 @@ export async function writeData(
 }
 
 /**
- * Builds the manifest content of a finished run. Each stream is `backedUp` unless `others` gives it another outcome.
+ * Builds the manifest content of a finished run. Each stream is `backedUp` unless `outcomeOverrides` gives it another outcome.
  */
-export function content(streams: string[], others: Partial<Record<string, 'failed' | 'configurationOnly'>> = {}) {
+export function buildManifestContent(
+  streams: string[],
+  outcomeOverrides: Partial<Record<string, 'failed' | 'configurationOnly'>> = {},
+) {
   const entries = streams.map((name): ManifestContent['streams'][number] => ({
     name,
-    outcome: others[name] ?? 'backedUp',
-    ...(others[name] === 'failed' ? { error: { code: 'stalled' as const, message: 'The server sent nothing.' } } : {}),
+    outcome: outcomeOverrides[name] ?? 'backedUp',
+    ...(outcomeOverrides[name] === 'failed'
+      ? { error: { code: 'stalled' as const, message: 'The server sent nothing.' } }
+      : {}),
     format: 'v1',
     messages: 3,
     bytes: 120,

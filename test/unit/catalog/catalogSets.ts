@@ -4,7 +4,7 @@ import { createSet } from '../../../src/engine/backupSet/write/writeSet';
 import { encodeSample } from '../../../src/engine/catalog/streamSample';
 import type { JsonObject } from '../../../src/engine/model';
 import type { SafetyReason } from '../../../src/engine/results/recoveryResults';
-import { archiveBytes, content } from '../backupSet/sampleSet';
+import { archiveBytes, buildManifestContent } from '../backupSet/sampleSet';
 
 export const dayMs = 24 * 60 * 60 * 1000;
 
@@ -31,7 +31,7 @@ export interface SetOptions {
 }
 
 /** Returns the state that a server would report for the stream. */
-export function stateOf({
+export function buildStreamState({
   first,
   last,
   created = Date.UTC(2026, 0, 1),
@@ -39,8 +39,8 @@ export function stateOf({
   state,
 }: FakeStream) {
   const timeOf = (seq: number) => new Date(created + seq).toISOString().replace(/\.?0*Z$/, 'Z');
-  const none = '0001-01-01T00:00:00Z';
-  const times = { first_ts: messages > 0 ? timeOf(first) : none, last_ts: last > 0 ? timeOf(last) : none };
+  const zeroTime = '0001-01-01T00:00:00Z';
+  const times = { first_ts: messages > 0 ? timeOf(first) : zeroTime, last_ts: last > 0 ? timeOf(last) : zeroTime };
   return { messages, bytes: 40 * messages, first_seq: first, last_seq: last, ...times, ...state };
 }
 
@@ -56,9 +56,9 @@ export async function writeSet(
   const set = await createSet({ backupFolder, context, startedAt, streams: Object.keys(streams) });
   const entries = [];
   for (const [name, stream] of Object.entries(streams)) {
-    const [config, state] = [{ name, ...stream.config }, stateOf(stream)];
+    const [config, state] = [{ name, ...stream.config }, buildStreamState(stream)];
     await set.writeConfiguration(name, config, []);
-    const [entry] = content([name], data ? {} : { [name]: 'configurationOnly' }).streams;
+    const [entry] = buildManifestContent([name], data ? {} : { [name]: 'configurationOnly' }).streams;
     if (data) {
       const folder = await set.createStreamFolder(name);
       set.addDataFile(name, writeBackupJson(folder, { config, state }, false));
@@ -76,7 +76,7 @@ export async function writeSet(
   }
   const options = { data, consumers, ...(safety && { streams: Object.keys(streams) }) };
   return await set.finish({
-    ...content([]),
+    ...buildManifestContent([]),
     context,
     started,
     finished: started,

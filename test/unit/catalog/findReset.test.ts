@@ -2,22 +2,22 @@ import assert from 'node:assert/strict';
 import { findReset } from '../../../src/engine/catalog/findReset';
 import type { ArchiveSummary } from '../../../src/engine/model';
 import { decodeSample, encodeArchiveSample, encodeSample } from '../../../src/engine/catalog/streamSample';
-import { dayMs, stateOf, type FakeStream } from './catalogSets';
+import { dayMs, buildStreamState, type FakeStream } from './catalogSets';
 
 const created = Date.UTC(2026, 0, 1);
-const later = created + dayMs;
+const comparisonTime = created + dayMs;
 const hourNs = 3600e9;
 
-function compare(newer: FakeStream, older: FakeStream = { first: 1, last: 500 }, name = 'A') {
-  const sample = (stream: FakeStream) => decodeSample(encodeSample(stream.config ?? {}, stateOf(stream)));
-  return findReset(name, sample(older), sample(newer), later);
+function findResetBetween(newer: FakeStream, older: FakeStream = { first: 1, last: 500 }, name = 'A') {
+  const toSample = (stream: FakeStream) => decodeSample(encodeSample(stream.config ?? {}, buildStreamState(stream)));
+  return findReset(name, toSample(older), toSample(newer), comparisonTime);
 }
 
 describe('findReset', () => {
-  const bucket = { max_msgs_per_subject: 5, allow_rollup_hdrs: true };
-  const keys = { first: 1, last: 500, state: { num_subjects: 100 } };
+  const bucketConfig = { max_msgs_per_subject: 5, allow_rollup_hdrs: true };
+  const bucketStream = { first: 1, last: 500, state: { num_subjects: 100 } };
 
-  const normal: Record<string, Parameters<typeof compare>> = {
+  const casesWithoutReset: Record<string, Parameters<typeof findResetBetween>> = {
     'is unchanged': [{ first: 1, last: 500 }],
     grew: [{ first: 1, last: 900 }],
     'lost half of its messages': [{ first: 251, last: 500 }],
@@ -29,8 +29,8 @@ describe('findReset', () => {
     'allows a time to live per message': [{ first: 501, last: 500, config: { allow_msg_ttl: true } }],
     'was rolled up': [{ first: 501, last: 501, config: { allow_rollup_hdrs: true } }],
     'had all its keys overwritten': [
-      { first: 901, last: 1000, config: bucket, state: { num_subjects: 100 } },
-      keys,
+      { first: 901, last: 1000, config: bucketConfig, state: { num_subjects: 100 } },
+      bucketStream,
       'KV_A',
     ],
     'was empty and was recreated': [
@@ -39,16 +39,16 @@ describe('findReset', () => {
     ],
     'reports no time for its first message': [{ first: 1, last: 600, state: { first_ts: '1970-01-01T00:00:00Z' } }],
   };
-  for (const [what, args] of Object.entries(normal)) {
-    it(`finds no reset if the stream ${what}`, () => assert.equal(compare(...args), undefined));
+  for (const [description, args] of Object.entries(casesWithoutReset)) {
+    it(`finds no reset if the stream ${description}`, () => assert.equal(findResetBetween(...args), undefined));
   }
 
-  const resets: Record<string, [RegExp, ...Parameters<typeof compare>]> = {
+  const casesWithReset: Record<string, [RegExp, ...Parameters<typeof findResetBetween>]> = {
     'was recreated empty': [/ends at sequence 0, but it had reached 500/, { first: 0, last: 0, messages: 0 }],
     'was rewound': [/ends at sequence 400/, { first: 1, last: 400 }],
     'was recreated and grew past its backup': [
       /sequence 7 is now a different/,
-      { first: 7, last: 900, created: later },
+      { first: 7, last: 900, created: comparisonTime },
     ],
     'is an older stream of another server': [
       /sequence 1 is now a different/,
@@ -67,8 +67,8 @@ describe('findReset', () => {
     'was purged far below max_msgs': [/none of/, { first: 501, last: 510, config: { max_msgs: 1000 } }],
     'is a bucket that was purged': [
       /none of/,
-      { first: 501, last: 501, config: bucket, state: { num_subjects: 1 } },
-      keys,
+      { first: 501, last: 501, config: bucketConfig, state: { num_subjects: 1 } },
+      bucketStream,
       'KV_A',
     ],
     'is a work queue that was recreated': [
@@ -78,16 +78,17 @@ describe('findReset', () => {
   };
   it('reports a purge despite allow_msg_ttl if the lost messages had no TTL', () => {
     const config = { allow_msg_ttl: true };
-    const purged = decodeSample(encodeSample(config, stateOf({ first: 501, last: 500 })));
-    const withTtl = (expiring: number) => {
+    const purged = decodeSample(encodeSample(config, buildStreamState({ first: 501, last: 500 })));
+    const createSampleWithTtl = (expiring: number) => {
       const archive = { messages: 500, lastSeq: 500n, expiring } as ArchiveSummary;
-      return decodeSample(encodeArchiveSample(config, stateOf({ first: 1, last: 500 }), archive));
+      return decodeSample(encodeArchiveSample(config, buildStreamState({ first: 1, last: 500 }), archive));
     };
-    assert.equal(findReset('A', withTtl(500), purged, later), undefined);
-    assert.match(findReset('A', withTtl(3), purged, later) ?? 'no reset', /none of the 500/);
+    assert.equal(findReset('A', createSampleWithTtl(500), purged, comparisonTime), undefined);
+    assert.match(findReset('A', createSampleWithTtl(3), purged, comparisonTime) ?? 'no reset', /none of the 500/);
   });
 
-  for (const [what, [reason, ...args]] of Object.entries(resets)) {
-    it(`finds a reset if the stream ${what}`, () => assert.match(compare(...args) ?? 'no reset', reason));
+  for (const [description, [reason, ...args]] of Object.entries(casesWithReset)) {
+    it(`finds a reset if the stream ${description}`, () =>
+      assert.match(findResetBetween(...args) ?? 'no reset', reason));
   }
 });

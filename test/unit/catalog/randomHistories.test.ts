@@ -6,12 +6,12 @@ import { recordObservations } from '../../../src/engine/catalog/recordObservatio
 import { encodeSample } from '../../../src/engine/catalog/streamSample';
 import { flipBit } from '../../support/disk/flipBit';
 import { useTempDir } from '../../support/disk/tempDir';
-import { deletedBy, runPrune } from '../../support/engine/catalogRun';
+import { deletedSetDirectories, runPrune } from '../../support/engine/catalogRun';
 import { SeededRandom } from '../../support/mutation/seededRandom';
-import { dayMs, stateOf, writeSet, type FakeStream, type SetOptions } from './catalogSets';
+import { dayMs, buildStreamState, writeSet, type FakeStream, type SetOptions } from './catalogSets';
 
 /** A restore point in the test model, which tracks the actual history and shares no logic with the catalog. */
-interface Point {
+interface ModelRestorePoint {
   directory: string;
   stream: string;
   state: FakeStream;
@@ -25,64 +25,70 @@ interface LiveStream {
   state: FakeStream | undefined;
   era: number;
   /** Generations whose data loss has been neither repaired nor accepted. */
-  open: Set<number>;
+  openLossGenerations: Set<number>;
 }
 
-const names = ['A', 'B', 'C'];
-const countOf = ({ first, last }: FakeStream) => (last === 0 ? 0 : last - first + 1);
+const streamNames = ['A', 'B', 'C'];
+const messageCountOf = ({ first, last }: FakeStream) => (last === 0 ? 0 : last - first + 1);
 
-class World {
+class HistorySimulation {
   now = Date.UTC(2026, 0, 1);
-  deleted = 0;
+  deletedSetCount = 0;
   resetsChecked = 0;
   readonly steps: string[] = [];
-  private eras = 0;
-  private points: Point[] = [];
+  private lastGeneration = 0;
+  private points: ModelRestorePoint[] = [];
   private readonly live = new Map<string, LiveStream>();
 
   constructor(
     private readonly folder: string,
     private readonly random: SeededRandom,
   ) {
-    for (const name of names) this.live.set(name, { state: this.create(50), era: ++this.eras, open: new Set() });
+    for (const name of streamNames)
+      this.live.set(name, { state: this.createStream(50), era: ++this.lastGeneration, openLossGenerations: new Set() });
   }
 
   async step(): Promise<void> {
     const { random } = this;
-    this.now += (1 + random.below(200)) * 3_600_000;
-    const name = random.pick(names);
+    this.now += (1 + random.intBelow(200)) * 3_600_000;
+    const name = random.pick(streamNames);
     const live = this.live.get(name)!;
     const action = random.pick([
       ...['backup', 'backup', 'backup', 'backup', 'publish', 'publish', 'prune', 'prune'],
       ...['wipe', 'purge', 'replace', 'delete', 'damage', 'clockJump', 'lesser', 'accept'],
     ]);
     this.steps.push(`${action} ${name}`);
-    if (action === 'backup') await this.backUp(names, 'regular', { isOldFormat: random.below(4) === 0 });
-    if (action === 'lesser') await this.backUp(names, 'lesser', { data: false });
-    if (action === 'clockJump') await this.backUp(names, 'future', {}, this.now + 5000 * dayMs);
-    if (action === 'publish') live.state &&= { ...live.state, last: live.state.last + 1 + random.below(99) };
-    if (action === 'wipe') this.lose(live, this.create(random.pick([0, 3, 900])));
-    if (action === 'purge' && live.state) this.lose(live, { ...live.state, first: live.state.last + 1 });
+    if (action === 'backup') await this.backUp(streamNames, 'regular', { isOldFormat: random.intBelow(4) === 0 });
+    if (action === 'lesser') await this.backUp(streamNames, 'lesser', { data: false });
+    if (action === 'clockJump') await this.backUp(streamNames, 'future', {}, this.now + 5000 * dayMs);
+    if (action === 'publish') live.state &&= { ...live.state, last: live.state.last + 1 + random.intBelow(99) };
+    if (action === 'wipe') this.loseMessages(live, this.createStream(random.pick([0, 3, 900])));
+    if (action === 'purge' && live.state) this.loseMessages(live, { ...live.state, first: live.state.last + 1 });
     if (action === 'replace') await this.replace(name, live);
-    if (action === 'delete' && live.state) await this.confirm(name, live, undefined);
-    if (action === 'damage') this.damage();
-    if (action === 'accept') await this.accept(name, live);
+    if (action === 'delete' && live.state) await this.deleteOrReplace(name, live, undefined);
+    if (action === 'damage') this.damageRecentPoint();
+    if (action === 'accept') await this.acceptReset(name, live);
     if (action === 'prune') await this.prune();
   }
 
-  private create(last: number): FakeStream {
+  private createStream(last: number): FakeStream {
     return { first: 1, last, created: this.now };
   }
 
-  private lose(live: LiveStream, state: FakeStream): void {
-    if (live.state !== undefined && countOf(live.state) > 0) {
-      live.open.add(live.era);
-      live.era = ++this.eras;
+  private loseMessages(live: LiveStream, state: FakeStream): void {
+    if (live.state !== undefined && messageCountOf(live.state) > 0) {
+      live.openLossGenerations.add(live.era);
+      live.era = ++this.lastGeneration;
     }
     live.state = state;
   }
 
-  private async backUp(streams: string[], kind: Point['kind'], options: SetOptions, time = this.now): Promise<void> {
+  private async backUp(
+    streams: string[],
+    kind: ModelRestorePoint['kind'],
+    options: SetOptions,
+    time = this.now,
+  ): Promise<void> {
     const existing = streams.flatMap((stream) => {
       const { state, era } = this.live.get(stream)!;
       return state === undefined ? [] : [{ stream, state, era }];
@@ -94,10 +100,15 @@ class World {
   }
 
   /** Deletes or replaces a stream as the extension does: takes a safety backup, then records the observations. */
-  private async confirm(stream: string, live: LiveStream, restored: FakeStream | undefined): Promise<void> {
+  private async deleteOrReplace(stream: string, live: LiveStream, restored: FakeStream | undefined): Promise<void> {
     await this.backUp([stream], 'safety', { safety: restored ? 'replace' : 'delete' });
     const observe = (state: FakeStream | undefined, isConfirmed: boolean) => {
-      return { stream, time: this.now + 1, isConfirmed, ...(state && { sample: encodeSample({}, stateOf(state)) }) };
+      return {
+        stream,
+        time: this.now + 1,
+        isConfirmed,
+        ...(state && { sample: encodeSample({}, buildStreamState(state)) }),
+      };
     };
     const deletion = live.state === undefined ? [] : [observe(live.state, false), observe(undefined, true)];
     await recordObservations([this.folder], 'test', [...deletion, ...(restored ? [observe(restored, false)] : [])]);
@@ -106,15 +117,17 @@ class World {
 
   /** Restores the last good restore point from before an open data loss, or the latest one if there is no such loss. */
   private async replace(stream: string, live: LiveStream): Promise<void> {
-    const [era = live.era] = live.open;
-    const source = this.good(stream).findLast((point) => point.era === era && countOf(point.state) > 0);
+    const [era = live.era] = live.openLossGenerations;
+    const source = this.findIntactPoints(stream).findLast(
+      (point) => point.era === era && messageCountOf(point.state) > 0,
+    );
     if (source === undefined) return;
-    await this.confirm(stream, live, source.state);
-    live.open.delete(era);
+    await this.deleteOrReplace(stream, live, source.state);
+    live.openLossGenerations.delete(era);
     live.era = era;
   }
 
-  private damage(): void {
+  private damageRecentPoint(): void {
     const candidates = this.points.filter(({ kind, isDamaged }) => kind !== 'lesser' && !isDamaged).slice(-6);
     if (candidates.length === 0) return;
     const point = this.random.pick(candidates);
@@ -122,42 +135,43 @@ class World {
     point.isDamaged = true;
   }
 
-  private async accept(stream: string, live: LiveStream): Promise<void> {
-    await this.backUp(names, 'regular', {});
+  private async acceptReset(stream: string, live: LiveStream): Promise<void> {
+    await this.backUp(streamNames, 'regular', {});
     await acceptResets(await readCatalog(this.folder, 'test', { now: this.now }), new Map([[stream, undefined]]));
-    live.open.clear();
+    live.openLossGenerations.clear();
   }
 
-  private good(stream: string, kind: Point['kind'] = 'regular'): Point[] {
+  private findIntactPoints(stream: string, kind: ModelRestorePoint['kind'] = 'regular'): ModelRestorePoint[] {
     return this.points.filter((point) => point.stream === stream && point.kind === kind && !point.isDamaged);
   }
 
   private async prune(): Promise<void> {
     const { random } = this;
-    const required: [string, Point | undefined][] = [];
-    for (const [stream, { era, open }] of this.live) {
-      const good = this.good(stream);
+    const required: [string, ModelRestorePoint | undefined][] = [];
+    for (const [stream, { era, openLossGenerations: open }] of this.live) {
+      const good = this.findIntactPoints(stream);
       required.push([`the latest good restore point of ${stream}`, good.findLast((point) => point.era === era)]);
       for (const lost of open) {
         const last = good.findLast((point) => point.era === lost);
-        if (last === undefined || countOf(last.state) === 0) continue;
+        if (last === undefined || messageCountOf(last.state) === 0) continue;
         required.push([`the last good restore point of ${stream} before a reset`, last]);
         this.resetsChecked += 1;
       }
-      if (good.length === 0) required.push([`the only copy of ${stream}`, this.good(stream, 'safety').at(-1)]);
+      if (good.length === 0)
+        required.push([`the only copy of ${stream}`, this.findIntactPoints(stream, 'safety').at(-1)]);
     }
     const rule = {
-      keepLast: random.below(3),
-      daily: random.below(2),
-      weekly: random.below(2),
-      monthly: random.below(3),
+      keepLast: random.intBelow(3),
+      daily: random.intBelow(2),
+      weekly: random.intBelow(2),
+      monthly: random.intBelow(3),
     };
-    this.deleted += deletedBy(await runPrune(this.folder, rule, { now: this.now + 2 })).length;
+    this.deletedSetCount += deletedSetDirectories(await runPrune(this.folder, rule, { now: this.now + 2 })).length;
     this.points = this.points.filter(({ directory }) => existsSync(directory));
-    for (const [what, point] of required) {
+    for (const [description, point] of required) {
       assert.ok(
         point === undefined || this.points.includes(point),
-        `${what} was removed after: ${this.steps.join(', ')}`,
+        `${description} was removed after: ${this.steps.join(', ')}`,
       );
     }
   }
@@ -175,11 +189,11 @@ describe('pruning random histories', () => {
       this.timeout(0);
       let [deleted, resets] = [0, 0];
       for (let seed = from; seed <= to; seed += 1) {
-        const world = new World(temp(`seed-${seed}`), new SeededRandom(seed));
-        world.steps.push(`seed ${seed}`);
-        for (let step = 0; step < 50; step += 1) await world.step();
-        deleted += world.deleted;
-        resets += world.resetsChecked;
+        const simulation = new HistorySimulation(temp(`seed-${seed}`), new SeededRandom(seed));
+        simulation.steps.push(`seed ${seed}`);
+        for (let step = 0; step < 50; step += 1) await simulation.step();
+        deleted += simulation.deletedSetCount;
+        resets += simulation.resetsChecked;
       }
       assert.ok(
         deleted > to - from && resets > to - from,

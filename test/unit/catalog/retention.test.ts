@@ -7,25 +7,25 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { writeSet, type FakeStream, type SetOptions } from './catalogSets';
 
 const now = Date.parse('2026-12-23T12:00:00Z');
-const full = { first: 1, last: 500 };
-const empty = { first: 0, last: 0, messages: 0 };
+const fullStream = { first: 1, last: 500 };
+const emptyStream = { first: 0, last: 0, messages: 0 };
 
 describe('retention', () => {
   const temp = useTempDir();
   let sets: string[];
   beforeEach(() => (sets = []));
 
-  async function add(time: string, streams: Record<string, FakeStream> = { A: full }, options?: SetOptions) {
+  async function addSet(time: string, streams: Record<string, FakeStream> = { A: fullStream }, options?: SetOptions) {
     sets.push(await writeSet(temp(), time.length === 5 ? `2026-${time}T01:00Z` : time, streams, options));
   }
   const plan = (rule: RetentionRule) => planPruning({ folders: [temp()], rule, now });
   /** Returns the indexes of the sets that a rule keeps, in the order in which they were added. */
-  const kept = async (rule: RetentionRule) =>
+  const getKeptIndexes = async (rule: RetentionRule) =>
     (await plan(rule)).flatMap(({ action, directory }) => (action === 'keep' ? sets.indexOf(directory) : [])).sort();
 
   it('keeps the newest keepLast backups', async () => {
-    for (const day of ['12-20', '12-21', '12-22']) await add(day, { A: full, B: full });
-    assert.deepEqual(await kept({ keepLast: 2 }), [1, 2]);
+    for (const day of ['12-20', '12-21', '12-22']) await addSet(day, { A: fullStream, B: fullStream });
+    assert.deepEqual(await getKeptIndexes({ keepLast: 2 }), [1, 2]);
   });
 
   it('keeps the last backup of each UTC day, week (starting on Monday) and month', async () => {
@@ -37,93 +37,93 @@ describe('retention', () => {
       '12-14T00:00:00',
       '12-13T12:00:00',
     ];
-    for (const time of [...times, '11-30T23:59:59', '11-30T00:00:00']) await add(`2026-${time}Z`);
-    assert.deepEqual(await kept({ daily: 3 }), [0, 2, 3]);
-    assert.deepEqual(await kept({ weekly: 3 }), [0, 3, 5]);
-    assert.deepEqual(await kept({ monthly: 12 }), [0, 6]);
-    assert.deepEqual(await kept({ keepLast: 2, daily: 3, weekly: 3, monthly: 2 }), [0, 1, 2, 3, 5, 6]);
+    for (const time of [...times, '11-30T23:59:59', '11-30T00:00:00']) await addSet(`2026-${time}Z`);
+    assert.deepEqual(await getKeptIndexes({ daily: 3 }), [0, 2, 3]);
+    assert.deepEqual(await getKeptIndexes({ weekly: 3 }), [0, 3, 5]);
+    assert.deepEqual(await getKeptIndexes({ monthly: 12 }), [0, 6]);
+    assert.deepEqual(await getKeptIndexes({ keepLast: 2, daily: 3, weekly: 3, monthly: 2 }), [0, 1, 2, 3, 5, 6]);
   });
 
   it('does not let a single-stream backup supersede a backup of the whole account', async () => {
-    await add('12-21', { A: full, B: full });
-    await add('12-22', { A: full, B: full });
-    await add('2026-12-22T02:00Z');
-    assert.deepEqual(await kept({ daily: 1 }), [1, 2]);
+    await addSet('12-21', { A: fullStream, B: fullStream });
+    await addSet('12-22', { A: fullStream, B: fullStream });
+    await addSet('2026-12-22T02:00Z');
+    assert.deepEqual(await getKeptIndexes({ daily: 1 }), [1, 2]);
   });
 
   it('does not count an unverified backup toward the rule, and keeps it until a newer one is verified', async () => {
-    await add('12-20', { A: full }, { verified: false });
-    assert.deepEqual(await kept({ keepLast: 1 }), [0]);
-    await add('12-21');
-    await add('12-22', { A: full }, { verified: false });
-    assert.deepEqual(await kept({ keepLast: 1 }), [1, 2]);
+    await addSet('12-20', { A: fullStream }, { verified: false });
+    assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [0]);
+    await addSet('12-21');
+    await addSet('12-22', { A: fullStream }, { verified: false });
+    assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [1, 2]);
   });
 
-  const lessComplete: Record<string, [FakeStream, SetOptions]> = {
-    messages: [full, { data: false }],
-    consumers: [full, { consumers: false }],
-    'an offline consumer': [{ ...full, isPartial: true }, {}],
+  const incompleteBackups: Record<string, [FakeStream, SetOptions]> = {
+    messages: [fullStream, { data: false }],
+    consumers: [fullStream, { consumers: false }],
+    'an offline consumer': [{ ...fullStream, isPartial: true }, {}],
   };
-  for (const [what, [stream, options]] of Object.entries(lessComplete)) {
+  for (const [what, [stream, options]] of Object.entries(incompleteBackups)) {
     it(`lets a backup without ${what} supersede only backups that are equally incomplete`, async () => {
-      await add('12-18');
-      for (const day of ['12-19', '12-20']) await add(day, { A: stream }, options);
-      assert.deepEqual(await kept({ keepLast: 1 }), [0, 2]);
-      await add('12-21');
-      assert.deepEqual(await kept({ keepLast: 1 }), [3]);
+      await addSet('12-18');
+      for (const day of ['12-19', '12-20']) await addSet(day, { A: stream }, options);
+      assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [0, 2]);
+      await addSet('12-21');
+      assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [3]);
     });
   }
 
   it('keeps a future-dated set without counting it toward the rule', async () => {
-    for (const time of ['12-21', '12-22', '2027-12-22T01:00Z']) await add(time);
-    assert.deepEqual(await kept({ keepLast: 1 }), [1, 2]);
+    for (const time of ['12-21', '12-22', '2027-12-22T01:00Z']) await addSet(time);
+    assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [1, 2]);
   });
 
   it('keeps a renamed set, and counts the copies of a set once', async () => {
-    for (const day of ['12-01', '12-20', '12-21', '12-22']) await add(day);
+    for (const day of ['12-01', '12-20', '12-21', '12-22']) await addSet(day);
     const [oldest = '', , , newest = ''] = sets;
     renameSync(oldest, (sets[0] = join(dirname(oldest), 'before migration')));
     cpSync(newest, (sets[4] = join(dirname(newest), `${basename(newest)}-2`)), {
       recursive: true,
       preserveTimestamps: true,
     });
-    assert.deepEqual(await kept({ keepLast: 2 }), [0, 2, 3, 4]);
+    assert.deepEqual(await getKeptIndexes({ keepLast: 2 }), [0, 2, 3, 4]);
   });
 
   it('applies the rule separately on each side of an open reset, and keeps the backup that revealed it', async () => {
-    for (const day of ['12-10', '12-11', '12-12']) await add(day);
-    for (const day of ['12-13', '12-14', '12-15', '12-16']) await add(day, { A: empty });
-    assert.deepEqual(await kept({ keepLast: 2 }), [1, 2, 3, 5, 6]);
+    for (const day of ['12-10', '12-11', '12-12']) await addSet(day);
+    for (const day of ['12-13', '12-14', '12-15', '12-16']) await addSet(day, { A: emptyStream });
+    assert.deepEqual(await getKeptIndexes({ keepLast: 2 }), [1, 2, 3, 5, 6]);
   });
 
   it('removes a safety backup only after 30 days and a later good backup', async () => {
-    await add('10-01');
-    await add('10-02', { A: full }, { safety: 'purge' });
-    await add('12-01', { A: full }, { safety: 'purge' });
-    assert.deepEqual(await kept({ keepLast: 1 }), [0, 1, 2]);
-    await add('12-02');
-    assert.deepEqual(await kept({ keepLast: 1 }), [2, 3]);
+    await addSet('10-01');
+    await addSet('10-02', { A: fullStream }, { safety: 'purge' });
+    await addSet('12-01', { A: fullStream }, { safety: 'purge' });
+    assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [0, 1, 2]);
+    await addSet('12-02');
+    assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [2, 3]);
   });
 
   it('keeps an old safety backup that may hold messages lost in an open reset', async () => {
-    await add('10-01');
-    await add('10-02', { A: { first: 1, last: 700 } }, { safety: 'deleteMessage' });
-    await add('10-03', { A: empty });
-    assert.deepEqual(await kept({ keepLast: 1 }), [0, 1, 2]);
+    await addSet('10-01');
+    await addSet('10-02', { A: { first: 1, last: 700 } }, { safety: 'deleteMessage' });
+    await addSet('10-03', { A: emptyStream });
+    assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [0, 1, 2]);
   });
 
   it('keeps an old safety backup if the stream was wiped before its first regular backup', async () => {
-    await add('10-02', { A: full }, { safety: 'deleteConsumer' });
-    await add('10-03', { A: empty });
-    assert.deepEqual(await kept({ keepLast: 1 }), [0, 1]);
+    await addSet('10-02', { A: fullStream }, { safety: 'deleteConsumer' });
+    await addSet('10-03', { A: emptyStream });
+    assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [0, 1]);
   });
 
   it('explains each decision', async () => {
-    await add('10-01', { GONE: full }, { safety: 'delete' });
-    await add('12-19', { A: full });
-    await add('12-20', { A: full, B: full });
-    await add('12-21', { A: empty, OLD: full });
-    await add('12-22', { A: empty, B: full });
+    await addSet('10-01', { GONE: fullStream }, { safety: 'delete' });
+    await addSet('12-19', { A: fullStream });
+    await addSet('12-20', { A: fullStream, B: fullStream });
+    await addSet('12-21', { A: emptyStream, OLD: fullStream });
+    await addSet('12-22', { A: emptyStream, B: fullStream });
     assert.deepEqual(
       (await plan({ keepLast: 1 })).map(({ why }) => why),
       [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { help } from '../../../src/cli/help';
+import { helpText } from '../../../src/cli/help';
 import { readArguments } from '../../../src/cli/readArguments';
 import { exitCodes } from '../../../src/engine';
 import { repositoryRoot } from '../../support/servers/tools';
@@ -29,7 +29,7 @@ describe('readArguments', () => {
     assert.equal(readArguments(['verify', '-h']), 'help');
     const page = readFileSync(join(repositoryRoot, 'docs', 'automation.md'), 'utf8');
     for (const [status, code] of Object.entries(exitCodes)) {
-      for (const text of [help, page]) assert.match(text, new RegExp(`\\b${code}\\W+${status}\\b`));
+      for (const text of [helpText, page]) assert.match(text, new RegExp(`\\b${code}\\W+${status}\\b`));
     }
   });
 });

@@ -5,7 +5,7 @@ import { exitCodes } from '../../../src/engine';
 
 /** Covers every released command and flag. Add those of later releases, and never remove one. */
 describe('the command line of release fcc6d35', () => {
-  const common: [string, object][] = [
+  const commonFlags: [string, object][] = [
     ['', { directory: resolve('jetstream-backups'), context: undefined, source: undefined, quiet: false }],
     ['--context prod', { context: 'prod' }],
     ['--directory backups', { directory: resolve('backups') }],
@@ -27,18 +27,18 @@ describe('the command line of release fcc6d35', () => {
     drift: [source, streams, allowPrograms],
   };
 
-  for (const [command, own] of Object.entries(commands)) {
+  for (const [command, commandFlags] of Object.entries(commands)) {
     it(`keeps the flags and defaults of ${command}`, () => {
-      for (const [flags, meaning] of [...common, ...own]) {
+      for (const [flags, expectedOptions] of [...commonFlags, ...commandFlags]) {
         const invocation = readArguments([command, ...flags.split(' ').filter(Boolean)]) as object;
-        assert.deepEqual(invocation, { ...invocation, command, ...meaning }, `${command} ${flags}`);
+        assert.deepEqual(invocation, { ...invocation, command, ...expectedOptions }, `${command} ${flags}`);
       }
     });
   }
 
   it('keeps --help, -h and --version', () => {
-    const read = ['--help', '-h', '--version'].map((flag) => readArguments([flag]));
-    assert.deepEqual(read, ['help', 'help', 'version']);
+    const parsed = ['--help', '-h', '--version'].map((flag) => readArguments([flag]));
+    assert.deepEqual(parsed, ['help', 'help', 'version']);
   });
 
   it('keeps every status name and exit code', () => {

@@ -4,10 +4,10 @@ import { parseContextFile, serializeContextFile } from '../../../src/engine/cont
 describe('context file format', () => {
   it('preserves unknown fields, including integers beyond 2^53', () => {
     const text = '{"url":"nats://a","lanes":{"left":[1,null,"x"]},"serial":18446744073709551615,"dry":true}';
-    const again = parseContextFile(serializeContextFile(parseContextFile(text, 'a')), 'a');
-    assert.deepEqual(again['lanes'], { left: [1, null, 'x'] });
-    assert.equal(again['serial'], 18446744073709551615n);
-    assert.equal(again['dry'], true);
+    const roundTripped = parseContextFile(serializeContextFile(parseContextFile(text, 'a')), 'a');
+    assert.deepEqual(roundTripped['lanes'], { left: [1, null, 'x'] });
+    assert.equal(roundTripped['serial'], 18446744073709551615n);
+    assert.equal(roundTripped['dry'], true);
   });
 
   it("writes every NATS CLI field in the CLI's order, followed by unknown fields", () => {
@@ -35,7 +35,7 @@ describe('context file format', () => {
     assert.equal(parseContextFile('{"url":null,"tls_first":null,"windows_ca_certs_match":null}', 'a').url, null);
   });
 
-  const damaged: [title: string, text: string, message: RegExp][] = [
+  const invalidFiles: [title: string, text: string, message: RegExp][] = [
     ['text that is not JSON', '{"password":"geheim', /is not valid JSON/],
     ['an empty file', '', /is not valid JSON/],
     ['an array', '["geheim"]', /does not contain a JSON object/],
@@ -48,7 +48,7 @@ describe('context file format', () => {
     ['a field with a letter that Go treats as s', '{"u\u017fer":"elsewhere"}', /must be spelled "user"/],
     ['a field in another case', '{"URL":"nats://elsewhere"}', /field "URL" that must be spelled "url"/],
   ];
-  for (const [title, text, message] of damaged) {
+  for (const [title, text, message] of invalidFiles) {
     it(`rejects ${title} without quoting the contents in the error`, () => {
       assert.throws(
         () => parseContextFile(text, 'prod'),

@@ -98,7 +98,7 @@ describe('resolveContext', () => {
     assert.equal((await resolve({ inbox_prefix: '_INBOX_anna' })).inboxPrefix, '_INBOX_anna');
   });
 
-  const rejected: [title: string, code: string, message: RegExp, file: () => ContextFile][] = [
+  const rejectedCases: [title: string, code: string, message: RegExp, file: () => ContextFile][] = [
     ['SOCKS', 'notSupported', /"socks_proxy"/, () => ({ socks_proxy: 'socks5://127.0.0.1:1080' })],
     ['the Windows store', 'notSupported', /"windows_cert_store"/, () => ({ windows_cert_store: 'user' })],
     ['ws://', 'notSupported', /WebSocket address \(ws:\/\/\)/, () => ({ url: 'nats://a,ws://b' })],
@@ -175,7 +175,7 @@ describe('resolveContext', () => {
       () => ({ url: 'nats://u:geheim@a,nats://b' }),
     ],
   ];
-  for (const [title, code, message, file] of rejected) {
+  for (const [title, code, message, file] of rejectedCases) {
     it(`rejects ${title} without exposing a secret`, async () => {
       await assert.rejects(resolve(file()), (error: Error & { code?: string }) => {
         assert.equal(error.code, code);
@@ -198,17 +198,17 @@ describe('resolveContext', () => {
 });
 
 describe('checkContextFile', () => {
-  const good: ContextFile[] = [
+  const validFiles: ContextFile[] = [
     {},
     { url: 'ws://a', user: 'anna', token: 't' },
     { creds: '/not/looked/at', cert: '/c', key: '/k', ca: '/ca' },
     { user_jwt: jwt, user_seed: seed },
   ];
-  for (const file of good) {
+  for (const file of validFiles) {
     it(`accepts ${JSON.stringify(Object.keys(file))}`, () => assert.equal(checkContextFile(file, 'prod'), undefined));
   }
 
-  const bad: [file: ContextFile, message: RegExp][] = [
+  const invalidFiles: [file: ContextFile, message: RegExp][] = [
     [{ user: 'anna', creds: '/a' }, /only one of "user" and "creds"/],
     [{ nkey: '/a', user_jwt: jwt }, /only one of "nkey" and "user_jwt"/],
     [{ user_seed: seed }, /"user_seed" requires "user_jwt"/],
@@ -217,7 +217,7 @@ describe('checkContextFile', () => {
     [{ jetstream_domain: 'a', jetstream_api_prefix: 'b' }, /together/],
     [{ cert: '/c' }, /"cert" requires "key"/],
   ];
-  for (const [file, message] of bad) {
+  for (const [file, message] of invalidFiles) {
     it(`rejects ${JSON.stringify(Object.keys(file))}`, () => {
       assert.throws(() => checkContextFile(file, 'prod'), { code: 'invalidContext', message });
     });

@@ -13,7 +13,7 @@ const creds = `-----BEGIN NATS USER JWT-----\n${jwt}\n------END NATS USER JWT---
 if (process.platform !== 'win32') {
   describe('credential programs that the user has allowed', () => {
     const temp = useTempDir();
-    const program = (name: string, script: string) => {
+    const writeFakeProgram = (name: string, script: string) => {
       mkdirSync(temp('bin'), { recursive: true });
       writeFileSync(temp('bin', name), `#!/bin/sh\nprintf '%s|' "$0" "$@" > "${temp('called')}"\n${script}\n`);
       chmodSync(temp('bin', name), 0o755);
@@ -22,40 +22,40 @@ if (process.platform !== 'win32') {
       const env = { PATH: [temp('bin'), process.env['PATH']].join(delimiter) };
       return resolveContext('prod', file, { allowPrograms: true, env, ...(signal === undefined ? {} : { signal }) });
     };
-    const called = () => readFileSync(temp('called'), 'utf8').split('|').slice(0, -1);
+    const readCommandLine = () => readFileSync(temp('called'), 'utf8').split('|').slice(0, -1);
 
     it('reads a password from op, passing the arguments without a shell', async () => {
-      program('op', 'echo geheim');
+      writeFakeProgram('op', 'echo geheim');
       const { credentials } = await resolve({ user: 'anna', password: 'op://vault/an item/$(x)' });
       assert.deepEqual(credentials, { user: 'anna', password: 'geheim' });
-      assert.deepEqual(called(), [temp('bin', 'op'), 'read', 'op://vault/an item/$(x)']);
+      assert.deepEqual(readCommandLine(), [temp('bin', 'op'), 'read', 'op://vault/an item/$(x)']);
     });
 
     it('reads a credentials file from op', async () => {
-      program('op', `cat <<'END'\n${creds}\nEND`);
+      writeFakeProgram('op', `cat <<'END'\n${creds}\nEND`);
       assert.deepEqual((await resolve({ creds: 'op://vault/item/field' })).credentials, { jwt, seed });
     });
 
     it('gets the credentials file from nsc, and also the servers if there is no url', async () => {
       writeFileSync(temp('u.creds'), creds);
       const profile = { user_creds: temp('u.creds'), operator: { service: ['nats://a:1', 'nats://b:2'] } };
-      program('nsc', `echo '${JSON.stringify(profile)}'`);
+      writeFakeProgram('nsc', `echo '${JSON.stringify(profile)}'`);
       const settings = await resolve({ nsc: 'nsc://o/a/u' });
       assert.deepEqual(settings.servers, ['a:1', 'b:2']);
       assert.deepEqual(settings.credentials, { jwt, seed });
-      assert.deepEqual(called(), [temp('bin', 'nsc'), 'generate', 'profile', 'nsc://o/a/u']);
+      assert.deepEqual(readCommandLine(), [temp('bin', 'nsc'), 'generate', 'profile', 'nsc://o/a/u']);
       assert.deepEqual((await resolve({ nsc: 'o/a/u', url: 'nats://c:3' })).servers, ['c:3']);
       assert.deepEqual((await resolve({ creds: 'NSC://o/a/u' })).credentials, { jwt, seed });
     });
 
-    const failing: [title: string, script: string, message: RegExp][] = [
+    const failureCases: [title: string, script: string, message: RegExp][] = [
       ['fails', 'echo geheim; echo geheim >&2; exit 3', /exited with code 3\. Run "op read op:\/\/v\/i\/f"/],
       ['prints indefinitely', 'yes geheim', /printed more than 1048576 bytes/],
       ['is killed', 'echo geheim >&2; kill -9 $$', /terminated by SIGKILL/],
     ];
-    for (const [title, script, message] of failing) {
+    for (const [title, script, message] of failureCases) {
       it(`reports an error without quoting the output if the program ${title}`, async () => {
-        program('op', script);
+        writeFakeProgram('op', script);
         await assert.rejects(resolve({ token: 'op://v/i/f' }), (error: Error & { code?: string }) => {
           assert.equal(error.code, 'invalidContext');
           assert.match(error.message, message);
@@ -66,7 +66,7 @@ if (process.platform !== 'win32') {
     }
 
     it('does not suggest running a failed command that contains shell metacharacters', async () => {
-      program('op', 'exit 3');
+      writeFakeProgram('op', 'exit 3');
       for (const field of ['$(x)', 'f;x', 'f&x', 'f\nx']) {
         await assert.rejects(resolve({ token: `op://v/i/${field}` }), /exited with code 3\. Run op in a terminal/);
       }
@@ -81,12 +81,12 @@ if (process.platform !== 'win32') {
     });
 
     it('reports output that is not the expected JSON', async () => {
-      program('nsc', 'echo geheim');
+      writeFakeProgram('nsc', 'echo geheim');
       await assert.rejects(resolve({ nsc: 'o/a/u' }), { code: 'invalidContext', message: /not the expected JSON/ });
     });
 
     it('terminates the program on cancellation', async () => {
-      program('op', 'exec sleep 60');
+      writeFakeProgram('op', 'exec sleep 60');
       const cancel = new AbortController();
       const resolving = resolve({ token: 'op://v/i/f' }, cancel.signal);
       setImmediate(() => cancel.abort());

@@ -1,16 +1,16 @@
 import { checkContextFile } from '../../../src/engine/contexts/checkContextFile';
 import type { ContextFile } from '../../../src/engine/contexts/contextFile';
-import { contextPrograms } from '../../../src/engine/contexts/contextPrograms';
+import { listCredentialCommands } from '../../../src/engine/contexts/listCredentialCommands';
 import { resolveContext } from '../../../src/engine/contexts/resolveContext';
-import { publicUrl } from '../../../src/engine/contexts/serverAddresses';
+import { formatUrlForDisplay } from '../../../src/engine/contexts/serverAddresses';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import {
   assertNoSecret,
-  contextWith,
-  keys,
-  passwords,
+  buildContextWithField,
+  recognizableCredentials,
+  samplePasswords,
   secretFields,
-  textFields,
+  contextStringFields,
   type Credential,
 } from '../../support/servers/leaks';
 
@@ -22,7 +22,7 @@ const url = '127.0.0.1:1';
  * fails.
  */
 async function collectOutputs(file: ContextFile): Promise<unknown[]> {
-  const output: unknown[] = [publicUrl(file.url ?? ''), contextPrograms(file)];
+  const output: unknown[] = [formatUrlForDisplay(file.url ?? ''), listCredentialCommands(file)];
   try {
     checkContextFile(file, 'prod');
   } catch (error) {
@@ -37,30 +37,32 @@ async function collectOutputs(file: ContextFile): Promise<unknown[]> {
 }
 
 describe('secret redaction in context messages', () => {
-  const check = async (credential: Credential, label: string, file: ContextFile) => {
+  const assertRedacted = async (credential: Credential, label: string, file: ContextFile) => {
     for (const output of await collectOutputs(file)) assertNoSecret(output, credential, label);
   };
 
-  for (const credential of keys) {
+  for (const credential of recognizableCredentials) {
     it(`hides ${credential.kind} pasted into any field`, async () => {
-      for (const field of textFields) await check(credential, field, contextWith(field, credential.value, url));
+      for (const field of contextStringFields)
+        await assertRedacted(credential, field, buildContextWithField(field, credential.value, url));
     });
   }
 
-  for (const credential of passwords) {
+  for (const credential of samplePasswords) {
     it(`hides ${credential.kind} in fields that contain or refer to a secret`, async () => {
-      for (const field of secretFields) await check(credential, field, contextWith(field, credential.value, url));
+      for (const field of secretFields)
+        await assertRedacted(credential, field, buildContextWithField(field, credential.value, url));
     });
   }
 
-  for (const credential of [...keys, ...passwords]) {
+  for (const credential of [...recognizableCredentials, ...samplePasswords]) {
     it(`hides ${credential.kind} embedded in a server address`, async () => {
       const { value } = credential;
       for (const text of [value, encodeURIComponent(value)]) {
         for (const address of [`nats://joe:${text}@${url}`, `nats://${text}@${url}`, `joe:${text}@${url}`]) {
-          await check(credential, address, { url: address });
-          await check(credential, `the first of two, ${address}`, { url: `${address},nats://joe:x@${url}` });
-          await check(credential, `an address without a port, ${address}`, { url: `${address}x` });
+          await assertRedacted(credential, address, { url: address });
+          await assertRedacted(credential, `the first of two, ${address}`, { url: `${address},nats://joe:x@${url}` });
+          await assertRedacted(credential, `an address without a port, ${address}`, { url: `${address}x` });
         }
       }
     });

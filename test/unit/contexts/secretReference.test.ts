@@ -53,7 +53,7 @@ describe('readSecret', () => {
   const temp = useTempDir();
   const options = () => ({ env: { SECRET: 'from env', FOLDER: temp(), EMPTY: '' }, home: temp() });
   const read = (value: string) => readSecret(value, fieldRef, options());
-  const literal = (value: string) => readSecret(value, { ...fieldRef, field: 'password' }, options());
+  const readPassword = (value: string) => readSecret(value, { ...fieldRef, field: 'password' }, options());
 
   it('reads a file from a bare or file:// path, expanding variables and ~', async () => {
     writeFileSync(temp('a.creds'), 'text of the file');
@@ -77,18 +77,18 @@ describe('readSecret', () => {
 
   it('returns a password as is, even if it resembles a reference', async () => {
     for (const value of ['geheim', 'pass:word', 'env:SECRET', 'a$SECRET', '~/x', 'http://x', '']) {
-      assert.equal(await literal(value), value);
+      assert.equal(await readPassword(value), value);
     }
   });
 
   it('strips the trailing newline from a referenced password', async () => {
     writeFileSync(temp('password'), 'geheim\r\n');
-    assert.equal(await literal(`file://${temp('password')}`), 'geheim');
-    assert.equal(await literal(`data:;base64,${base64('geheim\n')}`), 'geheim');
-    assert.equal(await literal('env://SECRET'), 'from env');
+    assert.equal(await readPassword(`file://${temp('password')}`), 'geheim');
+    assert.equal(await readPassword(`data:;base64,${base64('geheim\n')}`), 'geheim');
+    assert.equal(await readPassword('env://SECRET'), 'from env');
   });
 
-  const bad: [value: string, message: RegExp][] = [
+  const invalidReferences: [value: string, message: RegExp][] = [
     ['/nowhere/$UNSET/a.creds', /the referenced file does not exist; a variable in its path is not set/],
     ['relative/a.creds', /not an absolute file path/],
     ['file://', /its path is empty/],
@@ -99,7 +99,7 @@ describe('readSecret', () => {
     ['data:;base64,ge=heim', /does not have the format data:;base64/],
     ['vault://geheim', /must be a file path, env:/],
   ];
-  for (const [value, message] of bad) {
+  for (const [value, message] of invalidReferences) {
     it(`rejects ${value} with an error that names the field but not the secret`, async () => {
       await assert.rejects(read(value), (error: Error & { code?: string }) => {
         assert.equal(error.code, 'invalidContext');

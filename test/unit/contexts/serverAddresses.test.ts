@@ -4,7 +4,7 @@ import { parseServerAddresses } from '../../../src/engine/contexts/serverAddress
 const parse = (url: string) => parseServerAddresses(url, 'prod');
 
 describe('parseServerAddresses', () => {
-  const good: [url: string, expected: object[]][] = [
+  const validCases: [url: string, expected: object[]][] = [
     ['', [{ scheme: 'nats', host: '127.0.0.1', port: 4222 }]],
     ['demo.nats.io', [{ scheme: 'nats', host: 'demo.nats.io', port: 4222 }]],
     ['demo:1234', [{ scheme: 'nats', host: 'demo', port: 1234 }]],
@@ -26,11 +26,11 @@ describe('parseServerAddresses', () => {
     ['nats://a%40b:p%2Fw:d%25@a', [{ scheme: 'nats', host: 'a', port: 4222, user: 'a@b', password: 'p/w:d%' }]],
     ['nats://anna:p@ss@a', [{ scheme: 'nats', host: 'a', port: 4222, user: 'anna', password: 'p@ss' }]],
   ];
-  for (const [url, expected] of good) {
+  for (const [url, expected] of validCases) {
     it(`parses ${JSON.stringify(url)}`, () => assert.deepEqual(parse(url), expected));
   }
 
-  const bad: [url: string, message: RegExp][] = [
+  const invalidCases: [url: string, message: RegExp][] = [
     ['http://demo', /has a scheme other than nats/],
     ['nats://demo:0', /port outside the range 1 to 65535\./],
     ['nats://demo:65536', /port outside the range/],
@@ -45,7 +45,7 @@ describe('parseServerAddresses', () => {
     ['nats://anna:geheim%zz@demo', /credentials that are not URL-encoded/],
     ['nats://anna:ge#heim@demo:99999', /port outside the range/],
   ];
-  for (const [url, message] of bad) {
+  for (const [url, message] of invalidCases) {
     it(`rejects ${JSON.stringify(url)} without exposing a secret`, () => {
       assert.throws(
         () => parse(url),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { appendFileSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
-import { fileIdentity, readChunks, type ReadOptions } from '../../../src/engine/disk/archiveFile';
+import { readFileIdentity, readChunks, type ReadOptions } from '../../../src/engine/disk/archiveFile';
 import { useTempDir } from '../../support/disk/tempDir';
 
 describe('archiveFile', () => {
@@ -29,14 +29,14 @@ describe('archiveFile', () => {
   it('reuses a few buffers for the entire file if inPlace is set', async () => {
     const bytes = Buffer.from(Array.from({ length: 1000 }, (_, index) => index % 251));
     writeFileSync(temp('a'), bytes);
-    const memory = new Set<ArrayBufferLike>();
+    const distinctBuffers = new Set<ArrayBufferLike>();
     const chunks: Buffer[] = [];
     for await (const chunk of readChunks(temp('a'), { chunkSize: 10, readAhead: 2, inPlace: true })) {
-      memory.add(chunk.buffer);
+      distinctBuffers.add(chunk.buffer);
       chunks.push(Buffer.from(chunk));
     }
     assert.ok(Buffer.concat(chunks).equals(bytes));
-    assert.ok(memory.size <= 4, `${memory.size}`);
+    assert.ok(distinctBuffers.size <= 4, `${distinctBuffers.size}`);
   });
 
   it('yields no chunks for an empty file', async () => {
@@ -46,7 +46,7 @@ describe('archiveFile', () => {
 
   it('detects a file that changed after its identity was recorded', async () => {
     writeFileSync(temp('a'), 'one');
-    const identity = await fileIdentity(temp('a'));
+    const identity = await readFileIdentity(temp('a'));
     assert.equal(Buffer.concat(await read({ identity })).toString(), 'one');
     utimesSync(temp('a'), new Date(), new Date('2001-01-01'));
     await assert.rejects(read({ identity }), { code: 'archiveMismatch' });
@@ -58,10 +58,10 @@ describe('archiveFile', () => {
       const chunks = readChunks(temp('a'), { chunkSize: 10, readAhead: 0 });
       await chunks.next();
       change();
-      const rest = async () => {
+      const readRemainingChunks = async () => {
         for await (const chunk of chunks) assert.equal(chunk.length, 10);
       };
-      await assert.rejects(rest(), { code: 'archiveMismatch' });
+      await assert.rejects(readRemainingChunks(), { code: 'archiveMismatch' });
     }
   });
 
@@ -76,6 +76,6 @@ describe('archiveFile', () => {
 
   it('fails with fileAccess if the path is missing or is not a file', async () => {
     await assert.rejects(read({}), { code: 'fileAccess' });
-    await assert.rejects(fileIdentity(temp()), { code: 'fileAccess' });
+    await assert.rejects(readFileIdentity(temp()), { code: 'fileAccess' });
   });
 });

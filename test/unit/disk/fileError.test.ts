@@ -6,7 +6,7 @@ import { BackupError } from '../../../src/engine/errors';
 describe('fileError', () => {
   it('names the path, the cause and the next step', () => {
     const error = fileError(
-      thrownBy(() => readFileSync('/no/such/file')),
+      captureError(() => readFileSync('/no/such/file')),
       'read the file',
       '/no/such/file',
     );
@@ -17,7 +17,7 @@ describe('fileError', () => {
   if (process.platform === 'linux') {
     it('reports a full disk as diskFull', () => {
       const error = fileError(
-        thrownBy(() => writeFileSync('/dev/full', 'x')),
+        captureError(() => writeFileSync('/dev/full', 'x')),
         'write the archive',
         '/backups/a',
       );
@@ -27,13 +27,13 @@ describe('fileError', () => {
   }
 
   it('returns a BackupError unchanged and keeps the message of an unknown error', () => {
-    const own = new BackupError('stalled', 'The server sent nothing.');
-    assert.equal(fileError(own, 'x', 'y'), own);
+    const backupError = new BackupError('stalled', 'The server sent nothing.');
+    assert.equal(fileError(backupError, 'x', 'y'), backupError);
     assert.equal(fileError(new Error('odd'), 'read', '/a').message, 'Could not read (/a): odd.');
   });
 });
 
-function thrownBy(body: () => void): unknown {
+function captureError(body: () => void): unknown {
   try {
     body();
   } catch (error) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import { freeBytes } from '../../../src/engine/disk/freeSpace';
+import { readFreeDiskBytes } from '../../../src/engine/disk/freeSpace';
 import { useTempDir } from '../../support/disk/tempDir';
 
 describe('freeBytes', () => {
@@ -9,7 +9,7 @@ describe('freeBytes', () => {
 
   it('returns the free space for a folder that does not exist yet', async () => {
     const { blocks, bsize } = await statfs(temp());
-    const free = await freeBytes(temp('not', 'made', 'yet'));
+    const free = await readFreeDiskBytes(temp('not', 'made', 'yet'));
     assert.ok(free > 0 && free <= blocks * bsize);
   });
 
@@ -17,6 +17,6 @@ describe('freeBytes', () => {
     // Windows reports a path through a file as missing, like a folder that does not exist yet.
     if (process.platform === 'win32') this.skip();
     writeFileSync(temp('file'), '');
-    await assert.rejects(freeBytes(temp('file', 'below')), { code: 'fileAccess' });
+    await assert.rejects(readFreeDiskBytes(temp('file', 'below')), { code: 'fileAccess' });
   });
 });

@@ -25,9 +25,9 @@ describe('interprocess lock', () => {
   });
 
   it('takes over the lock of a process that has exited', async () => {
-    const own = await acquireLock(temp('own'), neverAborted, () => undefined);
+    const releaseOwnLock = await acquireLock(temp('own'), neverAborted, () => undefined);
     const owner = JSON.parse(readFileSync(temp('own', 'owner.json'), 'utf8')) as { host: string };
-    await own();
+    await releaseOwnLock();
     const { pid } = spawnSync(process.execPath, ['--version']);
     mkdirSync(temp('left'));
     writeFileSync(temp('left', 'owner.json'), JSON.stringify({ ...owner, pid }));
@@ -39,18 +39,18 @@ describe('interprocess lock', () => {
     const order: string[] = [];
     const release = await acquireLock(temp('busy'), neverAborted, () => undefined);
     assert.equal(await hasLockWaiter(temp('busy')), false);
-    const other = acquireLock(temp('busy'), neverAborted, () => undefined).then(async (end) => {
+    const waiter = acquireLock(temp('busy'), neverAborted, () => undefined).then(async (releaseLock) => {
       order.push('other');
-      await end();
+      await releaseLock();
     });
     await eventually(async () => assert.equal(await hasLockWaiter(temp('busy')), true));
     await release();
-    const end = await acquireLock(temp('busy'), neverAborted, () => undefined);
+    const releaseLock = await acquireLock(temp('busy'), neverAborted, () => undefined);
     order.push('again');
-    await other;
+    await waiter;
     assert.deepEqual(order, ['other', 'again']);
     assert.equal(await hasLockWaiter(temp('busy')), false);
-    await end();
+    await releaseLock();
   });
 
   it('stops waiting when the signal is aborted', async () => {

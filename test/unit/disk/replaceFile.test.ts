@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
-import { retryWhileFileBusy } from '../../../src/engine/disk/renameWhenFree';
+import { retryWhileFileBusy } from '../../../src/engine/disk/renameWithRetry';
 import { replaceFile } from '../../../src/engine/disk/replaceFile';
 import { useTempDir } from '../../support/disk/tempDir';
 
@@ -22,7 +22,7 @@ describe('replaceFile', () => {
 });
 
 describe('retrying a busy file', () => {
-  const failTimes = (times: number, code = 'EBUSY') => {
+  const createFailingOperation = (times: number, code = 'EBUSY') => {
     let attempts = 0;
     return () => {
       attempts += 1;
@@ -31,9 +31,9 @@ describe('retrying a busy file', () => {
   };
 
   it('retries only on Windows, up to the maximum number of attempts', async () => {
-    assert.equal(await retryWhileFileBusy(failTimes(1), 2, 'win32'), 2);
-    await assert.rejects(retryWhileFileBusy(failTimes(2), 2, 'win32'), { code: 'EBUSY' });
-    await assert.rejects(retryWhileFileBusy(failTimes(1), 2, 'linux'), { code: 'EBUSY' });
-    await assert.rejects(retryWhileFileBusy(failTimes(1, 'ENOENT'), 2, 'win32'), { code: 'ENOENT' });
+    assert.equal(await retryWhileFileBusy(createFailingOperation(1), 2, 'win32'), 2);
+    await assert.rejects(retryWhileFileBusy(createFailingOperation(2), 2, 'win32'), { code: 'EBUSY' });
+    await assert.rejects(retryWhileFileBusy(createFailingOperation(1), 2, 'linux'), { code: 'EBUSY' });
+    await assert.rejects(retryWhileFileBusy(createFailingOperation(1, 'ENOENT'), 2, 'win32'), { code: 'ENOENT' });
   });
 });

@@ -26,16 +26,16 @@ describe('the walkthrough and welcome views', () => {
   });
 
   it('link only to commands, views and settings that exist', () => {
-    const known = new Set([
+    const knownIds = new Set([
       ...contributes.commands.map(({ command }) => command),
       ...contributes.views.jetstream.map(({ id }) => `${id}.focus`),
       ...Object.keys(contributes.configuration.properties),
     ]);
     const texts = ['package.nls.json', ...steps.map(({ media }) => media.markdown)];
-    const named = texts.flatMap((path) => findMatches(path, /(?:command:|%22)(jetstream\.[\w.]+)/g));
-    assert.ok(named.length > 0);
+    const linkedIds = texts.flatMap((path) => findMatches(path, /(?:command:|%22)(jetstream\.[\w.]+)/g));
+    assert.ok(linkedIds.length > 0);
     assert.deepEqual(
-      named.filter((name) => !known.has(name)),
+      linkedIds.filter((name) => !knownIds.has(name)),
       [],
     );
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { RecoveryReport, StreamRecovery } from '../../../src/engine';
-import { backupAge } from '../../../src/extension/ui/backupAge';
+import { formatBackupAge } from '../../../src/extension/ui/formatBackupAge';
 import { recoveryBadge } from '../../../src/extension/views/recovery/recoveryBadge';
 
 const dayMs = 24 * 60 * 60 * 1000;
@@ -9,34 +9,43 @@ describe('backupAge', () => {
   const takenAt = new Date(Date.now() - 40 * dayMs).toISOString();
 
   it('shows the age of the last backup and whether a backup is overdue', () => {
-    assert.equal(backupAge(takenAt), 'backup 40 days ago');
-    assert.equal(backupAge(takenAt, true), 'backup overdue: 40 days ago');
-    assert.equal(backupAge(undefined, true), 'backup overdue: none verified');
-    assert.equal(backupAge(undefined), '');
+    assert.equal(formatBackupAge(takenAt), 'backup 40 days ago');
+    assert.equal(formatBackupAge(takenAt, true), 'backup overdue: 40 days ago');
+    assert.equal(formatBackupAge(undefined, true), 'backup overdue: none verified');
+    assert.equal(formatBackupAge(undefined), '');
   });
 });
 
 describe('the Recovery view badge', () => {
   const verdicts = { LOST: 'noWayBack', MOVING: 'healsByItself', WELL: 'healthy' } as const;
   const streams = Object.entries(verdicts).map(([name, verdict]) => ({ name, verdict }) as StreamRecovery);
-  const shown = { context: 'shop', report: { streams } as RecoveryReport, supposed: [] };
-  const overdue = (names: Record<string, string[]>) =>
+  const shownReport = { context: 'shop', report: { streams } as RecoveryReport, supposed: [] };
+  const overdueStreamsByContext = (names: Record<string, string[]>) =>
     new Map(Object.entries(names).map(([context, streams]) => [context, new Set(streams)]));
 
   it('counts streams that need attention or are overdue for a backup, each only once', () => {
-    assert.equal(recoveryBadge(undefined, overdue({ shop: [] })), undefined);
-    assert.deepEqual(recoveryBadge(shown, overdue({})), { value: 1, tooltip: '1 stream in shop needing attention' });
-    assert.deepEqual(recoveryBadge(shown, overdue({ shop: ['LOST', 'WELL'], prod: ['LOST', 'B'] })), {
-      value: 4,
-      tooltip:
-        '1 stream in shop needing attention, 1 other stream in shop overdue for a backup, 2 streams in prod overdue for a backup',
+    assert.equal(recoveryBadge(undefined, overdueStreamsByContext({ shop: [] })), undefined);
+    assert.deepEqual(recoveryBadge(shownReport, overdueStreamsByContext({})), {
+      value: 1,
+      tooltip: '1 stream in shop needing attention',
     });
+    assert.deepEqual(
+      recoveryBadge(shownReport, overdueStreamsByContext({ shop: ['LOST', 'WELL'], prod: ['LOST', 'B'] })),
+      {
+        value: 4,
+        tooltip:
+          '1 stream in shop needing attention, 1 other stream in shop overdue for a backup, 2 streams in prod overdue for a backup',
+      },
+    );
   });
 
   it('does not count the results of a simulation', () => {
-    const simulated = { ...shown, supposed: ['n1'] };
-    assert.equal(recoveryBadge(simulated, overdue({})), undefined);
+    const simulated = { ...shownReport, supposed: ['n1'] };
+    assert.equal(recoveryBadge(simulated, overdueStreamsByContext({})), undefined);
     const tooltip = '2 streams in shop overdue for a backup';
-    assert.deepEqual(recoveryBadge(simulated, overdue({ shop: ['LOST', 'WELL'] })), { value: 2, tooltip });
+    assert.deepEqual(recoveryBadge(simulated, overdueStreamsByContext({ shop: ['LOST', 'WELL'] })), {
+      value: 2,
+      tooltip,
+    });
   });
 });

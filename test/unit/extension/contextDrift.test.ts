@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { FolderContent, JsonObject, SourceConfiguration, StreamConfig } from '../../../src/engine';
+import type { FolderConfigurations, JsonObject, SourceConfiguration, StreamConfig } from '../../../src/engine';
 import {
   compareDrift,
   type ComparisonCache,
@@ -9,7 +9,7 @@ import {
 
 const server = { version: '2.14.9', clustered: false };
 
-function live(streams: StreamConfig[], rest: Partial<LiveListing> = {}): LiveListing {
+function createLiveListing(streams: StreamConfig[], rest: Partial<LiveListing> = {}): LiveListing {
   const byName = new Map(streams.map((config) => [config.name, config]));
   return { server, streams: byName, missing: new Set(), consumers: new Map(), ...rest };
 }
@@ -24,11 +24,11 @@ function consumer(source: string, name: string, config: JsonObject = { durable_n
   return { kind: 'consumer', stream: source, consumer: name, config, form: 'plain', file };
 }
 
-function folder(configurations: SourceConfiguration[], files: string[] = [], path = '/config'): FolderContent {
+function folder(configurations: SourceConfiguration[], files: string[] = [], path = '/config'): FolderConfigurations {
   return { folder: path, configurations, problems: [], files: new Set(files) };
 }
 
-function kinds({ states, onlyInFiles }: DriftReport): string[] {
+function listDriftStates({ states, onlyInFiles }: DriftReport): string[] {
   const listed = [...states].map(([key, { kind }]) => `${key.replace('\0', '/')} ${kind}`);
   return [
     ...listed,
@@ -37,14 +37,15 @@ function kinds({ states, onlyInFiles }: DriftReport): string[] {
 }
 
 describe('compareDrift', () => {
-  const compare = (source: LiveListing, ...folders: FolderContent[]) => compareDrift(source, folders, new WeakMap());
+  const compare = (source: LiveListing, ...folders: FolderConfigurations[]) =>
+    compareDrift(source, folders, new WeakMap());
 
   it('distinguishes streams that differ, have no file, have an unreadable file, or exist only in files', async () => {
     const streams = [{ name: 'A', max_msgs: 5 }, { name: 'B' }, { name: 'C' }, { name: 'D', subjects: ['d'] }];
     const files = [stream({ name: 'A', max_msgs: 6 }), stream({ name: 'D', subjects: ['d'] }), stream({ name: 'Z' })];
-    const report = await compare(live(streams), folder([...files, consumer('Z', 'W')], ['stream_C.json']));
+    const report = await compare(createLiveListing(streams), folder([...files, consumer('Z', 'W')], ['stream_C.json']));
     const expected = ['A differs', 'B withoutFile', 'C unreadable', 'D same', 'Z gone', 'W of Z gone'];
-    assert.deepEqual(kinds(report), expected);
+    assert.deepEqual(listDriftStates(report), expected);
     const state = report.states.get('A');
     const changes = state?.kind === 'differs' ? state.changes : [];
     assert.deepEqual(
@@ -54,8 +55,12 @@ describe('compareDrift', () => {
   });
 
   it('ignores default values and the order of subjects', async () => {
-    const source = live([{ name: 'A', subjects: ['x', 'y'], max_age: 0, max_msgs: -1, retention: 'limits' }]);
-    assert.deepEqual(kinds(await compare(source, folder([stream({ name: 'A', subjects: ['y', 'x'] })]))), ['A same']);
+    const source = createLiveListing([
+      { name: 'A', subjects: ['x', 'y'], max_age: 0, max_msgs: -1, retention: 'limits' },
+    ]);
+    assert.deepEqual(listDriftStates(await compare(source, folder([stream({ name: 'A', subjects: ['y', 'x'] })]))), [
+      'A same',
+    ]);
   });
 
   it('reports no drift for a configuration that a plan treats as unchanged', async () => {
@@ -69,19 +74,22 @@ describe('compareDrift', () => {
       consumer('L', 'C', explicit),
     ]);
     const cache: ComparisonCache = new WeakMap();
-    const same = await compareDrift(live(streams, { consumers }), [files], cache);
-    assert.deepEqual(kinds(same), ['O same', 'M same', 'L same', 'L/C same']);
+    const unchangedReport = await compareDrift(createLiveListing(streams, { consumers }), [files], cache);
+    assert.deepEqual(listDriftStates(unchangedReport), ['O same', 'M same', 'L same', 'L/C same']);
     // A cached mirror is compared again when its origin changes.
     const others = [{ name: 'O' }, ...streams.slice(1)];
-    const now = await compareDrift(live(others, { consumers }), [files], cache);
-    assert.deepEqual(kinds(now), ['O differs', 'M differs', 'L same', 'L/C same']);
-    const old = live([{ name: 'A' }], { server: { version: '2.9.10', clustered: false } });
-    assert.deepEqual(kinds(await compare(old, folder([stream({ name: 'A', compression: 's2' })]))), ['A same']);
+    const changedReport = await compareDrift(createLiveListing(others, { consumers }), [files], cache);
+    assert.deepEqual(listDriftStates(changedReport), ['O differs', 'M differs', 'L same', 'L/C same']);
+    const oldServerListing = createLiveListing([{ name: 'A' }], { server: { version: '2.9.10', clustered: false } });
+    assert.deepEqual(
+      listDriftStates(await compare(oldServerListing, folder([stream({ name: 'A', compression: 's2' })]))),
+      ['A same'],
+    );
   });
 
   it('compares consumers only if they were listed', async () => {
     const files = folder([stream({ name: 'A' }), consumer('A', 'OLD'), consumer('A', 'NEW')]);
-    assert.deepEqual(kinds(await compare(live([{ name: 'A' }]), files)), ['A same']);
+    assert.deepEqual(listDriftStates(await compare(createLiveListing([{ name: 'A' }]), files)), ['A same']);
     const consumers = new Map([
       [
         'A',
@@ -91,18 +99,18 @@ describe('compareDrift', () => {
         ]),
       ],
     ]);
-    const report = await compare(live([{ name: 'A' }], { consumers }), files);
-    assert.deepEqual(kinds(report), ['A same', 'A/NEW same', 'A/MORE withoutFile', 'OLD of A gone']);
+    const report = await compare(createLiveListing([{ name: 'A' }], { consumers }), files);
+    assert.deepEqual(listDriftStates(report), ['A same', 'A/NEW same', 'A/MORE withoutFile', 'OLD of A gone']);
   });
 
   it('reports nothing for a stream that no server responded for', async () => {
-    const source = live([], { missing: new Set(['A']) });
-    assert.deepEqual(kinds(await compare(source, folder([stream({ name: 'A' }), consumer('A', 'C')]))), []);
+    const source = createLiveListing([], { missing: new Set(['A']) });
+    assert.deepEqual(listDriftStates(await compare(source, folder([stream({ name: 'A' }), consumer('A', 'C')]))), []);
   });
 
   it('reports the file that differs if two workspace folders have a file for the stream', async () => {
     const folders = [folder([stream({ name: 'A' })]), folder([stream({ name: 'A', max_msgs: 1 }, '/two')], [], '/two')];
-    const { states } = await compare(live([{ name: 'A' }]), ...folders);
+    const { states } = await compare(createLiveListing([{ name: 'A' }]), ...folders);
     const state = states.get('A');
     assert.equal(state?.kind === 'differs' && state.file, '/two/stream_A.json');
   });

@@ -9,26 +9,29 @@ describe('ContextSecrets', () => {
   it('supplies stored secrets to the context form only for the server they were entered for', async () => {
     const secrets = new ContextSecrets(createSecretStorage());
     await secrets.save('/prod.json', file, { password: 'pa55-of-joe' });
-    const saved = async (now: ContextFile) =>
-      new ContextDraft('prod', now, await secrets.of('/prod.json', now)).result();
-    assert.deepEqual(await saved(file), { file, kept: { password: 'pa55-of-joe' } });
+    const getDraftResult = async (currentFile: ContextFile) =>
+      new ContextDraft('prod', currentFile, await secrets.of('/prod.json', currentFile)).buildFileAndSecrets();
+    assert.deepEqual(await getDraftResult(file), { file, kept: { password: 'pa55-of-joe' } });
     const moved = { ...file, url: 'nats://elsewhere:4222' };
-    assert.deepEqual((await saved(moved)).kept, {});
-    assert.doesNotMatch(JSON.stringify(await saved(moved)), /pa55/);
-    assert.deepEqual(await saved({ ...moved, password: 'own' }), { file: { ...moved, password: 'own' }, kept: {} });
+    assert.deepEqual((await getDraftResult(moved)).kept, {});
+    assert.doesNotMatch(JSON.stringify(await getDraftResult(moved)), /pa55/);
+    assert.deepEqual(await getDraftResult({ ...moved, password: 'own' }), {
+      file: { ...moved, password: 'own' },
+      kept: {},
+    });
   });
 
   it('notifies other windows of a change, but not the window that made it', async () => {
-    const shared = createSecretStorage();
-    const [one, other] = [new ContextSecrets(shared), new ContextSecrets(shared)];
+    const sharedStorage = createSecretStorage();
+    const [one, other] = [new ContextSecrets(sharedStorage), new ContextSecrets(sharedStorage)];
     const notifications: string[] = [];
     one.onDidChangeElsewhere((path) => notifications.push(`one: ${path}`));
     other.onDidChangeElsewhere((path) => notifications.push(`other: ${path}`));
     await one.save('/prod.json', file, { password: 'new' });
-    assert.equal((await other.complete('prod', '/prod.json', file)).password, 'new');
+    assert.equal((await other.fillInSecrets('prod', '/prod.json', file)).password, 'new');
     await one.forget('/prod.json');
     await other.save('/lab.json', file, { password: 'lab' });
-    await shared.store('of something else', 'x');
+    await sharedStorage.store('of something else', 'x');
     assert.deepEqual(notifications, ['other: /prod.json', 'other: /prod.json', 'one: /lab.json']);
   });
 });
@@ -37,13 +40,13 @@ describe('ContextSecrets', () => {
 function createSecretStorage(): ConstructorParameters<typeof ContextSecrets>[0] {
   const stored = new Map<string, string>();
   const listeners: ((change: { key: string }) => unknown)[] = [];
-  const changed = async (key: string) => {
+  const notifyListeners = async (key: string) => {
     for (const listener of listeners) await listener({ key });
   };
   return {
     get: (key) => Promise.resolve(stored.get(key)),
-    store: (key, value) => (stored.set(key, value), changed(key)),
-    delete: (key) => (stored.delete(key), changed(key)),
+    store: (key, value) => (stored.set(key, value), notifyListeners(key)),
+    delete: (key) => (stored.delete(key), notifyListeners(key)),
     onDidChange: (listener) => {
       listeners.push(listener);
       return { dispose: () => undefined };

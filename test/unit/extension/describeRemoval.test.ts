@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { removalDetail } from '../../../src/extension/commands/recovery/describeRemoval';
+import { formatRemovalDetail } from '../../../src/extension/commands/recovery/describeRemoval';
 import { findRestorableSources } from '../../../src/extension/commands/recovery/findRestorableSources';
 
 const counts = { size: 3, online: 2, needed: 2 };
@@ -8,7 +8,7 @@ const common = { online: false, before: counts, after: counts, moved: [], server
 describe('the confirmation for removing a peer', () => {
   it('does not let a name inject a line', () => {
     const maliciousName = 'n3\nNothing is lost.';
-    const detail = removalDetail(
+    const detail = formatRemovalDetail(
       {
         ...common,
         ...{ peer: maliciousName, shrunk: [maliciousName] },

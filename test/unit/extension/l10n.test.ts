@@ -3,15 +3,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as Bundle from '../../../scripts/l10n/bundle.mjs';
 import type * as Reader from '../../../scripts/l10n/readTexts.mjs';
-import { countOf, firstNames, joinNames } from '../../../src/extension/ui/format';
-import { inEnglish, t, setTranslator } from '../../../src/extension/ui/l10n';
+import { countOf, formatFirstNames, joinNames } from '../../../src/extension/ui/format';
+import { formatUntranslated, t, setTranslator } from '../../../src/extension/ui/l10n';
 import { scriptModule } from '../../support/scriptModule';
 import { repositoryRoot } from '../../support/servers/tools';
 
 const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
-const textsIn = (path: string) => JSON.parse(read(path)) as Record<string, string>;
+const readStrings = (path: string) => JSON.parse(read(path)) as Record<string, string>;
 
-function assertSame(expected: readonly string[], found: readonly string[], advice: string): void {
+function assertSameKeys(expected: readonly string[], found: readonly string[], advice: string): void {
   const difference = [
     ...expected.filter((each) => !found.includes(each)).map((each) => `missing: ${each}`),
     ...found.filter((each) => !expected.includes(each)).map((each) => `not used: ${each}`),
@@ -26,11 +26,11 @@ describe("the extension's strings", () => {
     source = (await scriptModule<typeof Bundle>('l10n/bundle.mjs')).bundleOfSource();
     ({ readTexts } = await scriptModule<typeof Reader>('l10n/readTexts.mjs'));
   });
-  afterEach(() => setTranslator(inEnglish));
+  afterEach(() => setTranslator(formatUntranslated));
 
   it('match the English bundle', () => {
-    const bundle = textsIn('l10n/bundle.l10n.json');
-    assertSame(Object.keys(source.bundle), Object.keys(bundle), 'Run npm run l10n.');
+    const bundle = readStrings('l10n/bundle.l10n.json');
+    assertSameKeys(Object.keys(source.bundle), Object.keys(bundle), 'Run npm run l10n.');
     assert.deepEqual(bundle, source.bundle);
   });
 
@@ -50,19 +50,19 @@ describe("the extension's strings", () => {
       "import { joinNames } from '../engine'": 'import joinNames from ui/format',
     };
     for (const [code, problem] of Object.entries(problems)) {
-      const after = `// Not translated: a folder.\nopen('My Files');\n${code}`;
-      assert.deepEqual(readTexts('a.ts', after).problems, [`a.ts:3: ${problem}`]);
+      const sourceText = `// Not translated: a folder.\nopen('My Files');\n${code}`;
+      assert.deepEqual(readTexts('a.ts', sourceText).problems, [`a.ts:3: ${problem}`]);
     }
   });
 
   it('format counts and lists with keys that exist in the bundle', () => {
-    setTranslator((message, ...values) => inEnglish(`«${source.bundle[message]}»`, ...values));
+    setTranslator((message, ...values) => formatUntranslated(`«${source.bundle[message]}»`, ...values));
     assert.deepEqual(
       [countOf(1, 'entry'), countOf(2, 'entry'), countOf(2, 'day'), countOf(1200n, 'more stream')],
       ['«1 entry»', '«2 entries»', '«2 days»', '«1,200 more streams»'],
     );
     assert.deepEqual([[], ['A'], ['A', 'B'], ['A', 'B', 'C']].map(joinNames), ['', 'A', '«A and B»', '«A, B and C»']);
-    assert.equal(firstNames(['A', 'B', 'C'], 2), '«A, B and 1 more»');
+    assert.equal(formatFirstNames(['A', 'B', 'C'], 2), '«A, B and 1 more»');
   });
 
   it('keep a value unchanged if it looks like a placeholder', () => {
@@ -73,6 +73,6 @@ describe("the extension's strings", () => {
 describe('the strings in package.json', () => {
   it('match the keys of package.nls.json', () => {
     const keys = [...read('package.json').matchAll(/"%([^%"]+)%"/g)].map(([, key = '']) => key);
-    assertSame(keys, Object.keys(textsIn('package.nls.json')), 'package.nls.json differs from package.json.');
+    assertSameKeys(keys, Object.keys(readStrings('package.nls.json')), 'package.nls.json differs from package.json.');
   });
 });

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import type { PlainValue, PlannedChange, RestoreConfigurationResult } from '../../../src/engine';
-import { planText } from '../../../src/extension/editors/planText';
+import { renderPlan } from '../../../src/extension/editors/planText';
 import { formatValueChange } from '../../../src/extension/editors/planValues';
 import type { PlanPage } from '../../../src/extension/services/documents/planPages';
 
-const age = { field: 'max_age', from: 0, to: 86_400_000_000_000, verdict: 'applies' } as const;
+const maxAgeChange = { field: 'max_age', from: 0, to: 86_400_000_000_000, verdict: 'applies' } as const;
 
 function change(stream: string, overrides: Partial<PlannedChange> = {}): PlannedChange {
   return { kind: 'stream', stream, action: 'unchanged', judgedBy: 'rule', changes: [], warnings: [], ...overrides };
 }
 
-function page(changes: PlannedChange[], overrides: Partial<PlanPage> = {}): PlanPage {
+function createPlanPage(changes: PlannedChange[], overrides: Partial<PlanPage> = {}): PlanPage {
   const items = changes.map((each) => ({ change: each }));
   const plan = {
     context: 'prod',
@@ -29,16 +29,16 @@ function page(changes: PlannedChange[], overrides: Partial<PlanPage> = {}): Plan
   return { state: 'open', plan: { ...plan, items }, ...overrides } as unknown as PlanPage;
 }
 
-const lines = (shown: PlanPage) => planText(shown, (path) => path.replace('/w/', '')).split('\n');
+const renderLines = (shown: PlanPage) => renderPlan(shown, (path) => path.replace('/w/', '')).split('\n');
 
-describe('planText', () => {
+describe('renderPlan', () => {
   it('shows field values in human-readable form, and each reason on its own line', () => {
     const storage = { field: 'storage', from: 'file', to: 'memory', verdict: 'refused', reason: 'Never.' } as const;
-    const shown = page([
+    const shown = createPlanPage([
       change('KV', { action: 'refused', changes: [storage] }),
-      change('ORDERS', { action: 'update', changes: [age] }),
+      change('ORDERS', { action: 'update', changes: [maxAgeChange] }),
     ]);
-    assert.deepEqual(lines(shown), [
+    assert.deepEqual(renderLines(shown), [
       'Plan for context prod: cluster east as user app, which has 1 stream (nats-server 2.15.2)',
       'From config',
       '',
@@ -59,23 +59,28 @@ describe('planText', () => {
 
   it('warns about deletions first, but only for changes that would be sent', () => {
     const deletes = { messages: 400, exact: true, reason: 'max_msgs 100 is below 500' };
-    const deleting = change('ORDERS', { action: 'update', changes: [age], deletes });
-    const [, , , summary, first, , title, kept] = lines(page([change('A', { action: 'update' }), deleting]));
+    const deleting = change('ORDERS', { action: 'update', changes: [maxAgeChange], deletes });
+    const [, , , summary, first, , title, firstStreamLine] = renderLines(
+      createPlanPage([change('A', { action: 'update' }), deleting]),
+    );
     assert.equal(summary, '2 to update. Nothing has been sent.');
     assert.equal(first, '⚠ DELETES 400 messages from ORDERS.');
-    assert.deepEqual([title, kept], ['Update (2)', '  stream ORDERS']);
-    assert.deepEqual(lines(page([deleting], { state: 'cancelled' })).slice(3, 5), ['Canceled. Nothing was sent.', '']);
-    const off = lines(page([{ ...deleting, action: 'differs' }]));
-    assert.ok(!off.join().includes('DELETES'));
-    assert.ok(off.includes('      ⚠ Would delete 400 messages: max_msgs 100 is below 500'));
+    assert.deepEqual([title, firstStreamLine], ['Update (2)', '  stream ORDERS']);
+    assert.deepEqual(renderLines(createPlanPage([deleting], { state: 'cancelled' })).slice(3, 5), [
+      'Canceled. Nothing was sent.',
+      '',
+    ]);
+    const linesWithUpdatesOff = renderLines(createPlanPage([{ ...deleting, action: 'differs' }]));
+    assert.ok(!linesWithUpdatesOff.join().includes('DELETES'));
+    assert.ok(linesWithUpdatesOff.includes('      ⚠ Would delete 400 messages: max_msgs 100 is below 500'));
   });
 
   it('reports which changes the server has validated, and why others were not validated', () => {
     const failures = ['Validating the configuration of stream A: no permission.'];
     const validationLines = (requests: number, overrides: Partial<PlannedChange>, reasons: string[] = []) => {
-      const shown = page([change('A', { action: 'create', ...overrides })]);
+      const shown = createPlanPage([change('A', { action: 'create', ...overrides })]);
       const plan = { ...shown.plan, asked: { questions: requests, unasked: reasons } };
-      return lines({ ...shown, plan }).slice(4, -4);
+      return renderLines({ ...shown, plan }).slice(4, -4);
     };
     assert.deepEqual(validationLines(2, { judgedBy: 'server' }), [
       'The server has validated the changes. This adds 2 API errors to its statistics.',
@@ -90,22 +95,24 @@ describe('planText', () => {
     const deleting = (messages: number, exact: boolean, overrides: Partial<PlannedChange> = {}) =>
       change('ORDERS', { action: 'update', deletes: { messages, exact, reason: 'so' }, ...overrides });
     const consumerChange = deleting(5, false, { kind: 'consumer', consumer: 'NEW' });
-    const text = lines(page([deleting(400, true), consumerChange]));
+    const text = renderLines(createPlanPage([deleting(400, true), consumerChange]));
     assert.ok(text.includes('⚠ DELETES about 405 messages from ORDERS.'), text.join('\n'));
     assert.ok(text.includes('      ⚠ DELETES about 5 messages: so'), text.join('\n'));
   });
 
   it('does not let a name inject a line', () => {
     const forged = change('A\nUpdate (1)\n  stream \u202eSREDRO', { action: 'create' });
-    const text = lines(page([forged]));
+    const text = renderLines(createPlanPage([forged]));
     assert.ok(text.includes('  stream A\\u000aUpdate (1)\\u000a  stream \\u202eSREDRO'), text.join('\n'));
   });
 
   it('groups a change that is identical in many streams', () => {
     const names = Array.from({ length: 300 }, (_, index) => `S${String(index).padStart(3, '0')}`);
     const other = { field: 'max_msgs', from: -1, to: 5, verdict: 'applies' } as const;
-    const shown = lines(
-      page(names.map((name, index) => change(name, { action: 'update', changes: [index === 7 ? other : age] }))),
+    const shown = renderLines(
+      createPlanPage(
+        names.map((name, index) => change(name, { action: 'update', changes: [index === 7 ? other : maxAgeChange] })),
+      ),
     );
     assert.equal(shown.filter((line) => line.includes('max_age')).length, 1);
     assert.deepEqual(shown.slice(5, 10), [
@@ -123,22 +130,29 @@ describe('planText', () => {
         shown.some((line) => new RegExp(`\\b${name}\\b`).test(line)),
         name,
       );
-    const same = lines(page(names.map((name) => change(name))));
-    assert.equal(same[6], '  300 streams:');
+    const unchangedLines = renderLines(createPlanPage(names.map((name) => change(name))));
+    assert.equal(unchangedLines[6], '  300 streams:');
   });
 
   it('shows what a retry would do after an attempt that changed nothing, and hides the failure during the retry', () => {
     const deletes = { messages: 400, exact: true, reason: 'max_msgs 100 is below 500' };
-    const planned = [change('ORDERS', { action: 'update', changes: [age], deletes })];
+    const planned = [change('ORDERS', { action: 'update', changes: [maxAgeChange], deletes })];
     const error = { code: 'serverError', message: 'The server rejected the request.' } as const;
     const failed = [{ kind: 'stream', stream: 'ORDERS', action: 'update', error }] as const;
     const result: RestoreConfigurationResult = { plan: [], problems: [], applied: [], failed: [...failed] };
-    const after = (state: PlanPage['state']) => lines(page(planned, { state, result })).slice(3, 5);
+    const renderStatusLines = (state: PlanPage['state']) =>
+      renderLines(createPlanPage(planned, { state, result })).slice(3, 5);
     const deleting = '⚠ DELETES 400 messages from ORDERS.';
-    assert.deepEqual(after('open'), ['Nothing was changed: 1 failed. Choose Apply to try again.', deleting]);
-    assert.deepEqual(after('decided'), ['1 to update. Waiting for confirmation. Nothing has been sent.', deleting]);
-    assert.deepEqual(after('applying'), ['Applying: 1 to update …', deleting]);
-    assert.equal(after('cancelled')[0], 'Canceled. Nothing was changed.');
+    assert.deepEqual(renderStatusLines('open'), [
+      'Nothing was changed: 1 failed. Choose Apply to try again.',
+      deleting,
+    ]);
+    assert.deepEqual(renderStatusLines('decided'), [
+      '1 to update. Waiting for confirmation. Nothing has been sent.',
+      deleting,
+    ]);
+    assert.deepEqual(renderStatusLines('applying'), ['Applying: 1 to update …', deleting]);
+    assert.equal(renderStatusLines('cancelled')[0], 'Canceled. Nothing was changed.');
   });
 
   it('shows the outcome of each change after the plan is applied', () => {
@@ -153,8 +167,8 @@ describe('planText', () => {
       saved: '/w/undo/1',
     };
     const planned = [change('A', { action: 'create' }), change('B', { action: 'update' })];
-    const shown = page([...planned, change('C', { action: 'update' })], { state: 'applied', result });
-    assert.deepEqual(lines(shown).slice(3), [
+    const shown = createPlanPage([...planned, change('C', { action: 'update' })], { state: 'applied', result });
+    assert.deepEqual(renderLines(shown).slice(3), [
       'Applied: 1 updated, 1 failed, 1 not sent.',
       'The previous configuration is saved in undo/1.',
       '',
@@ -178,26 +192,26 @@ describe('planText', () => {
       ...{ plan: [], problems: [], applied: [] },
       failed: [{ kind: 'stream', stream: 'A', action: 'create', error }],
     };
-    const text = lines(page([change('A', { action: 'create' })], { result }));
+    const text = renderLines(createPlanPage([change('A', { action: 'create' })], { result }));
     assert.equal(text[3], 'Nothing was changed: 1 failed. Choose Apply to try again.');
     assert.ok(text.includes('      The server rejected the request.'), text.join('\n'));
   });
 
   it('lists each source backup with the streams taken from it', () => {
-    const shown = page([change('A', { action: 'create' })]);
+    const shown = createPlanPage([change('A', { action: 'create' })]);
     const set = (day: string) => ({ path: `/w/${day}`, context: 'prod', started: `${day}T12:00:00Z` });
     shown.plan.sources = ['2026-11-23', '2026-11-24'].map((day, index) => {
       return { path: `/w/${day}`, set: set(day), streams: index === 0 ? ['A'] : ['B', 'C', 'D', 'E'] };
     });
-    const from = (lines(shown)[1] ?? '').replace(/\d\d:00:00/g, 'noon');
+    const from = (renderLines(shown)[1] ?? '').replace(/\d\d:00:00/g, 'noon');
     const first = 'From the backup of prod taken at 2026-11-23 noon (A); ';
     assert.equal(from, `${first}the backup of prod taken at 2026-11-24 noon (B, C, D and 1 more)`);
   });
 
   it('lists unusable files before the changes', () => {
-    const shown = page([change('A', { action: 'create' })]);
+    const shown = createPlanPage([change('A', { action: 'create' })]);
     shown.plan.problems = [{ file: '/w/config/x.json', line: 3, code: 'notABackup', message: 'Not JSON.' }];
-    assert.deepEqual(lines(shown).slice(5, 8), [
+    assert.deepEqual(renderLines(shown).slice(5, 8), [
       'Files that could not be used (1)',
       '  config/x.json, line 3: Not JSON.',
       '',
@@ -215,8 +229,8 @@ describe('formatting a changed value', () => {
   });
 
   it('shows only the added and removed items of a long list', () => {
-    const without = subjects.filter((subject) => subject !== 'orders.7');
-    assert.equal(shown(subjects, without), '1,000 → 999 values, removing "orders.7"');
+    const remainingSubjects = subjects.filter((subject) => subject !== 'orders.7');
+    assert.equal(shown(subjects, remainingSubjects), '1,000 → 999 values, removing "orders.7"');
     assert.match(shown([], subjects), /^0 → 1,000 values, adding "orders.0", "orders.1", "orders.2" and 997 more$/);
     assert.equal(shown(subjects, [...subjects].reverse()), '1,000 → 1,000 values, reordered');
   });

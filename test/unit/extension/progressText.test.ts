@@ -3,7 +3,7 @@ import type { RunProgress } from '../../../src/engine';
 import { describeProgress } from '../../../src/extension/ui/progressText';
 
 describe('describeProgress', () => {
-  const run = (phase: RunProgress['phase']): RunProgress => ({
+  const createProgress = (phase: RunProgress['phase']): RunProgress => ({
     phase,
     streamsDone: 0,
     streamsTotal: 1,
@@ -15,24 +15,36 @@ describe('describeProgress', () => {
   });
 
   it('shows the rate and remaining time only while data is being transferred', () => {
-    const known = '99 % · 99 KiB of 100 KiB';
-    assert.equal(describeProgress(run('upload')), `${known} · 2.0 KiB/s · 1 s left · Uploading ORDERS`);
-    assert.equal(describeProgress(run('upload'), 12), `${known} · Uploading ORDERS, no progress for 12 s`);
-    assert.equal(describeProgress(run('recover')), `${known} · Waiting for the server to recover ORDERS`);
+    const commonPrefix = '99 % · 99 KiB of 100 KiB';
     assert.equal(
-      describeProgress(run('recover'), 600),
-      `${known} · Waiting for the server to recover ORDERS for 10 min`,
+      describeProgress(createProgress('upload')),
+      `${commonPrefix} · 2.0 KiB/s · 1 s left · Uploading ORDERS`,
+    );
+    assert.equal(
+      describeProgress(createProgress('upload'), 12),
+      `${commonPrefix} · Uploading ORDERS, no progress for 12 s`,
+    );
+    assert.equal(
+      describeProgress(createProgress('recover')),
+      `${commonPrefix} · Waiting for the server to recover ORDERS`,
+    );
+    assert.equal(
+      describeProgress(createProgress('recover'), 600),
+      `${commonPrefix} · Waiting for the server to recover ORDERS for 10 min`,
     );
   });
 
   it('shows the remaining phase after all streams have finished', () => {
-    const flushing = { ...run('flush'), streamsDone: 10_000, streamsTotal: 10_000, total: 0, active: [] };
+    const flushing = { ...createProgress('flush'), streamsDone: 10_000, streamsTotal: 10_000, total: 0, active: [] };
     assert.equal(describeProgress(flushing, 5), '100 % · 10,000 of 10,000 streams · Writing to disk for 5 s');
   });
 
   it('shows 50% after half of many small streams, regardless of their bytes', () => {
-    assert.match(describeProgress({ ...run('backup'), streamsDone: 150, streamsTotal: 300 }), /^50 % · /);
+    assert.match(describeProgress({ ...createProgress('backup'), streamsDone: 150, streamsTotal: 300 }), /^50 % · /);
     const large = { bytes: 50 * 2 ** 30, total: 100 * 2 ** 30 };
-    assert.match(describeProgress({ ...run('backup'), ...large, streamsDone: 0, streamsTotal: 300 }), /^49 % · /);
+    assert.match(
+      describeProgress({ ...createProgress('backup'), ...large, streamsDone: 0, streamsTotal: 300 }),
+      /^49 % · /,
+    );
   });
 });

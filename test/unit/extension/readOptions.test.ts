@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { BackupError, type ErrorCode } from '../../../src/engine';
 import { readStreamNamesOption } from '../../../src/extension/commands/options/backupOptions';
 import {
-  flag,
-  optionalInteger,
-  optionalTexts,
+  readBooleanOption,
+  readOptionalInteger,
+  readOptionalStrings,
   rejectUnknownOptions,
-  requiredText,
+  readRequiredString,
 } from '../../../src/extension/commands/options/readOptions';
 
 function isOptionError(code: ErrorCode, option: string): (error: unknown) => boolean {
@@ -15,12 +15,12 @@ function isOptionError(code: ErrorCode, option: string): (error: unknown) => boo
 
 describe('reading an options object', () => {
   it('names the option that is missing or has the wrong type', () => {
-    assert.equal(requiredText({ context: 'prod' }, 'context'), 'prod');
-    assert.throws(() => requiredText({}, 'context'), isOptionError('invalidOption', 'context'));
-    assert.throws(() => requiredText({ context: '' }, 'context'), isOptionError('invalidOption', 'context'));
-    assert.throws(() => requiredText({ context: 7 }, 'context'), isOptionError('invalidOption', 'context'));
-    assert.throws(() => flag({ data: 'yes' }, 'data', false), isOptionError('invalidOption', 'data'));
-    assert.equal(flag({}, 'data', true), true);
+    assert.equal(readRequiredString({ context: 'prod' }, 'context'), 'prod');
+    assert.throws(() => readRequiredString({}, 'context'), isOptionError('invalidOption', 'context'));
+    assert.throws(() => readRequiredString({ context: '' }, 'context'), isOptionError('invalidOption', 'context'));
+    assert.throws(() => readRequiredString({ context: 7 }, 'context'), isOptionError('invalidOption', 'context'));
+    assert.throws(() => readBooleanOption({ data: 'yes' }, 'data', false), isOptionError('invalidOption', 'data'));
+    assert.equal(readBooleanOption({}, 'data', true), true);
   });
 
   it('names the option that contains an invalid stream name', () => {
@@ -33,19 +33,19 @@ describe('reading an options object', () => {
   });
 
   it('accepts a single string as a list with one item', () => {
-    assert.deepEqual(optionalTexts({ streams: 'A' }, 'streams'), ['A']);
-    assert.deepEqual(optionalTexts({ streams: ['A', 'B'] }, 'streams'), ['A', 'B']);
-    assert.equal(optionalTexts({}, 'streams'), undefined);
+    assert.deepEqual(readOptionalStrings({ streams: 'A' }, 'streams'), ['A']);
+    assert.deepEqual(readOptionalStrings({ streams: ['A', 'B'] }, 'streams'), ['A', 'B']);
+    assert.equal(readOptionalStrings({}, 'streams'), undefined);
     for (const streams of [[], [''], ['A', 1], null]) {
-      assert.throws(() => optionalTexts({ streams }, 'streams'), isOptionError('invalidOption', 'streams'));
+      assert.throws(() => readOptionalStrings({ streams }, 'streams'), isOptionError('invalidOption', 'streams'));
     }
   });
 
   it('accepts only integers within the bounds', () => {
     const bounds = { min: 1, max: 10 };
-    assert.equal(optionalInteger({ size: 10 }, 'size', bounds), 10);
+    assert.equal(readOptionalInteger({ size: 10 }, 'size', bounds), 10);
     for (const size of [0, 11, 1.5, '3', NaN]) {
-      assert.throws(() => optionalInteger({ size }, 'size', bounds), isOptionError('invalidOption', 'size'));
+      assert.throws(() => readOptionalInteger({ size }, 'size', bounds), isOptionError('invalidOption', 'size'));
     }
   });
 

@@ -4,7 +4,7 @@ import { AccountStreams } from '../../../src/engine/config/verdict/server/accoun
 import { withOverrides } from '../../../src/engine/jobs/configuration/plan/overrides';
 import { planOutputs } from '../../../src/engine/jobs/restore/plan/outputs';
 import type { PlannedUpload } from '../../../src/engine/jobs/restore/plan/restorePlan';
-import { changeOf, withOutputs } from '../../../src/extension/commands/restore/restoreDraft';
+import { buildChangeFromDraft, withOutputs } from '../../../src/extension/commands/restore/restoreDraft';
 
 describe('the edited configuration of an inactive copy', () => {
   const server = {
@@ -25,7 +25,7 @@ describe('the edited configuration of an inactive copy', () => {
   /** Opens the draft of an inactive copy, sets `max_msgs` in it, and returns the resulting overrides. */
   function editDraft(backedUp: StreamConfig, overrides: RestoreOverrides = {}): RestoreOverrides {
     const draft = withOutputs(planCopy(backedUp, overrides, true).config, backedUp, overrides);
-    return changeOf(backedUp, { ...draft, max_msgs: 5 }).overrides;
+    return buildChangeFromDraft(backedUp, { ...draft, max_msgs: 5 }).overrides;
   }
 
   const cases: [title: string, outputs: JsonObject, whileInactive: JsonObject][] = [

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { BackupError, type ErrorCode, type StreamRestoreResult } from '../../../src/engine';
-import { restoredStreams } from '../../../src/extension/services/documents/restoredStreams';
+import { readRestoredStreams } from '../../../src/extension/services/documents/restoredStreams';
 import type { LiveStream } from '../../../src/extension/ui/informationText';
 
-describe('restoredStreams', () => {
+describe('readRestoredStreams', () => {
   const names = Array.from({ length: 1000 }, (_, index) => `S${index}`);
   const results = names.map((name) => ({ name, restoredAs: name, outcome: 'restored' }) as StreamRestoreResult);
 
-  async function withFailures(code: ErrorCode) {
+  async function queryWithFailures(code: ErrorCode) {
     let requests = 0;
-    const streams = await restoredStreams(results, () => {
+    const streams = await readRestoredStreams(results, () => {
       requests += 1;
       return Promise.reject(new BackupError(code, 'It cannot be read.'));
     });
@@ -18,11 +18,11 @@ describe('restoredStreams', () => {
   }
 
   it('queries streams in limited batches and stops if the server does not respond', async () => {
-    assert.deepEqual(await withFailures('timeout'), { requests: 32, reported: 1000 });
+    assert.deepEqual(await queryWithFailures('timeout'), { requests: 32, reported: 1000 });
   });
 
   it('queries the remaining streams if only one times out', async () => {
-    const streams = await restoredStreams(results, async (stream) => {
+    const streams = await readRestoredStreams(results, async (stream) => {
       await setImmediate();
       if (stream !== 'S0') return {} as LiveStream;
       await setImmediate();
@@ -35,6 +35,6 @@ describe('restoredStreams', () => {
   });
 
   it('queries every stream even if some no longer exist', async () => {
-    assert.deepEqual(await withFailures('streamNotFound'), { requests: 1000, reported: 1000 });
+    assert.deepEqual(await queryWithFailures('streamNotFound'), { requests: 1000, reported: 1000 });
   });
 });

@@ -3,7 +3,7 @@ import { Row } from '../../../src/extension/views/row';
 
 /** A row whose description is an age and whose tooltip text can be changed. */
 class AgingRow extends Row {
-  seen = 'n1';
+  tooltipText = 'n1';
 
   constructor(private age: string) {
     super(undefined);
@@ -14,7 +14,7 @@ class AgingRow extends Row {
   }
 
   override tooltip(): ReturnType<Row['tooltip']> {
-    return { value: this.seen } as ReturnType<Row['tooltip']>;
+    return { value: this.tooltipText } as ReturnType<Row['tooltip']>;
   }
 
   setAge(age: string): void {
@@ -22,7 +22,7 @@ class AgingRow extends Row {
   }
 
   refresh(): boolean {
-    return this.hasChangedBy(() => undefined);
+    return this.applyAndCheckChanged(() => undefined);
   }
 }
 
@@ -42,11 +42,11 @@ describe('Row', () => {
     row.renderItem();
     row.resolveTooltip(-Infinity);
     assert.equal(row.refresh(), false);
-    row.seen = 'n2';
+    row.tooltipText = 'n2';
     assert.equal(row.refresh(), true);
     row.renderItem();
     row.resolveTooltip();
-    row.seen = 'n3';
+    row.tooltipText = 'n3';
     assert.equal(row.refresh(), false);
   });
 });

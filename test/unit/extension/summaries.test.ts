@@ -1,71 +1,75 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { BackupResult, StreamBackupResult, StreamRestoreResult } from '../../../src/engine';
-import { emptyResult } from '../../../src/engine/jobs/backup/backupStreams';
-import { isFlawless, summarizeBackup } from '../../../src/extension/commands/backup/summarizeBackup';
+import { createEmptyStreamResult } from '../../../src/engine/jobs/backup/backupStreams';
+import { isBackupProblemFree, summarizeBackup } from '../../../src/extension/commands/backup/summarizeBackup';
 import { summarizeRestore } from '../../../src/extension/commands/restore/summarizeRestore';
 import { shortenNotification } from '../../../src/extension/ui/shortenNotification';
 
 const displayPath = (path: string) => path;
-const many = <T>(count: number, create: (name: string) => T) =>
+const createMany = <T>(count: number, create: (name: string) => T) =>
   Array.from({ length: count }, (_, id) => create(`S${id}`));
 const cancelError = (name: string) => ({ code: 'cancelled', message: `The run of ${name} was canceled.` }) as const;
 const connectionError = (name: string) => ({ code: 'connectionLost', message: `${name} lost its server.` }) as const;
 
 describe('the notification after a backup', () => {
   const backedUpStream = (name: string): StreamBackupResult => ({
-    ...emptyResult(name),
+    ...createEmptyStreamResult(name),
     outcome: 'backedUp',
     messages: 1,
   });
-  const resultOf = (streams: StreamBackupResult[]): BackupResult => ({ directory: 'set', seconds: 2, streams });
-  const notificationFor = (streams: StreamBackupResult[]) =>
-    shortenNotification(summarizeBackup(resultOf(streams), displayPath));
+  const createBackupResult = (streams: StreamBackupResult[]): BackupResult => ({
+    directory: 'set',
+    seconds: 2,
+    streams,
+  });
+  const formatNotification = (streams: StreamBackupResult[]) =>
+    shortenNotification(summarizeBackup(createBackupResult(streams), displayPath));
 
   it('shows the statistics of a complete backup', () => {
     assert.equal(
-      notificationFor(many(3, backedUpStream)),
+      formatNotification(createMany(3, backedUpStream)),
       'Backed up and verified 3 streams: 3 messages, 0 B, in 2.0 s. Written to set.',
     );
-    assert.ok(isFlawless(resultOf(many(3, backedUpStream))));
+    assert.ok(isBackupProblemFree(createBackupResult(createMany(3, backedUpStream))));
   });
 
   it('reports a cancellation first and counts the canceled streams', () => {
-    const cancelled = many(7620, (name) => ({
-      ...emptyResult(name),
+    const cancelled = createMany(7620, (name) => ({
+      ...createEmptyStreamResult(name),
       outcome: 'cancelled' as const,
       error: cancelError(name),
     }));
     assert.equal(
-      notificationFor([...many(2380, backedUpStream), ...cancelled]),
+      formatNotification([...createMany(2380, backedUpStream), ...cancelled]),
       'The backup was canceled. Backed up and verified 2,380 of 10,000 streams: 2,380 messages, 0 B, in 2.0 s. ' +
         '7,620 streams were canceled. Written to set.',
     );
   });
 
   it('reports an incomplete backup first and leaves most causes to the log', () => {
-    const failed = many(200, (name) => ({
-      ...emptyResult(name),
+    const failed = createMany(200, (name) => ({
+      ...createEmptyStreamResult(name),
       outcome: 'failed' as const,
       error: connectionError(name),
     }));
-    const text = notificationFor([...many(100, backedUpStream), ...failed]);
+    const text = formatNotification([...createMany(100, backedUpStream), ...failed]);
     assert.match(text, /^The backup is incomplete\. Backed up and verified 100 of 300 streams.* S0 lost its server\./);
     assert.match(text, /its server\. See the log for the full message\.$/);
     assert.ok(text.length < 650, text);
   });
 
   it('shows a stream that cannot be restored, regardless of how many other notes there are', () => {
-    const noted = many(200, (name) => ({ ...backedUpStream(name), missingConsumers: ['A'] }));
+    const streamsWithNotes = createMany(200, (name) => ({ ...backedUpStream(name), missingConsumers: ['A'] }));
     assert.match(
-      notificationFor([...noted, { ...backedUpStream('ODD'), notRestorable: 'ODD cannot be restored.' }]),
+      formatNotification([...streamsWithNotes, { ...backedUpStream('ODD'), notRestorable: 'ODD cannot be restored.' }]),
       /ODD cannot be/,
     );
   });
 
   it('warns if the listing may have missed a stream', () => {
-    const result = { ...resultOf(many(3, backedUpStream)), mayLackStreams: 'A stream may be missing.' };
-    assert.ok(!isFlawless(result));
+    const result = { ...createBackupResult(createMany(3, backedUpStream)), mayLackStreams: 'A stream may be missing.' };
+    assert.ok(!isBackupProblemFree(result));
     assert.match(summarizeBackup(result, displayPath), /A stream may be missing\.$/);
   });
 });
@@ -80,15 +84,15 @@ describe('the notification after a restore', () => {
       leftBehind: 'nothing',
       ...overrides,
     }) as StreamRestoreResult;
-  const restored = many(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
-  const notificationFor = (streams: StreamRestoreResult[]) =>
+  const restored = createMany(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
+  const formatNotification = (streams: StreamRestoreResult[]) =>
     shortenNotification(summarizeRestore('prod', { streams, seconds: 2 }, displayPath));
 
   it('reports a cancellation first and counts the streams that were not restored', () => {
     assert.equal(
-      notificationFor([
+      formatNotification([
         ...restored,
-        ...many(229, (name) => stream(name, { outcome: 'cancelled', error: cancelError(name) })),
+        ...createMany(229, (name) => stream(name, { outcome: 'cancelled', error: cancelError(name) })),
       ]),
       'The restore was canceled. Restored 71 of 300 streams into prod: 0 messages in 2.0 s. ' +
         'The restored state was read back and matches the backup. 229 streams were canceled.',
@@ -103,15 +107,15 @@ describe('the notification after a restore', () => {
         replaced: { now: 'replaced', savedIn: join('safe', name), steps: [] },
       });
     assert.match(
-      notificationFor(many(3, replaced)),
+      formatNotification(createMany(3, replaced)),
       /matches the backup\. The safety backups of 3 streams are in safe\.$/,
     );
   });
 
   it('shows problems that need user action, regardless of how many other streams failed', () => {
-    const text = notificationFor([
+    const text = formatNotification([
       ...restored,
-      ...many(200, (name) => stream(name, { outcome: 'failed', error: connectionError(name) })),
+      ...createMany(200, (name) => stream(name, { outcome: 'failed', error: connectionError(name) })),
       stream('HALF', { outcome: 'failed', error: connectionError('HALF'), leftBehind: 'partial' }),
       stream('GONE', {
         outcome: 'failed',

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { typedNameSteps } from '../../../src/extension/ui/questions/typedName';
+import { createTypedConfirmationSteps } from '../../../src/extension/ui/questions/typedName';
 
 describe('typed confirmation', () => {
   const createSteps = (count: number) => {
     const names = Array.from({ length: count }, (_, index) => `S${index}`);
-    return typedNameSteps(names, (name) => `${name} is replaced.`, `${count} streams are replaced.`);
+    return createTypedConfirmationSteps(names, (name) => `${name} is replaced.`, `${count} streams are replaced.`);
   };
 
   it('requires each name if there are few', () => {

@@ -13,7 +13,7 @@ describe('fillCacheFolder', () => {
 
   it('fills the folder and removes the leftovers of a process that was killed while filling it', async () => {
     const module = pathToFileURL(join(repositoryRoot, 'scripts', 'tools', 'cache.mjs')).href;
-    const killed = `
+    const selfKillingScript = `
       import { writeFileSync } from 'node:fs';
       const { fillCacheFolder } = await import(${JSON.stringify(module)});
       await fillCacheFolder(${JSON.stringify(temp('1.2.3'))}, async (folder) => {
@@ -21,7 +21,7 @@ describe('fillCacheFolder', () => {
         process.kill(process.pid, 'SIGKILL');
         await new Promise(() => setInterval(() => {}, 1000));
       });`;
-    const { signal } = spawnSync(process.execPath, ['--input-type=module', '--eval', killed]);
+    const { signal } = spawnSync(process.execPath, ['--input-type=module', '--eval', selfKillingScript]);
     // Windows has no signals.
     if (process.platform !== 'win32') assert.equal(signal, 'SIGKILL');
     assert.equal(readdirSync(temp()).length, 1);

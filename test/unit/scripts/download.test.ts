@@ -47,9 +47,9 @@ describe('downloadProgram', () => {
     files = {};
     for (const [folder, name, fileName] of archives) {
       const directory = name.replace(/\.(zip|tar\.gz)$/, '');
-      const archive = (name.endsWith('.zip') ? zipOf : tarOf)({
+      const archive = (name.endsWith('.zip') ? buildZip : buildTarGz)({
         [`${directory}/LICENSE`]: Buffer.from('license'),
-        [`${directory}/${fileName}`]: programIn(name),
+        [`${directory}/${fileName}`]: expectedProgramFor(name),
         [`${directory}/README.md`]: Buffer.from('read me'),
       });
       const sum = createHash('sha256').update(archive).digest('hex');
@@ -59,9 +59,13 @@ describe('downloadProgram', () => {
     }
   });
 
-  const programIn = (archive: string) => Buffer.concat([program, Buffer.from(archive)]);
+  const expectedProgramFor = (archive: string) => Buffer.concat([program, Buffer.from(archive)]);
 
-  async function get(fileName = 'nats-server', platform: NodeJS.Platform = 'linux', arch: NodeJS.Architecture = 'x64') {
+  async function download(
+    fileName = 'nats-server',
+    platform: NodeJS.Platform = 'linux',
+    arch: NodeJS.Architecture = 'x64',
+  ) {
     const { downloadProgram } = await scriptModule<typeof Download>('tools/download.mjs');
     const { natsCliRelease, natsServerRelease } = await scriptModule<typeof Releases>('tools/natsReleases.mjs');
     const releaseOf = fileName.startsWith('nats-server') ? natsServerRelease : natsCliRelease;
@@ -70,46 +74,46 @@ describe('downloadProgram', () => {
 
   for (const [, name, fileName, platform, arch] of archives) {
     it(`extracts ${fileName} from ${name} on ${platform} ${arch}`, async () => {
-      assert.deepEqual(await get(fileName, platform, arch), programIn(name));
+      assert.deepEqual(await download(fileName, platform, arch), expectedProgramFor(name));
     });
   }
 
   it('rejects an archive whose checksum does not match because of one flipped bit', async () => {
     files[linuxArchive]![40]! ^= 1;
-    await assert.rejects(get(), /SHA-256/);
+    await assert.rejects(download(), /SHA-256/);
   });
 
   it('rejects an archive that is missing from the checksum list', async () => {
     files[`${serverFolder}/SHA256SUMS`] = Buffer.from(`${'0'.repeat(64)}  other.zip\n`);
-    await assert.rejects(get(), /does not list nats-server-v1\.2\.3-linux-amd64\.tar\.gz/);
+    await assert.rejects(download(), /does not list nats-server-v1\.2\.3-linux-amd64\.tar\.gz/);
   });
 
   it('rejects an archive that does not contain the program', async () => {
-    await assert.rejects(get('nats-server.exe', 'linux'), /not in the tar archive/);
+    await assert.rejects(download('nats-server.exe', 'linux'), /not in the tar archive/);
   });
 
   it('reports the URL and HTTP status if the archive is missing', async () => {
     delete files[linuxArchive];
-    await assert.rejects(get(), /could not download .*amd64\.tar\.gz: status 404/);
+    await assert.rejects(download(), /could not download .*amd64\.tar\.gz: status 404/);
   });
 });
 
 describe('zip reader', () => {
   it('rejects a file whose content does not match its checksum', async () => {
     const { fileInZip } = await scriptModule<typeof Unzip>('tools/unzip.mjs');
-    const zip = zipOf({ program });
+    const zip = buildZip({ program });
     zip.writeUInt32LE(crc32('something else'), zip.lastIndexOf('PK\x01\x02') + 16);
     assert.throws(() => fileInZip(zip, () => true), /program .* damaged/);
   });
 
   it('lists every file in an archive and omits directories', async () => {
     const { namesInZip } = await scriptModule<typeof Unzip>('tools/unzip.mjs');
-    assert.deepEqual(namesInZip(zipOf({ 'a/': Buffer.alloc(0), 'a/b': program, c: program })), ['a/b', 'c']);
+    assert.deepEqual(namesInZip(buildZip({ 'a/': Buffer.alloc(0), 'a/b': program, c: program })), ['a/b', 'c']);
   });
 });
 
 /** Builds a zip archive with deflated entries, a central directory and an end record, as in PKWARE's APPNOTE 4.3. */
-function zipOf(files: Record<string, Buffer>): Buffer {
+function buildZip(files: Record<string, Buffer>): Buffer {
   const local: Buffer[] = [];
   const central: Buffer[] = [];
   for (const [name, content] of Object.entries(files)) {
@@ -135,7 +139,7 @@ function zipOf(files: Record<string, Buffer>): Buffer {
   return Buffer.concat([entries, directory, end]);
 }
 
-function tarOf(files: Record<string, Buffer>): Buffer {
+function buildTarGz(files: Record<string, Buffer>): Buffer {
   const entries = Object.entries(files).flatMap(([path, content]) => {
     const header = Buffer.alloc(512);
     new Header({ path, type: 'File', mode: 0o755, size: content.length }).encode(header);

@@ -14,14 +14,14 @@ describe('test scheduler', () => {
     const { Lanes } = await scriptModule<typeof LanesModule>('testRun/lanes.mjs');
     const lanes = new Lanes({ least: 2, idle, lookEvery: 1 });
     const started: number[] = [];
-    const ends = new Map<number, () => void>();
+    const finishersByDuration = new Map<number, () => void>();
     const all = seconds.map((each) =>
       lanes.run(each, () => {
         started.push(each);
-        return new Promise<void>((resolve) => ends.set(each, resolve));
+        return new Promise<void>((resolve) => finishersByDuration.set(each, resolve));
       }),
     );
-    return { begun: started, end: (each: number) => ends.get(each)?.(), all: Promise.all(all) };
+    return { begun: started, end: (each: number) => finishersByDuration.get(each)?.(), all: Promise.all(all) };
   }
 
   it('runs only the base number of jobs, longest first, while the CPUs are busy', async () => {

@@ -11,11 +11,11 @@ import { useTempDir } from '../../support/disk/tempDir';
 describe('killTree', () => {
   it('kills a process and its descendants, including one in a separate process group', async () => {
     const { killTree } = await scriptModule<typeof ProcessTree>('tools/processTree.mjs');
-    const hang = 'setInterval(() => {}, 1000)';
+    const keepAliveCode = 'setInterval(() => {}, 1000)';
     const script = `
       const { spawn } = require('node:child_process');
-      console.log(spawn(process.execPath, ['-e', '${hang}'], { detached: true, stdio: 'ignore' }).pid);
-      ${hang}`;
+      console.log(spawn(process.execPath, ['-e', '${keepAliveCode}'], { detached: true, stdio: 'ignore' }).pid);
+      ${keepAliveCode}`;
     const program = spawn(process.execPath, ['-e', script], { stdio: ['ignore', 'pipe', 'inherit'] });
     const [line] = (await once(program.stdout, 'data')) as [Buffer];
     const ended = once(program, 'exit');
@@ -27,20 +27,20 @@ describe('killTree', () => {
 
 describe('cross-process lock', () => {
   const temp = useTempDir();
-  const cache = process.env['JETSTREAM_BACKUP_CACHE'];
+  const originalCacheFolder = process.env['JETSTREAM_BACKUP_CACHE'];
   beforeEach(() => {
     process.env['JETSTREAM_BACKUP_CACHE'] = temp();
   });
   afterEach(() => {
-    if (cache === undefined) delete process.env['JETSTREAM_BACKUP_CACHE'];
-    else process.env['JETSTREAM_BACKUP_CACHE'] = cache;
+    if (originalCacheFolder === undefined) delete process.env['JETSTREAM_BACKUP_CACHE'];
+    else process.env['JETSTREAM_BACKUP_CACHE'] = originalCacheFolder;
   });
 
   it('runs callers one at a time and takes over the lock of an exited process', async () => {
     const { alone } = await scriptModule<typeof Alone>('tools/alone.mjs');
-    const dead = spawn(process.execPath, ['-e', ''], { stdio: 'ignore' });
-    await once(dead, 'exit');
-    writeFileSync(temp('build.lock'), String(dead.pid));
+    const exitedProcess = spawn(process.execPath, ['-e', ''], { stdio: 'ignore' });
+    await once(exitedProcess, 'exit');
+    writeFileSync(temp('build.lock'), String(exitedProcess.pid));
     const events: string[] = [];
     const work = async () => {
       events.push('begins');

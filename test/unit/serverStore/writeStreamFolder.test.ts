@@ -3,9 +3,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { isBackupError } from '../../../src/engine/errors';
 import { writeStreamFolder } from '../../../src/engine/serverStore/writeStreamFolder';
 import { useTempDir } from '../../support/disk/tempDir';
-import { tar, tarEnd, tarEntry, tarHeader } from '../archive/makeArchive';
+import { buildTar, tarEnd, buildTarEntry, buildTarHeader } from '../archive/makeArchive';
 
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
+async function* yieldOnce(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
   yield await Promise.resolve(bytes);
 }
 
@@ -17,12 +17,12 @@ describe('writeStreamFolder', () => {
       path,
       content: path,
     }));
-    await writeStreamFolder(temp('$G', 'streams', 'S'), once(tar(files)));
+    await writeStreamFolder(temp('$G', 'streams', 'S'), yieldOnce(buildTar(files)));
     for (const { path } of files) assert.equal(readFileSync(temp('$G', 'streams', 'S', path), 'utf8'), path);
   });
 
   it('rejects unexpected paths and writes nothing outside the stream folder', async () => {
-    const outside = [
+    const escapingPaths = [
       '../evil',
       '/evil',
       'msgs/../../evil',
@@ -31,15 +31,15 @@ describe('writeStreamFolder', () => {
       'obs/./o.dat',
       'obs',
     ];
-    const others = ['msgs/1.blk/x', 'msgs/x', 'meta.key', 'obs/a\\..\\b/c', 'obs/a/b/o.dat', 'META.INF', ''];
-    for (const [index, path] of [...outside, ...others].entries()) {
+    const unexpectedPaths = ['msgs/1.blk/x', 'msgs/x', 'meta.key', 'obs/a\\..\\b/c', 'obs/a/b/o.dat', 'META.INF', ''];
+    for (const [index, path] of [...escapingPaths, ...unexpectedPaths].entries()) {
       const folder = temp(`S${index}`);
       const bytes = Buffer.concat([
-        tarEntry({ path: 'meta.inf', content: 'x' }),
-        tarEntry({ path, content: 'evil' }),
+        buildTarEntry({ path: 'meta.inf', content: 'x' }),
+        buildTarEntry({ path, content: 'evil' }),
         tarEnd,
       ]);
-      await assert.rejects(writeStreamFolder(folder, once(bytes)), isBackupError, path);
+      await assert.rejects(writeStreamFolder(folder, yieldOnce(bytes)), isBackupError, path);
       assert.deepEqual(readdirSync(folder, { recursive: true }).sort(), ['meta.inf', 'msgs', 'obs'], path);
     }
     assert.deepEqual(
@@ -50,15 +50,15 @@ describe('writeStreamFolder', () => {
   });
 
   it('rejects symbolic links and duplicate files', async () => {
-    const link = tarHeader('meta.inf', 'File', Buffer.alloc(0));
+    const link = buildTarHeader('meta.inf', 'File', Buffer.alloc(0));
     link.write('2', 156);
     link.write(temp('target'), 157);
     link.fill(' ', 148, 156);
     const sum = link.subarray(0, 512).reduce((all, byte) => all + byte, 0);
     link.write(`${sum.toString(8).padStart(6, '0')}\0 `, 148);
-    const entry = tarEntry({ path: 'meta.inf', content: 'x' });
-    await assert.rejects(writeStreamFolder(temp('A'), once(Buffer.concat([link, entry, tarEnd]))), /SymbolicLink/);
-    await assert.rejects(writeStreamFolder(temp('B'), once(Buffer.concat([entry, entry, tarEnd]))), isBackupError);
+    const entry = buildTarEntry({ path: 'meta.inf', content: 'x' });
+    await assert.rejects(writeStreamFolder(temp('A'), yieldOnce(Buffer.concat([link, entry, tarEnd]))), /SymbolicLink/);
+    await assert.rejects(writeStreamFolder(temp('B'), yieldOnce(Buffer.concat([entry, entry, tarEnd]))), isBackupError);
     assert.deepEqual(readdirSync(temp()).sort(), ['A', 'B']);
   });
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { endSoonAfterAbort } from '../../../src/engine/util/abort';
+import { abandonIfHungAfterAbort } from '../../../src/engine/util/abort';
 
-describe('endSoonAfterAbort', () => {
-  const hangs = () => new Promise<never>(() => undefined);
+describe('abandonIfHungAfterAbort', () => {
+  const hangingProbe = () => new Promise<never>(() => undefined);
   beforeEach(() => mock.timers.enable({ apis: ['setTimeout'] }));
   afterEach(() => mock.timers.reset());
 
@@ -23,26 +23,26 @@ describe('endSoonAfterAbort', () => {
    */
   function startAndAbort(probe: () => Promise<void>) {
     const cancel = new AbortController();
-    const ended: string[] = [];
+    const outcomes: string[] = [];
     let finish: (result: string) => void = () => undefined;
     const work = new Promise<string>((resolve) => (finish = resolve));
-    void endSoonAfterAbort(work, cancel.signal, probe, () => 'abandoned').then((result) => ended.push(result));
+    void abandonIfHungAfterAbort(work, cancel.signal, probe, () => 'abandoned').then((result) => outcomes.push(result));
     cancel.abort();
-    return { ended, finish };
+    return { ended: outcomes, finish };
   }
 
   it('abandons the work within 2 s if the disk hangs', async () => {
-    const { ended } = startAndAbort(hangs);
+    const { ended: outcomes } = startAndAbort(hangingProbe);
     await advanceTime(1900);
-    assert.deepEqual(ended, ['abandoned']);
+    assert.deepEqual(outcomes, ['abandoned']);
   });
 
   it('waits for the work if the disk is only slow', async () => {
-    const { ended, finish } = startAndAbort(() => Promise.resolve());
+    const { ended: outcomes, finish } = startAndAbort(() => Promise.resolve());
     await advanceTime(60_000);
-    assert.deepEqual(ended, []);
+    assert.deepEqual(outcomes, []);
     finish('its own result');
     await advanceTime(100);
-    assert.deepEqual(ended, ['its own result']);
+    assert.deepEqual(outcomes, ['its own result']);
   });
 });

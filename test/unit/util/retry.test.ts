@@ -2,17 +2,20 @@ import assert from 'node:assert/strict';
 import { poll, retry } from '../../../src/engine/util/retry';
 
 describe('retry', () => {
-  const failing = (times: number) => {
+  const createFailingOperation = (times: number) => {
     let calls = 0;
     return () => (++calls > times ? Promise.resolve(calls) : Promise.reject(new Error(`failure ${calls}`)));
   };
 
   it('returns the first success', async () => {
-    assert.equal(await retry(failing(2), { delayMs: 0, shouldRetry: () => true }), 3);
+    assert.equal(await retry(createFailingOperation(2), { delayMs: 0, shouldRetry: () => true }), 3);
   });
 
   it('throws the last error once shouldRetry returns false', async () => {
-    await assert.rejects(retry(failing(9), { delayMs: 0, shouldRetry: (_, attempts) => attempts < 3 }), /failure 3/);
+    await assert.rejects(
+      retry(createFailingOperation(9), { delayMs: 0, shouldRetry: (_, attempts) => attempts < 3 }),
+      /failure 3/,
+    );
   });
 });
 

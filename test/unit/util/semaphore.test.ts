@@ -5,22 +5,22 @@ describe('Semaphore', () => {
   const setUp = (capacity: number) => {
     const semaphore = new Semaphore(capacity);
     const started: string[] = [];
-    const begin = async (name: string, share?: number) => {
-      const release = await semaphore.acquire(share);
+    const begin = async (name: string, weight?: number) => {
+      const release = await semaphore.acquire(weight);
       started.push(name);
       return release;
     };
     return { atMost: semaphore, begun: started, begin };
   };
-  const settled = () => new Promise((resolve) => setImmediate(resolve));
+  const flushEventLoop = () => new Promise((resolve) => setImmediate(resolve));
 
   it('admits work by weight in FIFO order', async () => {
     const { begun: started, begin } = setUp(10);
     const [first] = [await begin('a', 6), begin('b', 6), begin('c', 1)];
-    await settled();
+    await flushEventLoop();
     assert.deepEqual(started, ['a']);
     first();
-    await settled();
+    await flushEventLoop();
     assert.deepEqual(started, ['a', 'b', 'c']);
   });
 
@@ -28,14 +28,14 @@ describe('Semaphore', () => {
     const { begun: started, begin } = setUp(10);
     const [first, large] = [await begin('a', 1), begin('large', 50)];
     void begin('b', 1);
-    await settled();
+    await flushEventLoop();
     assert.deepEqual(started, ['a']);
     first();
     const release = await large;
-    await settled();
+    await flushEventLoop();
     assert.deepEqual(started, ['a', 'large']);
     release();
-    await settled();
+    await flushEventLoop();
     assert.deepEqual(started, ['a', 'large', 'b']);
   });
 
@@ -46,8 +46,8 @@ describe('Semaphore', () => {
     void begin('c');
     release();
     release();
-    await settled();
+    await flushEventLoop();
     assert.deepEqual(started, ['a', 'b']);
-    assert.equal(semaphore.hasWaiting, true);
+    assert.equal(semaphore.hasWaiters, true);
   });
 });

@@ -20,8 +20,8 @@ export function hash64(key: Uint8Array, bytes: Uint8Array): Uint8Array {
 export class RunningHash {
   private readonly state: Uint8Array;
   /** Buffered bytes that do not fill a packet yet. */
-  private readonly rest = new Uint8Array(packetSize);
-  private restBytes = 0;
+  private readonly partialPacket = new Uint8Array(packetSize);
+  private partialPacketBytes = 0;
 
   constructor(key: Uint8Array) {
     const wasm = loadWasm();
@@ -31,29 +31,29 @@ export class RunningHash {
 
   append(bytes: Uint8Array): void {
     let at = 0;
-    if (this.restBytes > 0) {
-      at = Math.min(bytes.length, packetSize - this.restBytes);
-      this.rest.set(bytes.subarray(0, at), this.restBytes);
-      this.restBytes += at;
-      if (this.restBytes < packetSize) return;
-      this.add(this.rest);
+    if (this.partialPacketBytes > 0) {
+      at = Math.min(bytes.length, packetSize - this.partialPacketBytes);
+      this.partialPacket.set(bytes.subarray(0, at), this.partialPacketBytes);
+      this.partialPacketBytes += at;
+      if (this.partialPacketBytes < packetSize) return;
+      this.hashPackets(this.partialPacket);
     }
     const end = at + ((bytes.length - at) & -packetSize);
-    for (; at < end; at += sliceSize) this.add(bytes.subarray(at, Math.min(end, at + sliceSize)));
+    for (; at < end; at += sliceSize) this.hashPackets(bytes.subarray(at, Math.min(end, at + sliceSize)));
     at = end;
-    this.rest.set(bytes.subarray(at));
-    this.restBytes = bytes.length - at;
+    this.partialPacket.set(bytes.subarray(at));
+    this.partialPacketBytes = bytes.length - at;
   }
 
   /** Returns the hash of all bytes appended so far. */
   digest(): Uint8Array {
     const wasm = loadWasm();
     wasm.state.set(this.state);
-    wasm.call.endHash(wasm.addressOf(this.rest, 0, this.restBytes), this.restBytes);
+    wasm.call.endHash(wasm.addressOf(this.partialPacket, 0, this.partialPacketBytes), this.partialPacketBytes);
     return new Uint8Array(wasm.results.buffer, wasm.results.byteOffset, hashSize).slice();
   }
 
-  private add(packets: Uint8Array): void {
+  private hashPackets(packets: Uint8Array): void {
     const wasm = loadWasm();
     wasm.state.set(this.state);
     wasm.call.addToHash(wasm.addressOf(packets, 0, packets.length), packets.length);
@@ -61,14 +61,14 @@ export class RunningHash {
   }
 }
 
-function hashKey(text: string): Uint8Array {
+function deriveHashKey(text: string): Uint8Array {
   return createHash('sha256').update(text).digest();
 }
 
 /** Hash keys of the file store. Each is derived from the stream name. */
 export const hashKeys = {
   /** Key for the stream's `meta.inf` and `index.db`. */
-  stream: (stream: string): Uint8Array => hashKey(stream),
-  block: (stream: string, index: number): Uint8Array => hashKey(`${stream}-${index}`),
-  consumer: (stream: string, consumer: string): Uint8Array => hashKey(`${stream}/${consumer}`),
+  stream: (stream: string): Uint8Array => deriveHashKey(stream),
+  block: (stream: string, index: number): Uint8Array => deriveHashKey(`${stream}-${index}`),
+  consumer: (stream: string, consumer: string): Uint8Array => deriveHashKey(`${stream}/${consumer}`),
 };

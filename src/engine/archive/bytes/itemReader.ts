@@ -1,4 +1,4 @@
-import { withinLimit } from './limits';
+import { requireWithinLimit } from './limits';
 
 /**
  * Parses the item at the start of `bytes[start..end)` and returns its size in bytes. The size may extend past `end`, in
@@ -15,35 +15,35 @@ export class ItemReader {
   private buffer = new Uint8Array(64);
   private bufferedBytes = 0;
   private requiredBytes = 0;
-  private skip = 0;
+  private bytesToSkip = 0;
 
   constructor(
     private readonly read: ReadItem,
-    private readonly maxItem: number,
+    private readonly maxItemBytes: number,
   ) {}
 
   /** Whether the input so far ends in the middle of an item. */
-  get inItem(): boolean {
-    return this.bufferedBytes > 0 || this.skip > 0;
+  get hasPartialItem(): boolean {
+    return this.bufferedBytes > 0 || this.bytesToSkip > 0;
   }
 
   write(bytes: Uint8Array): void {
     let position = 0;
     const end = bytes.length;
     while (position < end) {
-      if (this.skip > 0) {
-        const skipped = Math.min(this.skip, end - position);
-        this.skip -= skipped;
+      if (this.bytesToSkip > 0) {
+        const skipped = Math.min(this.bytesToSkip, end - position);
+        this.bytesToSkip -= skipped;
         position += skipped;
       } else if (this.bufferedBytes > 0) {
         position = this.continueBufferedItem(bytes, position);
       } else {
-        const used = this.read(bytes, position, end);
-        if (used > 0) {
-          this.skip = Math.max(0, used - (end - position));
-          position += used;
+        const itemSize = this.read(bytes, position, end);
+        if (itemSize > 0) {
+          this.bytesToSkip = Math.max(0, itemSize - (end - position));
+          position += itemSize;
         } else {
-          this.requireBytes(-used);
+          this.requireBytes(-itemSize);
           this.appendToBuffer(bytes, position, end);
           position = end;
         }
@@ -56,24 +56,26 @@ export class ItemReader {
     const position = Math.min(bytes.length, start + this.requiredBytes - this.bufferedBytes);
     this.appendToBuffer(bytes, start, position);
     if (this.bufferedBytes < this.requiredBytes) return position;
-    const used = this.read(this.buffer, 0, this.bufferedBytes);
-    if (used <= 0) {
-      this.requireBytes(-used);
+    const itemSize = this.read(this.buffer, 0, this.bufferedBytes);
+    if (itemSize <= 0) {
+      this.requireBytes(-itemSize);
       return position;
     }
     // The item may be shorter than the number of bytes requested for it, so rewind over the excess.
-    const unused = Math.max(0, this.bufferedBytes - used);
-    this.skip = Math.max(0, used - this.bufferedBytes);
+    const excessBytes = Math.max(0, this.bufferedBytes - itemSize);
+    this.bytesToSkip = Math.max(0, itemSize - this.bufferedBytes);
     this.bufferedBytes = 0;
-    return position - unused;
+    return position - excessBytes;
   }
 
   private requireBytes(count: number): void {
-    this.requiredBytes = withinLimit(count, this.maxItem, 'the size of a record');
+    this.requiredBytes = requireWithinLimit(count, this.maxItemBytes, 'the size of a record');
     if (this.requiredBytes <= this.buffer.length) return;
-    const larger = new Uint8Array(Math.min(this.maxItem, Math.max(this.requiredBytes, 2 * this.buffer.length)));
-    larger.set(this.buffer.subarray(0, this.bufferedBytes));
-    this.buffer = larger;
+    const grownBuffer = new Uint8Array(
+      Math.min(this.maxItemBytes, Math.max(this.requiredBytes, 2 * this.buffer.length)),
+    );
+    grownBuffer.set(this.buffer.subarray(0, this.bufferedBytes));
+    this.buffer = grownBuffer;
   }
 
   private appendToBuffer(bytes: Uint8Array, start: number, end: number): void {

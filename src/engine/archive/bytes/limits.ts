@@ -71,7 +71,7 @@ export const highestSequence = 3n * 2n ** 60n;
  *
  * @throws BackupError `limitExceeded`
  */
-export function withinLimit(value: number, max: number, what: string): number {
+export function requireWithinLimit(value: number, max: number, description: string): number {
   if (Number.isSafeInteger(value) && value >= 0 && value <= max) return value;
-  throw new BackupError('limitExceeded', `${what} is ${value}, but the maximum is ${max}`);
+  throw new BackupError('limitExceeded', `${description} is ${value}, but the maximum is ${max}`);
 }

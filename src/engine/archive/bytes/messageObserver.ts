@@ -1,7 +1,7 @@
 import type { SequenceSet } from './sequenceSet';
 
 /** Identifies the records of a V1 archive that are still live. Deleted messages remain in their blocks. */
-export interface KeptRecords {
+export interface LiveRecords {
   sequences: SequenceSet;
   /** Sequence bounds by block number, if `index.db` is authoritative. Records outside these bounds are deleted too. */
   blocks?: ReadonlyMap<number, { firstSeq: bigint; lastSeq: bigint }>;
@@ -20,5 +20,5 @@ export interface MessageObserver {
   /** Reports the subject of the preceding message, in `bytes[start..end)`. */
   subject(bytes: Uint8Array, start: number, end: number): void;
   /** Reports the live records. Called once after all messages, for V1 only. */
-  kept(records: KeptRecords): void;
+  kept(records: LiveRecords): void;
 }

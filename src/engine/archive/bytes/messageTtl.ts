@@ -1,5 +1,5 @@
-const header = Buffer.from('\r\nNats-TTL:');
-const seconds: Readonly<Record<string, number>> = {
+const ttlHeaderPrefix = Buffer.from('\r\nNats-TTL:');
+const secondsPerUnit: Readonly<Record<string, number>> = {
   ns: 1e-9,
   us: 1e-6,
   µs: 1e-6,
@@ -9,14 +9,14 @@ const seconds: Readonly<Record<string, number>> = {
   m: 60,
   h: 3600,
 };
-const duration = /^[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/;
+const goDurationPattern = /^[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/;
 
 /** Returns the raw per-message TTL (server 2.11 and later) from the headers in `bytes[start..end)`. */
-export function ttlOf(bytes: Uint8Array, start: number, end: number): string | undefined {
+export function readTtlHeader(bytes: Uint8Array, start: number, end: number): string | undefined {
   const headers = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start);
-  const at = headers.indexOf(header);
+  const at = headers.indexOf(ttlHeaderPrefix);
   if (at < 0) return undefined;
-  const value = headers.subarray(at + header.length);
+  const value = headers.subarray(at + ttlHeaderPrefix.length);
   const size = value.indexOf('\r\n');
   return value.toString('utf8', 0, size < 0 ? value.length : size).replace(/^ +/, '');
 }
@@ -28,8 +28,11 @@ export function ttlOf(bytes: Uint8Array, start: number, end: number): string | u
 export function isReadableTtl(ttl: string): boolean {
   if (ttl === '' || ttl.toLowerCase() === 'never') return true;
   if (/^[+-]?0$/.test(ttl)) return false;
-  if (!duration.test(ttl)) return /^\d+$/.test(ttl);
+  if (!goDurationPattern.test(ttl)) return /^\d+$/.test(ttl);
   const parts = ttl.matchAll(/([\d.]+)([a-z\u00b5\u03bc]+)/g);
-  const sum = [...parts].reduce((total, [, count, unit]) => total + Number(count) * (seconds[unit ?? ''] ?? 0), 0);
-  return !ttl.startsWith('-') && sum >= 1;
+  const totalSeconds = [...parts].reduce(
+    (total, [, count, unit]) => total + Number(count) * (secondsPerUnit[unit ?? ''] ?? 0),
+    0,
+  );
+  return !ttl.startsWith('-') && totalSeconds >= 1;
 }

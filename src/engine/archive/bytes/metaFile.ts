@@ -3,7 +3,7 @@ import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../
 import { describeInvalidName } from '../../util/existingName';
 import { parseJson } from '../../util/json/losslessJson';
 import { isServerTime } from '../../util/serverTime';
-import { damaged } from './failure';
+import { archiveDamagedError } from './archiveErrors';
 import { hash64 } from './highwayHash';
 
 /**
@@ -13,31 +13,31 @@ import { hash64 } from './highwayHash';
 export class MetaFile {
   /** Parsed `meta.inf`. Unverified until {@link check} succeeds. */
   json: JsonObject | undefined;
-  private expectedSum: string | undefined;
-  private sum: string | undefined;
+  private computedChecksum: string | undefined;
+  private storedChecksum: string | undefined;
 
   /**
    * @param path Folder path for error messages. Empty, or ends with a slash.
    * @param hashKeyOf Returns the hash key for the parsed `meta.inf`.
-   * @param exact Names of properties that the file store adds next to a property that differs only in case.
+   * @param caseSensitiveKeys Names of properties that the file store adds next to a property that differs only in case.
    */
   constructor(
     private readonly path: string,
     private readonly hashKeyOf: (json: JsonObject) => Uint8Array,
-    private readonly exact: readonly string[] = [],
+    private readonly caseSensitiveKeys: readonly string[] = [],
   ) {}
 
   /** @throws BackupError `archiveDamaged` */
   setMeta(bytes: Uint8Array): void {
-    this.json = parseObject(bytes, 'the file', this.exact);
-    this.expectedSum = Buffer.from(hash64(this.hashKeyOf(this.json), bytes)).toString('hex');
-    this.compare();
+    this.json = parseObject(bytes, 'the file', this.caseSensitiveKeys);
+    this.computedChecksum = Buffer.from(hash64(this.hashKeyOf(this.json), bytes)).toString('hex');
+    this.verifyChecksum();
   }
 
   /** @throws BackupError `archiveDamaged` */
   setSum(bytes: Uint8Array): void {
-    this.sum = Buffer.from(bytes).toString('latin1');
-    this.compare();
+    this.storedChecksum = Buffer.from(bytes).toString('latin1');
+    this.verifyChecksum();
   }
 
   /**
@@ -46,14 +46,19 @@ export class MetaFile {
    * @throws BackupError `archiveDamaged` if either file is missing.
    */
   check(): JsonObject {
-    if (this.json === undefined) throw damaged(`${this.path}meta.inf is missing`);
-    if (this.sum === undefined) throw damaged(`${this.path}meta.sum is missing`);
+    if (this.json === undefined) throw archiveDamagedError(`${this.path}meta.inf is missing`);
+    if (this.storedChecksum === undefined) throw archiveDamagedError(`${this.path}meta.sum is missing`);
     return this.json;
   }
 
-  private compare(): void {
-    if (this.sum === undefined || this.expectedSum === undefined || this.sum === this.expectedSum) return;
-    throw damaged('meta.inf does not match the checksum in meta.sum');
+  private verifyChecksum(): void {
+    if (
+      this.storedChecksum === undefined ||
+      this.computedChecksum === undefined ||
+      this.storedChecksum === this.computedChecksum
+    )
+      return;
+    throw archiveDamagedError('meta.inf does not match the checksum in meta.sum');
   }
 }
 
@@ -61,14 +66,14 @@ export class MetaFile {
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** @throws BackupError `archiveDamaged` if `bytes` is not a JSON object. */
-export function parseObject(bytes: Uint8Array, what: string, exact?: readonly string[]): JsonObject {
+export function parseObject(bytes: Uint8Array, description: string, caseSensitiveKeys?: readonly string[]): JsonObject {
   try {
-    const value = parseJson(utf8.decode(bytes), exact);
+    const value = parseJson(utf8.decode(bytes), caseSensitiveKeys);
     if (isObject(value)) return value;
   } catch (error) {
-    throw damaged(`${what} cannot be read as JSON: ${(error as Error).message}`, error);
+    throw archiveDamagedError(`${description} cannot be read as JSON: ${(error as Error).message}`, error);
   }
-  throw damaged(`${what} is not a JSON object`);
+  throw archiveDamagedError(`${description} is not a JSON object`);
 }
 
 /**
@@ -79,9 +84,9 @@ export function parseObject(bytes: Uint8Array, what: string, exact?: readonly st
 export function streamFromMeta(meta: JsonObject): { config: StreamConfig; created: string | undefined } {
   const { Created: created, ...config } = meta;
   checkTime(created, 'the creation time');
-  if (typeof config.name !== 'string' || config.name === '') throw damaged('meta.inf has no stream name');
-  const wrong = describeInvalidName('stream', config.name);
-  if (wrong !== undefined) throw damaged(`meta.inf ${wrong}`);
+  if (typeof config.name !== 'string' || config.name === '') throw archiveDamagedError('meta.inf has no stream name');
+  const nameProblem = describeInvalidName('stream', config.name);
+  if (nameProblem !== undefined) throw archiveDamagedError(`meta.inf ${nameProblem}`);
   return { config: config as StreamConfig, created: typeof created === 'string' ? created : undefined };
 }
 
@@ -92,15 +97,17 @@ export function streamFromMeta(meta: JsonObject): { config: StreamConfig; create
  * @throws BackupError `archiveDamaged` if the names differ.
  */
 export function checkConsumerName(name: string, { name: configured, durable_name: durable }: ConsumerConfig): void {
-  const other = [durable, configured].find((each) => (each ?? '') !== '' && each !== name);
-  if (other === undefined) return;
-  throw damaged(`the configuration of consumer ${name} has a different name, ${JSON.stringify(other)}`);
+  const mismatchedName = [durable, configured].find((each) => (each ?? '') !== '' && each !== name);
+  if (mismatchedName === undefined) return;
+  throw archiveDamagedError(
+    `the configuration of consumer ${name} has a different name, ${JSON.stringify(mismatchedName)}`,
+  );
 }
 
 /** @throws BackupError `archiveDamaged` if a server could not parse the timestamp. */
-export function checkTime(value: JsonValue | undefined, what: string): void {
+export function checkTime(value: JsonValue | undefined, description: string): void {
   if (value === undefined || value === null || (typeof value === 'string' && isServerTime(value))) return;
-  throw damaged(`${what} is not a valid timestamp`);
+  throw archiveDamagedError(`${description} is not a valid timestamp`);
 }
 
 /** Extracts a consumer's configuration from its `meta.inf`, without the properties that the file store adds. */

@@ -1,4 +1,4 @@
-import { limits, withinLimit } from './limits';
+import { limits, requireWithinLimit } from './limits';
 
 /** Members within a range of 65,536 sequences. Stored as a sorted list while sparse, and as a bitmap otherwise. */
 interface Chunk {
@@ -9,11 +9,11 @@ interface Chunk {
 
 const chunkSpan = 0x1_0000;
 /** Maximum list length. A longer list would use more memory than the bitmap. */
-const maxList = 4096;
+const maxListLength = 4096;
 /** Measured memory use of an empty chunk, in bytes. */
 const emptyChunkBytes = 250;
 /** Placeholder list for chunks that use a bitmap. */
-const noList = new Uint16Array(0);
+const emptyList = new Uint16Array(0);
 
 /**
  * A set of 64-bit sequences. Uses about one bit per member in dense ranges, two bytes in sparse ranges, and one chunk
@@ -38,7 +38,7 @@ export class SequenceSet {
 
   /** Adds a sequence. Returns false if it was already a member. */
   add(high: number, low: number): boolean {
-    const chunk = this.chunkFor(chunkKey(high, low));
+    const chunk = this.getOrCreateChunk(chunkKey(high, low));
     const member = low & 0xffff;
     const previousCapacity = chunk.list.length;
     const added = chunk.bits === undefined ? addToList(chunk, member) : addToBits(chunk.bits, member);
@@ -52,18 +52,19 @@ export class SequenceSet {
   }
 
   has(high: number, low: number): boolean {
-    const chunk = this.find(chunkKey(high, low));
+    const chunk = this.findChunk(chunkKey(high, low));
     return chunk !== undefined && chunkHas(chunk, low & 0xffff);
   }
 
   /** Removes every member of `other` from this set, and returns the number of members removed. */
   deleteAll(other: SequenceSet): number {
     let deleted = 0;
-    for (const [key, theirs] of other.chunks) {
-      const ours = this.chunks.get(key);
-      if (ours === undefined) continue;
-      const count = ours.bits === undefined ? deleteFromList(ours, theirs) : deleteFromBits(ours.bits, theirs);
-      ours.size -= count;
+    for (const [key, otherChunk] of other.chunks) {
+      const ownChunk = this.chunks.get(key);
+      if (ownChunk === undefined) continue;
+      const count =
+        ownChunk.bits === undefined ? deleteFromList(ownChunk, otherChunk) : deleteFromBits(ownChunk.bits, otherChunk);
+      ownChunk.size -= count;
       deleted += count;
     }
     this.size -= deleted;
@@ -73,10 +74,10 @@ export class SequenceSet {
   /** Returns the size of the intersection with `other`. */
   countCommon(other: SequenceSet): number {
     let count = 0;
-    for (const [key, theirs] of other.chunks) {
-      const ours = this.chunks.get(key);
-      if (ours === undefined) continue;
-      for (const member of membersOf(theirs)) if (chunkHas(ours, member)) count++;
+    for (const [key, otherChunk] of other.chunks) {
+      const ownChunk = this.chunks.get(key);
+      if (ownChunk === undefined) continue;
+      for (const member of membersOf(otherChunk)) if (chunkHas(ownChunk, member)) count++;
     }
     return count;
   }
@@ -100,15 +101,15 @@ export class SequenceSet {
   }
 
   first(): bigint | undefined {
-    let lowest = Infinity;
-    for (const [key, chunk] of this.chunks) if (chunk.size > 0 && key < lowest) lowest = key;
-    const chunk = this.chunks.get(lowest);
+    let lowestKey = Infinity;
+    for (const [key, chunk] of this.chunks) if (chunk.size > 0 && key < lowestKey) lowestKey = key;
+    const chunk = this.chunks.get(lowestKey);
     if (chunk === undefined) return undefined;
-    for (const member of membersOf(chunk)) return BigInt(lowest) * BigInt(chunkSpan) + BigInt(member);
+    for (const member of membersOf(chunk)) return BigInt(lowestKey) * BigInt(chunkSpan) + BigInt(member);
     return undefined;
   }
 
-  private find(key: number): Chunk | undefined {
+  private findChunk(key: number): Chunk | undefined {
     if (key === this.lastKey) return this.lastChunk;
     const chunk = this.chunks.get(key);
     if (chunk !== undefined) {
@@ -118,8 +119,8 @@ export class SequenceSet {
     return chunk;
   }
 
-  private chunkFor(key: number): Chunk {
-    const found = this.find(key);
+  private getOrCreateChunk(key: number): Chunk {
+    const found = this.findChunk(key);
     if (found !== undefined) return found;
     this.reserveMemory(emptyChunkBytes);
     const chunk = { size: 0, list: new Uint16Array(8) };
@@ -131,7 +132,7 @@ export class SequenceSet {
   }
 
   private reserveMemory(bytes: number): void {
-    this.bytes = withinLimit(this.bytes + bytes, this.maxBytes, 'the memory needed to track sequences');
+    this.bytes = requireWithinLimit(this.bytes + bytes, this.maxBytes, 'the memory needed to track sequences');
   }
 }
 
@@ -148,9 +149,9 @@ function addToList(chunk: Chunk, member: number): boolean {
     at = lowerBound(list, size, member);
     if (list[at] === member) return false;
   }
-  if (size === maxList) {
-    chunk.bits = bitsOf(chunk);
-    chunk.list = noList;
+  if (size === maxListLength) {
+    chunk.bits = buildBitmap(chunk);
+    chunk.list = emptyList;
     return addToBits(chunk.bits, member);
   }
   if (size === list.length) {
@@ -221,7 +222,7 @@ function bitCount(word: number): number {
   return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f_0f0f, 0x0101_0101) >>> 24;
 }
 
-function bitsOf({ list, size }: Chunk): Uint32Array {
+function buildBitmap({ list, size }: Chunk): Uint32Array {
   const bits = new Uint32Array(chunkSpan / 32);
   for (let i = 0; i < size; i++) bits[list[i]! >>> 5]! |= 1 << (list[i]! & 31);
   return bits;

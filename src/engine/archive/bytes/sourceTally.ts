@@ -1,6 +1,6 @@
 import type { SourcePosition } from '../../model';
 
-const header = Buffer.from('\r\nNats-Stream-Source:');
+const sourceHeaderPrefix = Buffer.from('\r\nNats-Stream-Source:');
 
 /**
  * Maximum total size of the stored source names in bytes, enough for about 100,000 typical sources. Further sources are
@@ -20,9 +20,9 @@ export class SourceTally {
    */
   add(at: number, bytes: Uint8Array, start: number, end: number): void {
     const headers = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start);
-    const found = headers.indexOf(header);
-    if (found < 0) return;
-    const from = found + header.length;
+    const headerOffset = headers.indexOf(sourceHeaderPrefix);
+    if (headerOffset < 0) return;
+    const from = headerOffset + sourceHeaderPrefix.length;
     const to = headers.indexOf('\r\n', from);
     // Format: `ORDERS 10 filter destination subject identity`. Servers before 2.15 omit the last field, and 2.9 and
     // earlier write only the first two.
@@ -32,16 +32,16 @@ export class SourceTally {
       .split(' ');
     if (!/^\d{1,19}$/.test(seq)) return;
     const source = filter === undefined ? name : `${name} ${filter} ${destination}`;
-    const known = this.positions.get(source);
-    if (known === undefined) {
+    const previousPosition = this.positions.get(source);
+    if (previousPosition === undefined) {
       if (this.remainingNameBytes < source.length) return;
       this.remainingNameBytes -= source.length;
-    } else if (known.at > at) return;
+    } else if (previousPosition.at > at) return;
     this.positions.set(source, { at, seq, identity });
   }
 
   /** Returns the position of each source that has a message in the stream. */
-  sum(): SourcePosition[] {
+  listPositions(): SourcePosition[] {
     return [...this.positions].map(([source, { seq, identity }]) => {
       return { source, seq: BigInt(seq), ...(identity === undefined ? {} : { identity }) };
     });

@@ -1,4 +1,4 @@
-import type { MessageSpread, StreamConfig } from '../../model';
+import type { MessageDistribution, StreamConfig } from '../../model';
 import { MessageParts } from './messageParts';
 import { SubjectCounts } from './subjectCounts';
 
@@ -8,26 +8,28 @@ export class SpreadTally {
   /** Message counts by subject. Collected only if there is a per-subject limit, because counting costs time. */
   readonly subjects: SubjectCounts | undefined;
   /** Maximum number of messages per subject, or Infinity if there is no limit. */
-  readonly perSubject: number;
+  readonly maxMessagesPerSubject: number;
 
-  /** @param sent The configuration that the restore will send. */
-  constructor(sent: Pick<StreamConfig, 'max_msgs_per_subject'>) {
-    const limit = Number(sent.max_msgs_per_subject ?? 0);
-    this.perSubject = limit > 0 ? limit : Infinity;
+  /** @param restoreConfig The configuration that the restore will send. */
+  constructor(restoreConfig: Pick<StreamConfig, 'max_msgs_per_subject'>) {
+    const limit = Number(restoreConfig.max_msgs_per_subject ?? 0);
+    this.maxMessagesPerSubject = limit > 0 ? limit : Infinity;
     this.subjects = limit > 0 ? new SubjectCounts() : undefined;
   }
 
   /**
-   * @param kept Number of live messages in each part, if some messages were deleted after being added.
+   * @param liveCounts Number of live messages in each part, if some messages were deleted after being added.
    * @param above Exact number of messages over the per-subject limit, if known. Overrides the count collected here.
    */
-  sum(kept?: readonly number[], above?: number): MessageSpread {
-    const all = this.parts.messages();
-    const exact = this.subjects?.exact !== false && (kept ?? all).every((messages, at) => messages === all[at]);
-    const counted = { messages: this.subjects?.above(this.perSubject) ?? 0, exact };
+  summarize(liveCounts?: readonly number[], above?: number): MessageDistribution {
+    const totalCounts = this.parts.messages();
+    const exact =
+      this.subjects?.isExact !== false &&
+      (liveCounts ?? totalCounts).every((messages, at) => messages === totalCounts[at]);
+    const countedExcess = { messages: this.subjects?.countAboveLimit(this.maxMessagesPerSubject) ?? 0, exact };
     return {
-      parts: this.parts.parts(kept ?? all),
-      abovePerSubject: above === undefined ? counted : { messages: above, exact: true },
+      parts: this.parts.parts(liveCounts ?? totalCounts),
+      abovePerSubject: above === undefined ? countedExcess : { messages: above, exact: true },
     };
   }
 }

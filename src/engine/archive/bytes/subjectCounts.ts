@@ -1,14 +1,14 @@
 const minSlots = 1024;
 /** Words per slot: two hashes of the subject, and its message count. */
-const slotSize = 3;
+const wordsPerSlot = 3;
 
 /**
  * Counts messages per subject, identifying each subject by a 64-bit hash. Memory stops growing at about 3 million
- * subjects. Beyond that, {@link above} may overestimate, but never underestimates.
+ * subjects. Beyond that, {@link countAboveLimit} may overestimate, but never underestimates.
  */
 export class SubjectCounts {
-  private slots = new Uint32Array(minSlots * slotSize);
-  private subjects = 0;
+  private slots = new Uint32Array(minSlots * wordsPerSlot);
+  private subjectCount = 0;
   /** Number of messages whose subject did not fit into the table. */
   private overflowMessages = 0;
 
@@ -19,57 +19,58 @@ export class SubjectCounts {
 
   /** Counts a message with the subject in `bytes[start..end)`. */
   add(bytes: Uint8Array, start: number, end: number): void {
-    let a = 0x811c_9dc5;
-    let b = end - start;
+    let firstHash = 0x811c_9dc5;
+    let secondHash = end - start;
     for (let at = start; at < end; at++) {
-      a = Math.imul(a ^ bytes[at]!, 0x0100_0193);
-      b = Math.imul(b, 0x5bd1_e995) + bytes[at]!;
+      firstHash = Math.imul(firstHash ^ bytes[at]!, 0x0100_0193);
+      secondHash = Math.imul(secondHash, 0x5bd1_e995) + bytes[at]!;
     }
     // Fold the better-distributed upper bits into the lower bits, which select the slot.
-    this.count((a ^ (a >>> 15)) >>> 0, b >>> 0);
+    this.incrementCount((firstHash ^ (firstHash >>> 15)) >>> 0, secondHash >>> 0);
   }
 
-  /** Number of distinct subjects. An underestimate unless {@link exact} is true. */
+  /** Number of distinct subjects. An underestimate unless {@link isExact} is true. */
   get size(): number {
-    return this.subjects;
+    return this.subjectCount;
   }
 
   /** Whether every subject fit into the table. */
-  get exact(): boolean {
+  get isExact(): boolean {
     return this.overflowMessages === 0;
   }
 
   /** Returns the number of messages that exceed a per-subject limit of `limit`. */
-  above(limit: number): number {
+  countAboveLimit(limit: number): number {
     let sum = this.overflowMessages;
-    for (let at = slotSize - 1; at < this.slots.length; at += slotSize) sum += Math.max(0, this.slots[at]! - limit);
+    for (let at = wordsPerSlot - 1; at < this.slots.length; at += wordsPerSlot)
+      sum += Math.max(0, this.slots[at]! - limit);
     return sum;
   }
 
-  private count(a: number, b: number): void {
-    let at = this.find(a, b);
+  private incrementCount(firstHash: number, secondHash: number): void {
+    let at = this.findSlot(firstHash, secondHash);
     if (this.slots[at + 2] === 0) {
-      if (this.subjects >= (this.slots.length / slotSize) * 0.75) {
-        if (this.slots.length === this.maxSlots * slotSize) {
+      if (this.subjectCount >= (this.slots.length / wordsPerSlot) * 0.75) {
+        if (this.slots.length === this.maxSlots * wordsPerSlot) {
           this.overflowMessages++;
           return;
         }
         this.grow();
-        at = this.find(a, b);
+        at = this.findSlot(firstHash, secondHash);
       }
-      this.subjects++;
-      this.slots[at] = a;
-      this.slots[at + 1] = b;
+      this.subjectCount++;
+      this.slots[at] = firstHash;
+      this.slots[at + 1] = secondHash;
     }
     this.slots[at + 2]! += 1;
   }
 
   /** Returns the offset of the subject's slot, or of the free slot where it belongs. */
-  private find(a: number, b: number): number {
+  private findSlot(firstHash: number, secondHash: number): number {
     const { slots } = this;
-    let at = (a & (slots.length / slotSize - 1)) * slotSize;
-    while (slots[at + 2] !== 0 && (slots[at] !== a || slots[at + 1] !== b)) {
-      at += slotSize;
+    let at = (firstHash & (slots.length / wordsPerSlot - 1)) * wordsPerSlot;
+    while (slots[at + 2] !== 0 && (slots[at] !== firstHash || slots[at + 1] !== secondHash)) {
+      at += wordsPerSlot;
       if (at === slots.length) at = 0;
     }
     return at;
@@ -78,9 +79,9 @@ export class SubjectCounts {
   private grow(): void {
     const old = this.slots;
     this.slots = new Uint32Array(2 * old.length);
-    for (let from = 0; from < old.length; from += slotSize) {
+    for (let from = 0; from < old.length; from += wordsPerSlot) {
       if (old[from + 2] !== 0)
-        this.slots.set(old.subarray(from, from + slotSize), this.find(old[from]!, old[from + 1]!));
+        this.slots.set(old.subarray(from, from + wordsPerSlot), this.findSlot(old[from]!, old[from + 1]!));
     }
   }
 }

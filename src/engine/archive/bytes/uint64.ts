@@ -7,6 +7,6 @@ export function uint64FromHalves(high: number, low: number): bigint {
 }
 
 /** Checks whether one unsigned 64-bit integer is greater than another, given their 32-bit halves. */
-export function isAbove(high: number, low: number, otherHigh: number, otherLow: number): boolean {
+export function isUint64Greater(high: number, low: number, otherHigh: number, otherLow: number): boolean {
   return high > otherHigh || (high === otherHigh && low > otherLow);
 }

@@ -1,4 +1,4 @@
-import { damaged } from './failure';
+import { archiveDamagedError } from './archiveErrors';
 import { uint64FromHalves } from './uint64';
 
 /**
@@ -12,7 +12,7 @@ export class VarintReader {
   high = 0;
   low = 0;
 
-  at(bytes: Uint8Array, position: number, end: number): this {
+  setInput(bytes: Uint8Array, position: number, end: number): this {
     this.bytes = bytes;
     this.position = position;
     this.end = end;
@@ -47,7 +47,7 @@ export class VarintReader {
       }
       if (shift === 63) break;
     }
-    if (p - this.position >= 10) throw damaged('a number exceeds 64 bits');
+    if (p - this.position >= 10) throw archiveDamagedError('a number exceeds 64 bits');
     return false;
   }
 

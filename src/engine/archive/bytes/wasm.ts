@@ -1,7 +1,7 @@
 import { wasmCode } from './wasmCode';
 
 /** Exports of the WebAssembly module, which are documented in `assembly/`. Addresses and sizes are below 2^31. */
-interface Exports {
+interface WasmExports {
   memory: { buffer: ArrayBuffer };
   crc32c(at: number, size: number): number;
   beginHash(): void;
@@ -47,18 +47,18 @@ class Wasm {
   /** Additional outputs of the last call, other than its return value. */
   readonly results: Uint32Array;
   /** Address of the buffer that blocks are decoded into. */
-  readonly plainAt: number;
-  private readonly broughtAt: number;
+  readonly decodeBufferAddress: number;
+  private readonly inputBufferAddress: number;
   private key: Uint8Array | undefined;
   private cachedView: Uint8Array | undefined;
   private cachedAddress = 0;
 
-  constructor(readonly call: Exports) {
+  constructor(readonly call: WasmExports) {
     const { buffer } = call.memory;
     this.memory = new Uint8Array(buffer);
     this.results = new Uint32Array(buffer, call.resultsAt.value, maxResults);
-    this.plainAt = call.plainAt.value;
-    this.broughtAt = call.broughtAt.value;
+    this.decodeBufferAddress = call.plainAt.value;
+    this.inputBufferAddress = call.broughtAt.value;
   }
 
   /**
@@ -74,8 +74,8 @@ class Wasm {
       this.cachedAddress = bytes.byteOffset;
       return this.cachedAddress + start;
     }
-    this.memory.set(bytes.subarray(start, end), this.broughtAt);
-    return this.broughtAt;
+    this.memory.set(bytes.subarray(start, end), this.inputBufferAddress);
+    return this.inputBufferAddress;
   }
 
   /** Initializes the hash state with `key`. Does nothing if the state is already initialized with that key. */
@@ -94,11 +94,11 @@ class Wasm {
   }
 }
 
-let loaded: Wasm | undefined;
+let cachedInstance: Wasm | undefined;
 
 /** Returns this thread's instance, and creates it on first use. */
 export function loadWasm(): Wasm {
-  return (loaded ??= new Wasm(instantiate()));
+  return (cachedInstance ??= new Wasm(instantiate()));
 }
 
 /** Minimal WebAssembly typings. The standard ones are part of the DOM library, which the engine does not include. */
@@ -107,7 +107,7 @@ interface WebAssemblyApi {
   Instance: new (module: object) => { exports: unknown };
 }
 
-function instantiate(): Exports {
+function instantiate(): WasmExports {
   const { Module, Instance } = (globalThis as unknown as { WebAssembly: WebAssemblyApi }).WebAssembly;
-  return new Instance(new Module(Buffer.from(wasmCode, 'base64'))).exports as Exports;
+  return new Instance(new Module(Buffer.from(wasmCode, 'base64'))).exports as WasmExports;
 }

@@ -1,6 +1,6 @@
 import type { StreamConfig } from '../../model';
 import { readMessageHeaders } from '../../util/messageHeaders';
-import { withinLimit } from '../bytes/limits';
+import { requireWithinLimit } from '../bytes/limits';
 import type { ArchiveEntry } from '../v2/readEntries';
 import { filterEntries, forEachEntry, type MessageSource } from './messageSource';
 
@@ -32,30 +32,30 @@ export async function mergeMessages(
   older: MessageSource,
   newer: MessageSource,
 ): Promise<MessageSource> {
-  const limit = Number(config['max_msgs_per_subject'] ?? 0);
-  const { allBelow, bySubject } = await findRemovals(config, limit, newer);
-  async function* remaining(): AsyncGenerator<ArchiveEntry[], void> {
+  const maxPerSubject = Number(config['max_msgs_per_subject'] ?? 0);
+  const { allBelow, bySubject } = await findRemovals(config, maxPerSubject, newer);
+  async function* readRemainingMessages(): AsyncGenerator<ArchiveEntry[], void> {
     const isKept = ({ name, seq }: ArchiveEntry): boolean => seq >= allBelow && seq >= (bySubject.get(name) ?? 0n);
     yield* filterEntries(older(), isKept);
     yield* filterEntries(newer(), isKept);
   }
-  if (limit <= 1) return remaining;
+  if (maxPerSubject <= 1) return readRemainingMessages;
 
   const counts = new Map<string, number>();
-  await forEachEntry(remaining(), ({ name }) => {
+  await forEachEntry(readRemainingMessages(), ({ name }) => {
     if (bySubject.has(name)) counts.set(name, (counts.get(name) ?? 0) + 1);
   });
   return () => {
-    const left = new Map(counts);
-    return filterEntries(remaining(), ({ name }) => {
-      const count = left.get(name) ?? 0;
-      if (count > limit) left.set(name, count - 1);
-      return count <= limit;
+    const remainingCounts = new Map(counts);
+    return filterEntries(readRemainingMessages(), ({ name }) => {
+      const count = remainingCounts.get(name) ?? 0;
+      if (count > maxPerSubject) remainingCounts.set(name, count - 1);
+      return count <= maxPerSubject;
     });
   };
 }
 
-async function findRemovals(config: StreamConfig, limit: number, newer: MessageSource): Promise<Removals> {
+async function findRemovals(config: StreamConfig, maxPerSubject: number, newer: MessageSource): Promise<Removals> {
   const removals: Removals = { allBelow: 0n, bySubject: new Map() };
   const { bySubject } = removals;
   await forEachEntry(newer(), ({ name, seq, headers: block }) => {
@@ -63,13 +63,13 @@ async function findRemovals(config: StreamConfig, limit: number, newer: MessageS
     const headers = new Map(readMessageHeaders(block).reverse());
     const rollup = config['allow_rollup_hdrs'] === true ? headers.get('Nats-Rollup')?.toLowerCase() : undefined;
     if (rollup === 'all') removals.allBelow = seq;
-    bySubject.set(name, rollup === 'sub' || limit === 1 ? seq : (bySubject.get(name) ?? 0n));
+    bySubject.set(name, rollup === 'sub' || maxPerSubject === 1 ? seq : (bySubject.get(name) ?? 0n));
     // The last message of a schedule removes the schedule, which would otherwise fire again after a restore.
     const schedule = headers.get('Nats-Schedule-Next') === 'purge' ? headers.get('Nats-Scheduler') : undefined;
     if (schedule !== undefined && config['allow_msg_schedules'] === true) {
       bySubject.set(Buffer.from(schedule).toString('latin1'), seq);
     }
-    withinLimit(bySubject.size, maxNewerSubjects, 'the number of changed subjects');
+    requireWithinLimit(bySubject.size, maxNewerSubjects, 'the number of changed subjects');
   });
   return removals;
 }

@@ -28,39 +28,40 @@ export async function reconcileObjects(
   newer: MessageSource,
   isOnServer: (subject: string) => Promise<boolean>,
 ): Promise<ReconciledObjects> {
-  const latestMetadata = new Map<string, bigint>();
+  const latestMetadataSeqs = new Map<string, bigint>();
   await forEachEntry(newer(), (message) => {
     const metadata = readMetadata(message);
-    if (metadata !== undefined) latestMetadata.set(metadata.chunkSubject, message.seq);
+    if (metadata !== undefined) latestMetadataSeqs.set(metadata.chunkSubject, message.seq);
   });
   const isCurrent = (message: ArchiveEntry): boolean =>
-    message.seq >= (latestMetadata.get(readMetadata(message)?.chunkSubject ?? '') ?? 0n);
+    message.seq >= (latestMetadataSeqs.get(readMetadata(message)?.chunkSubject ?? '') ?? 0n);
 
   // Chunks precede their metadata, so only the chunks of unfinished and replaced objects stay in this map.
-  const unclaimed = new Map<string, number>();
+  const unclaimedChunkCounts = new Map<string, number>();
   const inconsistent: string[] = [];
   await forEachEntry(filterEntries(merged(), isCurrent), (message) => {
-    if (chunkSubject.test(message.name)) unclaimed.set(message.name, (unclaimed.get(message.name) ?? 0) + 1);
+    if (chunkSubject.test(message.name))
+      unclaimedChunkCounts.set(message.name, (unclaimedChunkCounts.get(message.name) ?? 0) + 1);
     const metadata = readMetadata(message);
     if (metadata === undefined || metadata.chunks === 0) return;
-    const isComplete = unclaimed.get(metadata.chunkSubject) === metadata.chunks;
-    if (!isComplete && latestMetadata.has(metadata.chunkSubject)) inconsistent.push(metadata.name);
-    unclaimed.delete(metadata.chunkSubject);
+    const isComplete = unclaimedChunkCounts.get(metadata.chunkSubject) === metadata.chunks;
+    if (!isComplete && latestMetadataSeqs.has(metadata.chunkSubject)) inconsistent.push(metadata.name);
+    unclaimedChunkCounts.delete(metadata.chunkSubject);
   });
 
-  const purged = new Set<string>();
-  for (const subject of unclaimed.keys()) if (!(await isOnServer(subject))) purged.add(subject);
+  const purgedSubjects = new Set<string>();
+  for (const subject of unclaimedChunkCounts.keys()) if (!(await isOnServer(subject))) purgedSubjects.add(subject);
   const messages: MessageSource = () =>
-    filterEntries(merged(), (message) => !purged.has(message.name) && isCurrent(message));
+    filterEntries(merged(), (message) => !purgedSubjects.has(message.name) && isCurrent(message));
   return { messages, inconsistent };
 }
 
 const chunkSubject = /^\$O\.[\w-]+\.C\.[\w-]+$/;
-const metadataSubject = /^(\$O\.[\w-]+)\.M\./;
+const metadataSubjectPattern = /^(\$O\.[\w-]+)\.M\./;
 
 /** Returns undefined for a message that is not the metadata of an object. */
 function readMetadata({ name, body }: ArchiveEntry): ObjectMetadata | undefined {
-  const prefix = metadataSubject.exec(name)?.[1];
+  const prefix = metadataSubjectPattern.exec(name)?.[1];
   if (prefix === undefined) return undefined;
   const json = tryParse(body);
   if (!isObject(json) || typeof json['nuid'] !== 'string' || typeof json['name'] !== 'string') return undefined;

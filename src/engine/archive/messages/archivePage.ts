@@ -6,8 +6,8 @@ import {
   type StoredMessage,
 } from '../../results/messageResults';
 import { readMessageHeaders } from '../../util/messageHeaders';
-import { nanosecondsOf, timeOfNanoseconds } from '../../util/serverTime';
-import { subjectMatcher } from '../../util/subjectFilter';
+import { parseTimeToNanoseconds, formatNanosecondTime } from '../../util/serverTime';
+import { createSubjectMatcher } from '../../util/subjectFilter';
 import type { MessageIndex, Section } from './messageIndex';
 import type { MessageRecord } from './messageRecords';
 import { readSections, type ArchiveBytes } from './readSections';
@@ -33,24 +33,24 @@ export async function readArchivePage(
   query: MessageQuery,
 ): Promise<MessagePage> {
   const { from, since, before = pastLastSequence, limit, subject } = query;
-  const search = new Search(index, archive, subject);
-  const shown = (records: MessageRecord[]) => ({
+  const search = new ArchiveSearch(index, archive, subject);
+  const toPageContent = (records: MessageRecord[]) => ({
     messages: records.map((record) => toMessage(record, shownOfBody(limit))),
     ...(index.exact ? {} : { mayHaveRemoved: true }),
   });
   if (from === undefined && since === undefined) {
-    const found = await search.lastBefore(before, limit + 1);
-    const hasNewer = (await search.firstFrom(before, 1)).length > 0;
-    return { ...shown(found.slice(-limit)), hasOlder: found.length > limit, hasNewer };
+    const found = await search.findLastBefore(before, limit + 1);
+    const hasNewer = (await search.findFirstFrom(before, 1)).length > 0;
+    return { ...toPageContent(found.slice(-limit)), hasOlder: found.length > limit, hasNewer };
   }
-  const first = from ?? (await search.sequenceAt(nanosecondsOf(since ?? '')));
-  const found = await search.firstFrom(first, limit + 1);
-  const hasOlder = (await search.lastBefore(first, 1)).length > 0;
-  return { ...shown(found.slice(0, limit)), hasOlder, hasNewer: found.length > limit };
+  const first = from ?? (await search.findSequenceAtTime(parseTimeToNanoseconds(since ?? '')));
+  const found = await search.findFirstFrom(first, limit + 1);
+  const hasOlder = (await search.findLastBefore(first, 1)).length > 0;
+  return { ...toPageContent(found.slice(0, limit)), hasOlder, hasNewer: found.length > limit };
 }
 
 /** Searches an archive for messages that match a subject filter. */
-class Search {
+class ArchiveSearch {
   private readonly sections: Section[];
   private readonly matches: ((subject: string) => boolean) | undefined;
 
@@ -60,29 +60,29 @@ class Search {
     subject: string | undefined,
   ) {
     const tokens = hashTokens(subject ?? '>');
-    this.sections = index.sections.filter(({ subjects }) => subjects?.mayHave(tokens) !== false);
-    this.matches = subject === undefined ? undefined : subjectMatcher(subject);
+    this.sections = index.sections.filter(({ subjects }) => subjects?.mayMatch(tokens) !== false);
+    this.matches = subject === undefined ? undefined : createSubjectMatcher(subject);
   }
 
-  async firstFrom(from: bigint, count: number): Promise<MessageRecord[]> {
+  async findFirstFrom(from: bigint, count: number): Promise<MessageRecord[]> {
     const sections = this.sections.filter(({ lastSeq }) => lastSeq >= from);
-    return await this.first(sections, count, ({ seq }) => seq >= from);
+    return await this.findFirstMatches(sections, count, ({ seq }) => seq >= from);
   }
 
   /** Returns the sequence of the first message at or after `time`. */
-  async sequenceAt(time: bigint): Promise<bigint> {
-    const sections = this.sections.filter(({ newest }) => newest >= Number(time));
-    const [first] = await this.first(sections, 1, ({ nanoseconds }) => nanoseconds >= time);
+  async findSequenceAtTime(time: bigint): Promise<bigint> {
+    const sections = this.sections.filter(({ newestTimestamp: newest }) => newest >= Number(time));
+    const [first] = await this.findFirstMatches(sections, 1, ({ nanoseconds }) => nanoseconds >= time);
     return first?.seq ?? pastLastSequence;
   }
 
-  async lastBefore(before: bigint, count: number): Promise<MessageRecord[]> {
+  async findLastBefore(before: bigint, count: number): Promise<MessageRecord[]> {
     const found: MessageRecord[] = [];
-    for (const batch of this.batches(this.sections.filter(({ firstSeq }) => firstSeq < before).reverse())) {
+    for (const batch of this.splitIntoBatches(this.sections.filter(({ firstSeq }) => firstSeq < before).reverse())) {
       const last: MessageRecord[] = [];
       await readSections(this.index, this.archive, batch.reverse(), (record) => {
-        if (record.seq >= before || !this.hasSubject(record)) return;
-        last.push(copyOf(record));
+        if (record.seq >= before || !this.matchesSubjectFilter(record)) return;
+        last.push(copyRecord(record));
         if (last.length + found.length > count) last.shift();
       });
       found.unshift(...last);
@@ -91,11 +91,12 @@ class Search {
     return found;
   }
 
-  private async first(sections: Section[], count: number, isMatch: (record: MessageRecord) => boolean) {
+  private async findFirstMatches(sections: Section[], count: number, isMatch: (record: MessageRecord) => boolean) {
     const found: MessageRecord[] = [];
-    for (const batch of this.batches(sections)) {
+    for (const batch of this.splitIntoBatches(sections)) {
       await readSections(this.index, this.archive, batch, (record) => {
-        if (found.length < count && isMatch(record) && this.hasSubject(record)) found.push(copyOf(record));
+        if (found.length < count && isMatch(record) && this.matchesSubjectFilter(record))
+          found.push(copyRecord(record));
       });
       if (found.length === count) break;
     }
@@ -103,24 +104,24 @@ class Search {
   }
 
   /** Yields batches that double in size, so that a typical page reads one section and a long search needs few reads. */
-  private *batches(sections: readonly Section[]): Generator<Section[], void> {
+  private *splitIntoBatches(sections: readonly Section[]): Generator<Section[], void> {
     const max = this.archive.canSeek ? maxBatchSections : Infinity;
     for (let at = 0, size = 1; at < sections.length; at += size, size = Math.min(at, max)) {
       yield sections.slice(at, at + size);
     }
   }
 
-  private hasSubject(record: MessageRecord): boolean {
+  private matchesSubjectFilter(record: MessageRecord): boolean {
     return this.matches?.(subjectOf(record)) !== false;
   }
 }
 
 /** Copies a record into its own buffer. The subject, headers and body are each truncated to a maximum length. */
-function copyOf(record: MessageRecord): MessageRecord {
-  const part = (at: number, size: number, max: number) => record.bytes.subarray(at, at + Math.min(size, max));
-  const subject = part(record.subjectAt, record.subjectSize, maxSubjectBytes);
-  const headers = part(record.headersAt, record.headersSize, mostShownOfBody);
-  const body = part(record.headersAt + record.headersSize, record.bodySize, mostShownOfBody);
+function copyRecord(record: MessageRecord): MessageRecord {
+  const slicePart = (at: number, size: number, max: number) => record.bytes.subarray(at, at + Math.min(size, max));
+  const subject = slicePart(record.subjectAt, record.subjectSize, maxSubjectBytes);
+  const headers = slicePart(record.headersAt, record.headersSize, mostShownOfBody);
+  const body = slicePart(record.headersAt + record.headersSize, record.bodySize, mostShownOfBody);
   const offsets = { subjectAt: 0, subjectSize: subject.length, headersAt: subject.length, headersSize: headers.length };
   return { ...record, ...offsets, bytes: Buffer.concat([subject, headers, body]) };
 }
@@ -134,7 +135,7 @@ function toMessage(record: MessageRecord, maxBodyBytes: number): StoredMessage {
   const bodyAt = headersAt + headersSize;
   return {
     seq,
-    time: timeOfNanoseconds(nanoseconds),
+    time: formatNanosecondTime(nanoseconds),
     subject: subjectOf(record),
     headers: readMessageHeaders(bytes.subarray(headersAt, bodyAt)),
     body: new Uint8Array(bytes.subarray(bodyAt, bodyAt + maxBodyBytes)),

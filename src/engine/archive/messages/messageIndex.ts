@@ -1,9 +1,9 @@
 import { BackupError } from '../../errors';
 import type { ArchiveFormat, ArchiveSummary } from '../../model';
-import { damaged } from '../bytes/failure';
-import type { KeptRecords, MessageObserver } from '../bytes/messageObserver';
+import { archiveDamagedError } from '../bytes/archiveErrors';
+import type { LiveRecords, MessageObserver } from '../bytes/messageObserver';
 import type { SequenceSet } from '../bytes/sequenceSet';
-import { isAbove, uint64FromHalves } from '../bytes/uint64';
+import { isUint64Greater, uint64FromHalves } from '../bytes/uint64';
 import { SubjectBloomFilter } from './subjectBloomFilter';
 
 /** A run of consecutive records in an archive that is read as a unit. */
@@ -16,7 +16,7 @@ export interface Section {
   firstSeq: bigint;
   lastSeq: bigint;
   /** Newest timestamp in the section, in nanoseconds since the Unix epoch (rounded). */
-  newest: number;
+  newestTimestamp: number;
   subjects: SubjectBloomFilter | undefined;
 }
 
@@ -32,9 +32,9 @@ export interface MessageIndex {
   /** Sections in archive order, which is also sequence order. Each contains at least one message. */
   sections: Section[];
   /** Seek points. The last one marks the end of the archive. */
-  points: SeekPoint[];
+  seekPoints: SeekPoint[];
   /** V1 only: the sequences in the sections that are not deleted. Uses about one bit per sequence. */
-  kept: SequenceSet | undefined;
+  liveSequences: SequenceSet | undefined;
   /** See {@link ArchiveSummary.exact}. */
   exact: boolean;
 }
@@ -57,11 +57,11 @@ function sectionBytesAt(position: number): number {
 export class MessageIndexer implements MessageObserver {
   private readonly sections: Section[] = [];
   private readonly points: SeekPoint[] = [];
-  private open: Section | undefined;
-  private inBlock = { index: 0, position: 0 };
-  private lastHigh = 0;
-  private lastLow = 0;
-  private records: KeptRecords | undefined;
+  private currentSection: Section | undefined;
+  private currentBlock = { index: 0, position: 0 };
+  private lastSeqHigh = 0;
+  private lastSeqLow = 0;
+  private records: LiveRecords | undefined;
 
   chunk(compressed: number, position: number): void {
     const last = this.points.at(-1)?.position ?? -Infinity;
@@ -69,56 +69,70 @@ export class MessageIndexer implements MessageObserver {
   }
 
   block(index: number, position: number): void {
-    this.close();
-    this.inBlock = { index, position };
+    this.closeSection();
+    this.currentBlock = { index, position };
   }
 
   message(offset: number, size: number, high: number, low: number, nanoseconds: number): void {
-    if (!isAbove(high, low, this.lastHigh, this.lastLow)) {
-      throw damaged(`message ${uint64FromHalves(high, low)} is out of order`);
+    if (!isUint64Greater(high, low, this.lastSeqHigh, this.lastSeqLow)) {
+      throw archiveDamagedError(`message ${uint64FromHalves(high, low)} is out of order`);
     }
-    const position = this.inBlock.position + offset;
-    if (this.open !== undefined && position - this.open.begin >= sectionBytesAt(position)) this.close();
-    const section = (this.open ??= this.sectionAt(position, uint64FromHalves(high, low)));
+    const position = this.currentBlock.position + offset;
+    if (this.currentSection !== undefined && position - this.currentSection.begin >= sectionBytesAt(position))
+      this.closeSection();
+    const section = (this.currentSection ??= this.createSection(position, uint64FromHalves(high, low)));
     section.end = position + size;
-    section.newest = Math.max(section.newest, nanoseconds);
-    this.lastHigh = high;
-    this.lastLow = low;
+    section.newestTimestamp = Math.max(section.newestTimestamp, nanoseconds);
+    this.lastSeqHigh = high;
+    this.lastSeqLow = low;
   }
 
   subject(bytes: Uint8Array, start: number, end: number): void {
-    this.open?.subjects?.add(bytes, start, end);
+    this.currentSection?.subjects?.add(bytes, start, end);
   }
 
-  kept(records: KeptRecords): void {
+  kept(records: LiveRecords): void {
     this.records = records;
   }
 
   /** @throws BackupError `archiveDamaged` if the indexed messages differ from the verified ones. */
   end(summary: ArchiveSummary): MessageIndex {
-    this.close();
+    this.closeSection();
     const { records } = this;
     const { format, exact, archiveBytes, uncompressedBytes } = summary;
-    const sections = records === undefined ? this.sections : withoutDeleted(this.sections, records, summary);
+    const sections =
+      records === undefined ? this.sections : trimSectionsToLiveMessages(this.sections, records, summary);
     const points = [...this.points, { compressed: archiveBytes, position: uncompressedBytes }];
-    return { format, sections, points, kept: records?.sequences, exact };
+    return { format, sections, seekPoints: points, liveSequences: records?.sequences, exact };
   }
 
-  private sectionAt(begin: number, firstSeq: bigint): Section {
+  private createSection(begin: number, firstSeq: bigint): Section {
     const subjects = this.sections.length < maxBloomFilters ? new SubjectBloomFilter() : undefined;
-    return { begin, end: begin, block: this.inBlock.index, firstSeq, lastSeq: firstSeq, newest: 0, subjects };
+    return {
+      begin,
+      end: begin,
+      block: this.currentBlock.index,
+      firstSeq,
+      lastSeq: firstSeq,
+      newestTimestamp: 0,
+      subjects,
+    };
   }
 
-  private close(): void {
-    if (this.open === undefined) return;
-    this.sections.push({ ...this.open, lastSeq: uint64FromHalves(this.lastHigh, this.lastLow) });
-    this.open = undefined;
+  private closeSection(): void {
+    if (this.currentSection === undefined) return;
+    this.sections.push({ ...this.currentSection, lastSeq: uint64FromHalves(this.lastSeqHigh, this.lastSeqLow) });
+    this.currentSection = undefined;
   }
 }
 
-function withoutDeleted(all: Section[], { sequences, blocks }: KeptRecords, summary: ArchiveSummary): Section[] {
+function trimSectionsToLiveMessages(
+  allSections: Section[],
+  { sequences, blocks }: LiveRecords,
+  summary: ArchiveSummary,
+): Section[] {
   let total = 0;
-  const sections = all.flatMap((section) => {
+  const sections = allSections.flatMap((section) => {
     const bounds = blocks === undefined ? section : blocks.get(section.block);
     if (bounds === undefined) return [];
     const firstSeq = bounds.firstSeq > section.firstSeq ? bounds.firstSeq : section.firstSeq;

@@ -1,6 +1,6 @@
 import { mostShownOfBody } from '../../results/messageResults';
 import type { ArchiveFormat } from '../../model';
-import { damaged } from '../bytes/failure';
+import { archiveDamagedError } from '../bytes/archiveErrors';
 import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
 import { VarintReader } from '../bytes/varint';
@@ -20,7 +20,7 @@ export interface MessageRecord {
 }
 
 /** Parses a record header. Returns the record, or the number of bytes needed to locate its parts. */
-type ReadHead = (bytes: Buffer) => MessageRecord | number;
+type RecordHeaderParser = (bytes: Buffer) => MessageRecord | number;
 
 /**
  * Maximum number of bytes buffered per record. The server accepts messages of up to 64 MiB, all of which may be
@@ -35,12 +35,12 @@ const maxBufferedBytes = 2 * limits.record + limits.entryName;
  * @param onRecord Receives each record. Its bytes are valid only during the call.
  */
 export function createRecordReader(format: ArchiveFormat, onRecord: (record: MessageRecord) => void): ItemReader {
-  const readHead = format === 'v1' ? readBlockRecord : readEntry;
+  const parseHeader = format === 'v1' ? readBlockRecord : readEntry;
   return new ItemReader((bytes, start, end) => {
-    const record = readHead(Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start));
+    const record = parseHeader(Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start));
     if (typeof record === 'number') return -record;
-    const needed = record.headersAt + record.headersSize + Math.min(record.bodySize, mostShownOfBody);
-    if (end - start < needed) return -needed;
+    const requiredBytes = record.headersAt + record.headersSize + Math.min(record.bodySize, mostShownOfBody);
+    if (end - start < requiredBytes) return -requiredBytes;
     onRecord(record);
     return record.size;
   }, maxBufferedBytes);
@@ -50,17 +50,17 @@ export function createRecordReader(format: ArchiveFormat, onRecord: (record: Mes
  * Parses a V1 record: length, sequence, timestamp, subject length, subject, optional header length and headers, body,
  * checksum.
  */
-const readBlockRecord: ReadHead = (bytes) => {
+const readBlockRecord: RecordHeaderParser = (bytes) => {
   const [subjectAt, checksumSize] = [22, 8];
   if (bytes.length < subjectAt) return subjectAt;
-  const word = bytes.readUInt32LE(0);
-  const [hasHeaders, size] = [word >>> 31 === 1, word & 0x7fff_ffff];
+  const lengthField = bytes.readUInt32LE(0);
+  const [hasHeaders, size] = [lengthField >>> 31 === 1, lengthField & 0x7fff_ffff];
   const subjectSize = bytes.readUInt16LE(20);
   const headersAt = subjectAt + subjectSize + (hasHeaders ? 4 : 0);
   if (bytes.length < headersAt) return headersAt;
   const headersSize = hasHeaders ? bytes.readUInt32LE(headersAt - 4) : 0;
   const bodySize = size - headersAt - headersSize - checksumSize;
-  if (bodySize < 0) throw damaged('a record is too short for its contents');
+  if (bodySize < 0) throw archiveDamagedError('a record is too short for its contents');
   const [seq, nanoseconds] = [bytes.readBigUInt64LE(4), bytes.readBigInt64LE(12)];
   return { bytes, seq, nanoseconds, subjectAt, subjectSize, headersAt, headersSize, bodySize, size };
 };
@@ -69,19 +69,19 @@ const readBlockRecord: ReadHead = (bytes) => {
  * Parses a V2 entry: subject length, timestamp, sequence, header length and body length, followed by the subject,
  * headers and body.
  */
-const readEntry: ReadHead = (bytes) => {
-  const numbers = new VarintReader().at(bytes, 0, bytes.length);
-  const more = bytes.length + 1;
-  if (!numbers.read()) return more;
-  const subjectSize = numbers.number;
-  if (!numbers.read()) return more;
-  const nanoseconds = numbers.signed;
-  if (!numbers.read()) return more;
-  const seq = numbers.bigint;
-  if (!numbers.read()) return more;
-  const headersSize = numbers.number;
-  if (!numbers.read()) return more;
-  const { number: bodySize, position: subjectAt } = numbers;
+const readEntry: RecordHeaderParser = (bytes) => {
+  const varints = new VarintReader().setInput(bytes, 0, bytes.length);
+  const minRequiredBytes = bytes.length + 1;
+  if (!varints.read()) return minRequiredBytes;
+  const subjectSize = varints.number;
+  if (!varints.read()) return minRequiredBytes;
+  const nanoseconds = varints.signed;
+  if (!varints.read()) return minRequiredBytes;
+  const seq = varints.bigint;
+  if (!varints.read()) return minRequiredBytes;
+  const headersSize = varints.number;
+  if (!varints.read()) return minRequiredBytes;
+  const { number: bodySize, position: subjectAt } = varints;
   const headersAt = subjectAt + subjectSize;
   const size = headersAt + headersSize + bodySize;
   return { bytes, seq, nanoseconds, subjectAt, subjectSize, headersAt, headersSize, bodySize, size };

@@ -31,7 +31,7 @@ export async function readSections(
   requestedSections: readonly Section[],
   onRecord: RecordCallback,
 ): Promise<void> {
-  for (const { from, to, sections } of groupIntoReadRanges(index.points, requestedSections, archive.canSeek)) {
+  for (const { from, to, sections } of groupIntoReadRanges(index.seekPoints, requestedSections, archive.canSeek)) {
     let { position } = from;
     let reader: ItemReader | undefined;
     const decoder = new S2Decoder((plain) => {
@@ -52,16 +52,16 @@ export async function readSections(
 }
 
 function createSectionReader(
-  { format, kept }: MessageIndex,
+  { format, liveSequences: kept }: MessageIndex,
   { firstSeq, lastSeq }: Section,
   onRecord: RecordCallback,
 ): ItemReader {
   // If a sequence was written twice, the server keeps the first record.
-  let next = firstSeq;
+  let nextSeq = firstSeq;
   return createRecordReader(format, (record) => {
     const { seq } = record;
-    if (seq < next || seq > lastSeq) return;
-    next = seq + 1n;
+    if (seq < nextSeq || seq > lastSeq) return;
+    nextSeq = seq + 1n;
     if (kept?.has(Number(seq >> 32n), Number(seq & 0xffff_ffffn)) !== false) onRecord(record);
   });
 }

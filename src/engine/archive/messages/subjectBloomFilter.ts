@@ -1,4 +1,4 @@
-const bits = 16 * 1024;
+const filterBitCount = 16 * 1024;
 const dot = 0x2e;
 
 /**
@@ -6,20 +6,20 @@ const dot = 0x2e;
  * also works for subject filters with wildcards.
  */
 export class SubjectBloomFilter {
-  private readonly words = new Uint32Array(bits / 32);
+  private readonly words = new Uint32Array(filterBitCount / 32);
 
   /** Adds the subject in `bytes[start..end)`. */
   add(bytes: Uint8Array, start: number, end: number): void {
     let tokenIndex = 0;
-    let hash = seed(tokenIndex);
+    let hash = seedTokenHash(tokenIndex);
     for (let at = start; at <= end; at++) {
       if (at < end && bytes[at] !== dot) {
         hash = mix(hash, bytes[at]!);
         continue;
       }
-      this.set(hash);
-      this.set(hash >>> 16);
-      hash = seed(++tokenIndex);
+      this.setBit(hash);
+      this.setBit(hash >>> 16);
+      hash = seedTokenHash(++tokenIndex);
     }
   }
 
@@ -28,16 +28,16 @@ export class SubjectBloomFilter {
    *
    * @param tokens Result of {@link hashTokens} for the subject filter.
    */
-  mayHave(tokens: readonly number[]): boolean {
-    return tokens.every((hash) => this.has(hash) && this.has(hash >>> 16));
+  mayMatch(tokens: readonly number[]): boolean {
+    return tokens.every((hash) => this.hasBit(hash) && this.hasBit(hash >>> 16));
   }
 
-  private set(hash: number): void {
-    this.words[(hash & (bits - 1)) >>> 5]! |= 1 << (hash & 31);
+  private setBit(hash: number): void {
+    this.words[(hash & (filterBitCount - 1)) >>> 5]! |= 1 << (hash & 31);
   }
 
-  private has(hash: number): boolean {
-    return (this.words[(hash & (bits - 1)) >>> 5]! & (1 << (hash & 31))) !== 0;
+  private hasBit(hash: number): boolean {
+    return (this.words[(hash & (filterBitCount - 1)) >>> 5]! & (1 << (hash & 31))) !== 0;
   }
 }
 
@@ -46,11 +46,11 @@ export function hashTokens(filter: string): number[] {
   return filter
     .split('.')
     .flatMap((token, tokenIndex) =>
-      token === '*' || token === '>' ? [] : Buffer.from(token).reduce(mix, seed(tokenIndex)),
+      token === '*' || token === '>' ? [] : Buffer.from(token).reduce(mix, seedTokenHash(tokenIndex)),
     );
 }
 
-function seed(tokenIndex: number): number {
+function seedTokenHash(tokenIndex: number): number {
   return mix(0x811c_9dc5, tokenIndex);
 }
 

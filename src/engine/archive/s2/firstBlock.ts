@@ -8,7 +8,7 @@ export const firstBlockHeaderEnd = identifierBytes + headerBytes;
  * Returns the offset at which the first block of an S2 stream ends. A server can decode the block once it has that many
  * bytes.
  */
-export function endOfFirstBlock(beginning: Uint8Array): number {
-  const [a = 0, b = 0, c = 0] = beginning.subarray(identifierBytes + 1, firstBlockHeaderEnd);
+export function endOfFirstBlock(streamStart: Uint8Array): number {
+  const [a = 0, b = 0, c = 0] = streamStart.subarray(identifierBytes + 1, firstBlockHeaderEnd);
   return firstBlockHeaderEnd + (a | (b << 8) | (c << 16));
 }

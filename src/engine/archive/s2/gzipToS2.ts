@@ -2,12 +2,12 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { isBackupError, messageOf } from '../../errors';
-import { damaged, truncated } from '../bytes/failure';
+import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
 import { S2Writer, s2Header } from './writeS2';
 
 /** Maximum number of zero bytes written at a time. */
 const sliceSize = 1024 * 1024;
-const tarBlock = 512;
+const tarBlockSize = 512;
 
 /**
  * Converts a gzip archive, as written by the 2020 preview servers, to an S2 stream that every server accepts. The tar
@@ -20,9 +20,9 @@ const tarBlock = 512;
 export async function* gzipToS2(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
   yield s2Header;
   const gunzip = createGunzip({ chunkSize: 256 * 1024 });
-  const piped = pipeline(Readable.from(chunks, { objectMode: false }), gunzip);
+  const pipelineDone = pipeline(Readable.from(chunks, { objectMode: false }), gunzip);
   // A pipeline error also surfaces in the loop below.
-  piped.catch(() => undefined);
+  pipelineDone.catch(() => undefined);
   const tar = new TarEndTrimmer();
   try {
     for await (const plain of gunzip as AsyncIterable<Buffer>) yield* tar.add(plain);
@@ -31,40 +31,41 @@ export async function* gzipToS2(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
     throw gzipError(error);
   } finally {
     gunzip.destroy();
-    await piped.catch(() => undefined);
+    await pipelineDone.catch(() => undefined);
   }
 }
 
 /** Trims the trailing zeros of a tar to its two end-of-archive blocks. */
 class TarEndTrimmer {
   private readonly s2 = new S2Writer();
-  private total = 0;
+  private bytesWritten = 0;
   /** Number of trailing zero bytes held back because they may be the end of the tar. */
-  private zeros = 0;
+  private pendingZeroBytes = 0;
 
   *add(bytes: Uint8Array): Generator<Uint8Array, void> {
     let end = bytes.length;
     while (end > 0 && bytes[end - 1] === 0) end -= 1;
     if (end > 0) {
-      yield* this.addZeros(this.zeros);
-      yield* this.put(bytes.subarray(0, end));
-      this.zeros = 0;
+      yield* this.addZeros(this.pendingZeroBytes);
+      yield* this.writeBytes(bytes.subarray(0, end));
+      this.pendingZeroBytes = 0;
     }
-    this.zeros += bytes.length - end;
+    this.pendingZeroBytes += bytes.length - end;
   }
 
   *end(): Generator<Uint8Array, void> {
-    const padding = -this.total & (tarBlock - 1);
-    yield* this.addZeros(Math.min(this.zeros, padding + 2 * tarBlock));
+    const padding = -this.bytesWritten & (tarBlockSize - 1);
+    yield* this.addZeros(Math.min(this.pendingZeroBytes, padding + 2 * tarBlockSize));
     yield* this.s2.end();
   }
 
   private *addZeros(count: number): Generator<Uint8Array, void> {
-    for (let left = count; left > 0; left -= sliceSize) yield* this.put(new Uint8Array(Math.min(left, sliceSize)));
+    for (let left = count; left > 0; left -= sliceSize)
+      yield* this.writeBytes(new Uint8Array(Math.min(left, sliceSize)));
   }
 
-  private put(bytes: Uint8Array): Uint8Array[] {
-    this.total += bytes.length;
+  private writeBytes(bytes: Uint8Array): Uint8Array[] {
+    this.bytesWritten += bytes.length;
     return this.s2.write(bytes);
   }
 }
@@ -72,6 +73,6 @@ class TarEndTrimmer {
 function gzipError(error: unknown): Error {
   if (isBackupError(error)) return error;
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  if (code === 'Z_BUF_ERROR') return truncated('the gzip file is truncated');
-  return damaged(`the gzip file cannot be read: ${messageOf(error)}`, error);
+  if (code === 'Z_BUF_ERROR') return archiveTruncatedError('the gzip file is truncated');
+  return archiveDamagedError(`the gzip file cannot be read: ${messageOf(error)}`, error);
 }

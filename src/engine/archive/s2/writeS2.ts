@@ -13,17 +13,19 @@ const sliceSize = 1024 * 1024;
 export const s2Header: Uint8Array = Uint8Array.of(0xff, 6, 0, 0, ...Buffer.from('S2sTwO'));
 
 /** Wraps `bytes` (at most 4 MiB) in one uncompressed S2 chunk, which every server can read. */
-export function storedS2Chunk(bytes: Uint8Array): Uint8Array {
-  return chunkOf(storedChunk, bytes, bytes);
+export function encodeUncompressedS2Chunk(bytes: Uint8Array): Uint8Array {
+  return encodeChunk(storedChunk, bytes, bytes);
 }
 
 /** Wraps `bytes` in one S2 chunk, compressed if that is smaller. Uses Snappy, whose output is valid S2. */
-export function smallS2Chunk(bytes: Uint8Array): Uint8Array {
+export function encodeSmallestS2Chunk(bytes: Uint8Array): Uint8Array {
   const compressed = compress(bytes);
-  return compressed.length < bytes.length ? chunkOf(compressedChunk, bytes, compressed) : storedS2Chunk(bytes);
+  return compressed.length < bytes.length
+    ? encodeChunk(compressedChunk, bytes, compressed)
+    : encodeUncompressedS2Chunk(bytes);
 }
 
-function chunkOf(type: number, plain: Uint8Array, body: Uint8Array): Uint8Array {
+function encodeChunk(type: number, plain: Uint8Array, body: Uint8Array): Uint8Array {
   const chunk = new Uint8Array(headerSize + crcSize + body.length);
   const size = crcSize + body.length;
   chunk.set([type, size & 255, (size >>> 8) & 255, size >>> 16]);
@@ -35,28 +37,28 @@ function chunkOf(type: number, plain: Uint8Array, body: Uint8Array): Uint8Array 
 /** Splits input slices of any size into S2 chunks. The same bytes always produce the same chunks. */
 export class S2Writer {
   private readonly slice = new Uint8Array(sliceSize);
-  private filled = 0;
+  private bufferedBytes = 0;
 
-  /** @param toChunk {@link storedS2Chunk} or {@link smallS2Chunk} */
-  constructor(private readonly toChunk = storedS2Chunk) {}
+  /** @param toChunk {@link encodeUncompressedS2Chunk} or {@link encodeSmallestS2Chunk} */
+  constructor(private readonly toChunk = encodeUncompressedS2Chunk) {}
 
   /** @returns The chunks that this call completed. */
   write(bytes: Uint8Array): Uint8Array[] {
     const chunks: Uint8Array[] = [];
     for (let at = 0; at < bytes.length;) {
-      const part = bytes.subarray(at, at + sliceSize - this.filled);
-      this.slice.set(part, this.filled);
-      this.filled += part.length;
+      const part = bytes.subarray(at, at + sliceSize - this.bufferedBytes);
+      this.slice.set(part, this.bufferedBytes);
+      this.bufferedBytes += part.length;
       at += part.length;
-      if (this.filled === sliceSize) chunks.push(...this.end());
+      if (this.bufferedBytes === sliceSize) chunks.push(...this.end());
     }
     return chunks;
   }
 
   /** @returns The final chunk, if any bytes are still buffered. */
   end(): Uint8Array[] {
-    const rest = this.slice.subarray(0, this.filled);
-    this.filled = 0;
+    const rest = this.slice.subarray(0, this.bufferedBytes);
+    this.bufferedBytes = 0;
     return rest.length === 0 ? [] : [this.toChunk(rest)];
   }
 }

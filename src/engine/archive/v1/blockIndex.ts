@@ -1,4 +1,4 @@
-import { damaged } from '../bytes/failure';
+import { archiveDamagedError } from '../bytes/archiveErrors';
 import { highestSequence } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
 import { VarintReader } from '../bytes/varint';
@@ -13,8 +13,8 @@ const erasedBit = 1n << 63n;
  * A block's `N.idx` file, as written by server 2.9. It is the only place where that version records interior deletes.
  */
 export class BlockIndex {
-  private readonly firstHigh: number;
-  private readonly firstLow: number;
+  private readonly firstSeqHigh: number;
+  private readonly firstSeqLow: number;
 
   constructor(
     readonly messages: bigint,
@@ -28,10 +28,10 @@ export class BlockIndex {
      * Whether the delete count exceeds the listed deletes or is inconsistent with the message count. After a purge up
      * to a deleted message, a server may then load removed messages again (measured on 2.9.10).
      */
-    readonly miscounts = false,
+    readonly hasInconsistentCounts = false,
   ) {
-    this.firstHigh = Number(firstSeq >> 32n);
-    this.firstLow = Number(firstSeq & 0xffff_ffffn);
+    this.firstSeqHigh = Number(firstSeq >> 32n);
+    this.firstSeqLow = Number(firstSeq & 0xffff_ffffn);
   }
 
   /**
@@ -39,20 +39,20 @@ export class BlockIndex {
    * than its index.
    */
   isDeleted(high: number, low: number): boolean {
-    if (high < this.firstHigh || (high === this.firstHigh && low < this.firstLow)) return true;
+    if (high < this.firstSeqHigh || (high === this.firstSeqHigh && low < this.firstSeqLow)) return true;
     return this.deleted.has(high, low);
   }
 
   /**
    * Checks whether the index marks all sequences from `first` to `last` as deleted. Returns true for an empty range.
    */
-  explainsGap(first: bigint, last: bigint): boolean {
+  isRangeDeleted(first: bigint, last: bigint): boolean {
     const begin = first > this.firstSeq ? first : this.firstSeq;
     return last < begin || BigInt(this.deleted.countRange(begin, last)) === last - begin + 1n;
   }
 
   /** Releases the set of deleted sequences after the block has been read. */
-  forgetDeletes(): void {
+  releaseDeletedSet(): void {
     this.deleted = new SequenceSet();
   }
 }
@@ -67,23 +67,25 @@ const noChecksum = new Uint8Array(0);
  * @throws BackupError `archiveDamaged` if the file is not a block index.
  */
 export function readBlockIndex(bytes: Uint8Array): BlockIndex {
-  if (bytes[0] !== magic || bytes[1] !== version) throw damaged('it does not start with a block index header');
-  const reader = new VarintReader().at(bytes, 2, bytes.length);
-  const next = (): bigint => {
-    if (!reader.read()) throw damaged('it ends in the middle of a number');
+  if (bytes[0] !== magic || bytes[1] !== version)
+    throw archiveDamagedError('it does not start with a block index header');
+  const reader = new VarintReader().setInput(bytes, 2, bytes.length);
+  const readNumber = (): bigint => {
+    if (!reader.read()) throw archiveDamagedError('it ends in the middle of a number');
     return reader.bigint & ~erasedBit;
   };
-  const messages = next();
-  const size = next();
-  const firstSeq = next();
-  next();
-  const lastSeq = next();
-  next();
-  const deletedCount = next();
-  const checksumAt = reader.position;
-  if (checksumAt + checksumSize > bytes.length) throw damaged('it ends before its checksum');
-  reader.at(bytes, checksumAt + checksumSize, bytes.length);
-  if (firstSeq > highestSequence || lastSeq > highestSequence) throw damaged('its sequence numbers are out of range');
+  const messages = readNumber();
+  const size = readNumber();
+  const firstSeq = readNumber();
+  readNumber();
+  const lastSeq = readNumber();
+  readNumber();
+  const deletedCount = readNumber();
+  const checksumOffset = reader.position;
+  if (checksumOffset + checksumSize > bytes.length) throw archiveDamagedError('it ends before its checksum');
+  reader.setInput(bytes, checksumOffset + checksumSize, bytes.length);
+  if (firstSeq > highestSequence || lastSeq > highestSequence)
+    throw archiveDamagedError('its sequence numbers are out of range');
   const deleted = new SequenceSet();
   if (messages !== lastSeq - firstSeq + 1n - deletedCount) {
     return new BlockIndex(messages, size, firstSeq, lastSeq, noChecksum, deleted, true);
@@ -97,7 +99,7 @@ export function readBlockIndex(bytes: Uint8Array): BlockIndex {
     const seq = firstSeq + distance;
     deleted.add(Number(seq >> 32n), Number(seq & 0xffff_ffffn));
   }
-  const checksum = bytes.slice(checksumAt, checksumAt + checksumSize);
-  const miscounts = BigInt(deleted.size) < deletedCount;
-  return new BlockIndex(messages, size, firstSeq, lastSeq, checksum, deleted, miscounts);
+  const checksum = bytes.slice(checksumOffset, checksumOffset + checksumSize);
+  const hasInconsistentCounts = BigInt(deleted.size) < deletedCount;
+  return new BlockIndex(messages, size, firstSeq, lastSeq, checksum, deleted, hasInconsistentCounts);
 }

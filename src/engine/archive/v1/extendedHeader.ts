@@ -1,4 +1,4 @@
-import { damaged } from '../bytes/failure';
+import { archiveDamagedError } from '../bytes/archiveErrors';
 
 /** Attributes from the extended (PAX) header that precedes a tar entry. */
 export interface ExtendedHeader {
@@ -12,7 +12,7 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
  * Records that servers write, with their allowed values. Any other record either changes how a server reads the entry
  * or has no effect.
  */
-const known: Readonly<Record<string, RegExp>> = { mtime: /^\d{1,12}(\.\d{1,9})?$/, path: /^[^\0]+$/ };
+const allowedRecordPatterns: Readonly<Record<string, RegExp>> = { mtime: /^\d{1,12}(\.\d{1,9})?$/, path: /^[^\0]+$/ };
 
 /**
  * Parses an extended header. Tar parsers silently ignore what they do not understand, and they differ in what that is,
@@ -28,9 +28,10 @@ export function readExtendedHeader(text: Buffer): ExtendedHeader {
     const digits = text.toString('latin1', start, Math.max(start, space));
     const end = start + Number(digits);
     if (!/^[1-9]\d{0,6}$/.test(digits) || end > text.length || end <= space || text[end - 1] !== 0x0a)
-      throw unreadable();
+      throw unreadableHeaderError();
     const [, name = '', value = ''] = /^([^=]*)=(.*)$/s.exec(decode(text.subarray(space + 1, end - 1))) ?? [];
-    if (!Object.hasOwn(known, name) || !known[name]?.test(value) || values.has(name)) throw unreadable();
+    if (!Object.hasOwn(allowedRecordPatterns, name) || !allowedRecordPatterns[name]?.test(value) || values.has(name))
+      throw unreadableHeaderError();
     values.set(name, value);
     start = end;
   }
@@ -42,10 +43,10 @@ function decode(bytes: Uint8Array): string {
   try {
     return utf8.decode(bytes);
   } catch {
-    throw unreadable();
+    throw unreadableHeaderError();
   }
 }
 
-function unreadable(): Error {
-  return damaged('an extended tar header is unreadable or was not written by a NATS server');
+function unreadableHeaderError(): Error {
+  return archiveDamagedError('an extended tar header is unreadable or was not written by a NATS server');
 }

@@ -1,20 +1,20 @@
 import type { FileSink } from './tarReader';
-import { withinLimit } from '../bytes/limits';
+import { requireWithinLimit } from '../bytes/limits';
 
 /**
- * Creates a sink that buffers a small file and passes its contents to `whenDone`.
+ * Creates a sink that buffers a small file and passes its contents to `onComplete`.
  *
  * @throws BackupError `limitExceeded`, before any memory is allocated.
  */
-export function collectFile(size: number, max: number, whenDone: (bytes: Uint8Array) => void): FileSink {
-  const content = new Uint8Array(withinLimit(size, max, 'its size in bytes'));
+export function createBufferingSink(size: number, max: number, onComplete: (bytes: Uint8Array) => void): FileSink {
+  const content = new Uint8Array(requireWithinLimit(size, max, 'its size in bytes'));
   let position = 0;
   return {
     write(bytes) {
       content.set(bytes, position);
       position += bytes.length;
     },
-    end: () => whenDone(content),
+    end: () => onComplete(content),
   };
 }
 
@@ -23,7 +23,7 @@ export function collectFile(size: number, max: number, whenDone: (bytes: Uint8Ar
  *
  * @throws BackupError `limitExceeded`
  */
-export function ignoredFile(size: number, max: number): FileSink {
-  withinLimit(size, max, 'its size in bytes');
+export function createDiscardingSink(size: number, max: number): FileSink {
+  requireWithinLimit(size, max, 'its size in bytes');
   return { write: () => undefined, end: () => undefined };
 }

@@ -1,17 +1,17 @@
 import { BackupError } from '../../errors';
 import { hashKeys, RunningHash } from '../bytes/highwayHash';
-import { deletedNodeSize, deletedWords } from './streamIndex';
+import { deletedNodeSize, bitmapWordsByVersion } from './streamIndex';
 
 const hashSize = 8;
 /** Maximum length of a varint that Go accepts, in bytes. */
 const maxVarintBytes = 10;
 
 /** Field type: a varint. Field types are negative; a non-negative value is a number of bytes to skip. */
-const varint = -1;
+const varintField = -1;
 /** Field type: a varint that is padded to cover the next varint, which the older version does not have. */
-const widened = -2;
+const paddedVarintField = -2;
 /** Field type: a 32-bit integer. */
-const word = -3;
+const uint32Field = -3;
 /** Field type: the version byte. */
 const version = -4;
 
@@ -25,23 +25,23 @@ const version = -4;
  */
 export class IndexDowngrader {
   private readonly layout: Generator<number, void, number>;
-  private next = 0;
+  private currentField = 0;
   private value = 0;
   /** Number of bytes read for the current number, including those of any numbers that it absorbs as padding. */
-  private digits = 0;
+  private numberBytesRead = 0;
   private inPadding = false;
   private readonly hash: RunningHash;
-  private sum: Uint8Array | undefined;
+  private cachedDigest: Uint8Array | undefined;
 
-  /** @param left Number of bytes of the file that remain to be processed. Initially the file size. */
+  /** @param remainingBytes Number of bytes of the file that remain to be processed. Initially the file size. */
   constructor(
-    private left: number,
-    from: number,
-    private readonly to: number,
+    private remainingBytes: number,
+    sourceVersion: number,
+    private readonly targetVersion: number,
     stream: string,
   ) {
     this.hash = new RunningHash(hashKeys.stream(stream));
-    this.layout = layoutOf(from, to);
+    this.layout = iterateIndexFields(sourceVersion, targetVersion);
     this.advance();
   }
 
@@ -51,33 +51,33 @@ export class IndexDowngrader {
    * @throws BackupError `limitExceeded` if a padded number would be too long.
    */
   write(bytes: Uint8Array): void {
-    const content = Math.max(0, Math.min(bytes.length, this.left - hashSize));
-    for (let at = 0; at < content;) at += this.take(bytes, at, content);
+    const content = Math.max(0, Math.min(bytes.length, this.remainingBytes - hashSize));
+    for (let at = 0; at < content;) at += this.consumeField(bytes, at, content);
     if (content > 0) this.hash.append(bytes.subarray(0, content));
-    for (let at = content; at < bytes.length; at++) bytes[at] = this.digest()[hashSize - this.left + at]!;
-    this.left -= bytes.length;
+    for (let at = content; at < bytes.length; at++) bytes[at] = this.digest()[hashSize - this.remainingBytes + at]!;
+    this.remainingBytes -= bytes.length;
   }
 
   private digest(): Uint8Array {
-    return (this.sum ??= this.hash.digest());
+    return (this.cachedDigest ??= this.hash.digest());
   }
 
-  private take(bytes: Uint8Array, at: number, end: number): number {
-    if (this.next >= 0) {
-      const passed = Math.min(this.next, end - at);
-      this.next -= passed;
-      if (this.next === 0) this.advance();
-      return passed;
+  private consumeField(bytes: Uint8Array, at: number, end: number): number {
+    if (this.currentField >= 0) {
+      const skippedBytes = Math.min(this.currentField, end - at);
+      this.currentField -= skippedBytes;
+      if (this.currentField === 0) this.advance();
+      return skippedBytes;
     }
     const byte = bytes[at]!;
-    if (this.next === version) {
-      bytes[at] = this.to;
+    if (this.currentField === version) {
+      bytes[at] = this.targetVersion;
       this.advance();
-    } else if (this.next === word) {
-      this.value += byte * 2 ** (8 * this.digits++);
-      if (this.digits === 4) this.advance();
+    } else if (this.currentField === uint32Field) {
+      this.value += byte * 2 ** (8 * this.numberBytesRead++);
+      if (this.numberBytesRead === 4) this.advance();
     } else {
-      bytes[at] = this.takeDigit(byte);
+      bytes[at] = this.convertVarintByte(byte);
     }
     return 1;
   }
@@ -87,9 +87,9 @@ export class IndexDowngrader {
    *
    * @returns The byte that replaces it.
    */
-  private takeDigit(byte: number): number {
-    this.value += (byte & 0x7f) * 2 ** (7 * this.digits++);
-    if (this.digits > maxVarintBytes) {
+  private convertVarintByte(byte: number): number {
+    this.value += (byte & 0x7f) * 2 ** (7 * this.numberBytesRead++);
+    if (this.numberBytesRead > maxVarintBytes) {
       throw new BackupError(
         'limitExceeded',
         'msgs/index.db contains numbers that are too large for the index format of an older server',
@@ -97,7 +97,7 @@ export class IndexDowngrader {
     }
     const digit = this.inPadding ? 0 : byte & 0x7f;
     if (byte >= 0x80) return digit | 0x80;
-    const continuesAsPadding = this.next === widened;
+    const continuesAsPadding = this.currentField === paddedVarintField;
     this.advance(continuesAsPadding);
     return continuesAsPadding ? digit | 0x80 : digit;
   }
@@ -106,42 +106,42 @@ export class IndexDowngrader {
     const { value } = this;
     this.value = 0;
     this.inPadding = intoPadding;
-    if (!intoPadding) this.digits = 0;
-    this.next = this.layout.next(value).value ?? Infinity;
+    if (!intoPadding) this.numberBytesRead = 0;
+    this.currentField = this.layout.next(value).value ?? Infinity;
   }
 }
 
 /** Yields the field types of an index in order. The caller passes the value of each field back through `next()`. */
-function* layoutOf(from: number, to: number): Generator<number, void, number> {
+function* iterateIndexFields(sourceVersion: number, targetVersion: number): Generator<number, void, number> {
   yield 1;
   yield version;
-  for (let i = 0; i < 6; i++) yield varint;
-  for (let subjects = yield varint; subjects > 0; subjects--) {
-    const length = yield varint;
+  for (let i = 0; i < 6; i++) yield varintField;
+  for (let subjects = yield varintField; subjects > 0; subjects--) {
+    const length = yield varintField;
     if (length === 0) continue;
     yield length;
-    const messages = yield varint;
+    const messages = yield varintField;
     // First and last block that contain the subject. Up to version 3, the last block is omitted if there is only one
     // message.
-    const hasLast = (inVersion: number) => messages > 1 || inVersion >= 4;
-    yield hasLast(from) && !hasLast(to) ? widened : varint;
-    if (hasLast(from)) yield varint;
+    const hasLastBlockField = (inVersion: number) => messages > 1 || inVersion >= 4;
+    yield hasLastBlockField(sourceVersion) && !hasLastBlockField(targetVersion) ? paddedVarintField : varintField;
+    if (hasLastBlockField(sourceVersion)) yield varintField;
   }
-  for (let blocks = yield varint; blocks > 0; blocks--) {
-    for (let i = 0; i < 6; i++) yield varint;
+  for (let blocks = yield varintField; blocks > 0; blocks--) {
+    for (let i = 0; i < 6; i++) yield varintField;
     // Counts of deleted messages, messages with a TTL (since version 2) and schedules (since version 3).
-    const deleted = yield to < 2 && from >= 2 ? widened : varint;
-    if (from >= 2) yield to < 3 && from >= 3 ? widened : varint;
-    if (from >= 3) yield varint;
-    if (deleted > 0) yield* deletedLayout();
+    const deleted = yield targetVersion < 2 && sourceVersion >= 2 ? paddedVarintField : varintField;
+    if (sourceVersion >= 2) yield targetVersion < 3 && sourceVersion >= 3 ? paddedVarintField : varintField;
+    if (sourceVersion >= 3) yield varintField;
+    if (deleted > 0) yield* iterateDeletedSetFields();
   }
-  yield varint;
+  yield varintField;
 }
 
-function* deletedLayout(): Generator<number, void, number> {
+function* iterateDeletedSetFields(): Generator<number, void, number> {
   yield 1;
-  const words = deletedWords[yield varint] ?? 0;
-  const nodes = yield word;
+  const words = bitmapWordsByVersion[yield varintField] ?? 0;
+  const nodes = yield uint32Field;
   yield 4;
   if (nodes > 0) yield nodes * deletedNodeSize(words);
 }

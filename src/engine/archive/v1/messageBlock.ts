@@ -1,4 +1,4 @@
-import { damaged } from '../bytes/failure';
+import { archiveDamagedError } from '../bytes/archiveErrors';
 import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
 import type { BlockIndex } from './blockIndex';
@@ -7,16 +7,16 @@ import type { SequenceSet } from '../bytes/sequenceSet';
 import type { SourceTally } from '../bytes/sourceTally';
 import type { SpreadTally } from '../bytes/spreadTally';
 import { loadWasm, messageFlags } from '../bytes/wasm';
-import { isAbove, uint64FromHalves } from '../bytes/uint64';
+import { isUint64Greater, uint64FromHalves } from '../bytes/uint64';
 
 const hasHeadersBit = 0x8000_0000;
 /** Flags in the upper half of a sequence: erased or skipped, and tombstone (server 2.10 and later). */
 const erasedBit = 0x8000_0000;
 const tombstoneBit = 0x4000_0000;
 
-const headSize = 22;
+const recordHeaderSize = 22;
 const hashSize = 8;
-const smallestRecord = headSize + hashSize;
+const minRecordSize = recordHeaderSize + hashSize;
 
 /** Totals over the records of all blocks. */
 export interface RecordTally {
@@ -76,14 +76,14 @@ export class MessageBlockScanner {
   /**
    * Highest sequence so far, excluding tombstones, as two 32-bit halves. Later records at or below it are superseded.
    */
-  private lastHigh = 0;
-  private lastLow = 0;
+  private lastSeqHigh = 0;
+  private lastSeqLow = 0;
   /** Whether any record so far had a non-consecutive sequence. */
   private hasNonConsecutiveRecords = false;
   /** Number of sequences after the first live record that have no record. */
-  private missing = 0;
-  private tombstoneHigh = 0;
-  private tombstoneLow = 0;
+  private missingSequenceCount = 0;
+  private tombstoneSeqHigh = 0;
+  private tombstoneSeqLow = 0;
   /**
    * Timestamps of this block's oldest and newest live record, in nanoseconds since the Unix epoch, as 32-bit halves.
    */
@@ -114,11 +114,12 @@ export class MessageBlockScanner {
 
   /** @throws BackupError `archiveDamaged` if the block ends inside a record. */
   end(): ScannedBlock {
-    if (this.items.inItem) throw damaged(`the record at byte ${this.offset} extends past the end of the block`);
+    if (this.items.hasPartialItem)
+      throw archiveDamagedError(`the record at byte ${this.offset} extends past the end of the block`);
     this.mergeTimesIntoTally();
-    const last = uint64FromHalves(this.lastHigh, this.lastLow);
-    const tombstone = uint64FromHalves(this.tombstoneHigh, this.tombstoneLow);
-    const indexed = this.blockIndex?.firstSeq ?? 0n;
+    const last = uint64FromHalves(this.lastSeqHigh, this.lastSeqLow);
+    const tombstone = uint64FromHalves(this.tombstoneSeqHigh, this.tombstoneSeqLow);
+    const indexedFirstSeq = this.blockIndex?.firstSeq ?? 0n;
     return {
       index: this.index,
       size: this.offset,
@@ -126,16 +127,16 @@ export class MessageBlockScanner {
       messages: this.messages,
       bytes: this.bytes,
       // The last sequence of an empty block is one less than the first sequence in its index.
-      lastSeq: this.messages === 0 && indexed > 0n ? indexed - 1n : last > tombstone ? last : tombstone,
+      lastSeq: this.messages === 0 && indexedFirstSeq > 0n ? indexedFirstSeq - 1n : last > tombstone ? last : tombstone,
     };
   }
 
   private readRecord(bytes: Uint8Array, start: number, end: number): number {
     if (end - start < 4) return -4;
-    const word = read32(bytes, start);
-    const size = word & ~hasHeadersBit;
-    if (size < smallestRecord || size > limits.record) {
-      throw damaged(`the record at byte ${this.offset} has an invalid length of ${size}`);
+    const lengthField = readUint32(bytes, start);
+    const size = lengthField & ~hasHeadersBit;
+    if (size < minRecordSize || size > limits.record) {
+      throw archiveDamagedError(`the record at byte ${this.offset} has an invalid length of ${size}`);
     }
     if (end - start < size) return -size;
     const { wasm, tally } = this;
@@ -147,7 +148,7 @@ export class MessageBlockScanner {
     if (flags < 0) throw this.createRecordError(flags, uint64FromHalves(high & ~(erasedBit | tombstoneBit), low));
     this.checksumLow = results[8]!;
     this.checksumHigh = results[9]!;
-    if (this.count(high, low, size)) {
+    if (this.tallyRecord(high, low, size)) {
       const timeLow = results[2]!;
       const timeHigh = results[3]!;
       this.trackTime(timeHigh, timeLow);
@@ -156,7 +157,7 @@ export class MessageBlockScanner {
       const { spread, sources, observer } = tally;
       observer?.message(this.offset, size, high, low, timeHigh * 0x1_0000_0000 + timeLow);
       observer?.subject(memory, results[4]!, results[5]!);
-      if (word >= hasHeadersBit) sources?.add(high * 0x1_0000_0000 + low, memory, results[6]!, results[7]!);
+      if (lengthField >= hasHeadersBit) sources?.add(high * 0x1_0000_0000 + low, memory, results[6]!, results[7]!);
       spread?.parts.add(high, low, size, timeHigh * 0x1_0000_0000 + timeLow);
       spread?.subjects?.add(memory, results[4]!, results[5]!);
     }
@@ -167,10 +168,10 @@ export class MessageBlockScanner {
   private createRecordError(flags: number, sequence: bigint): Error {
     const record = `the record at byte ${this.offset}`;
     if (flags === messageFlags.subjectTooLong)
-      return damaged(`${record} has a subject that extends past the end of the record`);
+      return archiveDamagedError(`${record} has a subject that extends past the end of the record`);
     if (flags === messageFlags.headersTooLong)
-      return damaged(`${record} has headers that extend past the end of the record`);
-    return damaged(`${record}, sequence ${sequence}, does not match its checksum`);
+      return archiveDamagedError(`${record} has headers that extend past the end of the record`);
+    return archiveDamagedError(`${record}, sequence ${sequence}, does not match its checksum`);
   }
 
   /**
@@ -178,28 +179,30 @@ export class MessageBlockScanner {
    *
    * @returns Whether the record is live.
    */
-  private count(flagged: number, low: number, size: number): boolean {
-    const high = (flagged & ~(erasedBit | tombstoneBit)) >>> 0;
-    if ((flagged & tombstoneBit) !== 0) {
+  private tallyRecord(seqHighWithFlags: number, low: number, size: number): boolean {
+    const high = (seqHighWithFlags & ~(erasedBit | tombstoneBit)) >>> 0;
+    if ((seqHighWithFlags & tombstoneBit) !== 0) {
       this.tally.hasTombstones = true;
       this.tally.tombstones.add(high, low);
-      if (isAbove(high, low, this.tombstoneHigh, this.tombstoneLow)) {
-        this.tombstoneHigh = high;
-        this.tombstoneLow = low;
+      if (isUint64Greater(high, low, this.tombstoneSeqHigh, this.tombstoneSeqLow)) {
+        this.tombstoneSeqHigh = high;
+        this.tombstoneSeqLow = low;
       }
       return false;
     }
-    if (!isAbove(high, low, this.lastHigh, this.lastLow)) {
+    if (!isUint64Greater(high, low, this.lastSeqHigh, this.lastSeqLow)) {
       // Repeated sequence. Servers 2.10 and later keep the first record. Server 2.9 would keep both, but never writes
       // such a block.
       this.hasNonConsecutiveRecords = true;
-      if (this.blockIndex === undefined || (flagged & erasedBit) !== 0) return false;
-      throw damaged(`the record at byte ${this.offset}, sequence ${uint64FromHalves(high, low)}, is out of order`);
+      if (this.blockIndex === undefined || (seqHighWithFlags & erasedBit) !== 0) return false;
+      throw archiveDamagedError(
+        `the record at byte ${this.offset}, sequence ${uint64FromHalves(high, low)}, is out of order`,
+      );
     }
     this.checkGap(high, low);
-    this.lastHigh = high;
-    this.lastLow = low;
-    if ((flagged & erasedBit) !== 0 || this.blockIndex?.isDeleted(high, low) === true) return false;
+    this.lastSeqHigh = high;
+    this.lastSeqLow = low;
+    if ((seqHighWithFlags & erasedBit) !== 0 || this.blockIndex?.isDeleted(high, low) === true) return false;
     if (this.hasNonConsecutiveRecords) this.tally.hasGaps = true;
     this.tally.live.add(high, low);
     this.tally.liveBytes += size;
@@ -213,14 +216,14 @@ export class MessageBlockScanner {
    * of deleted messages.
    */
   private checkGap(high: number, low: number): void {
-    const isFirst = this.lastHigh === 0 && this.lastLow === 0;
-    if (isFirst || (high === this.lastHigh && low === this.lastLow + 1)) return;
+    const isFirst = this.lastSeqHigh === 0 && this.lastSeqLow === 0;
+    if (isFirst || (high === this.lastSeqHigh && low === this.lastSeqLow + 1)) return;
     this.hasNonConsecutiveRecords = true;
-    this.countMissing((high - this.lastHigh) * 0x1_0000_0000 + low - this.lastLow - 1);
+    this.countMissing((high - this.lastSeqHigh) * 0x1_0000_0000 + low - this.lastSeqLow - 1);
     if (this.blockIndex === undefined) return;
-    const [last, seq] = [uint64FromHalves(this.lastHigh, this.lastLow), uint64FromHalves(high, low)];
-    if (this.blockIndex.explainsGap(last + 1n, seq - 1n)) return;
-    throw damaged(`messages are missing between sequences ${last} and ${seq}`);
+    const [last, seq] = [uint64FromHalves(this.lastSeqHigh, this.lastSeqLow), uint64FromHalves(high, low)];
+    if (this.blockIndex.isRangeDeleted(last + 1n, seq - 1n)) return;
+    throw archiveDamagedError(`messages are missing between sequences ${last} and ${seq}`);
   }
 
   /**
@@ -229,17 +232,19 @@ export class MessageBlockScanner {
    */
   private countMissing(count: number): void {
     if (this.messages === 0) return;
-    this.missing += count;
-    if (this.missing <= limits.missingInBlock) return;
-    throw damaged(`the record at byte ${this.offset} skips ${count} sequences, which exceeds the limit for a block`);
+    this.missingSequenceCount += count;
+    if (this.missingSequenceCount <= limits.missingInBlock) return;
+    throw archiveDamagedError(
+      `the record at byte ${this.offset} skips ${count} sequences, which exceeds the limit for a block`,
+    );
   }
 
   private trackTime(high: number, low: number): void {
-    if (isAbove(high, low, this.lastTimeHigh, this.lastTimeLow)) {
+    if (isUint64Greater(high, low, this.lastTimeHigh, this.lastTimeLow)) {
       this.lastTimeHigh = high;
       this.lastTimeLow = low;
     }
-    if (this.firstTimeHigh >= 0 && !isAbove(this.firstTimeHigh, this.firstTimeLow, high, low)) return;
+    if (this.firstTimeHigh >= 0 && !isUint64Greater(this.firstTimeHigh, this.firstTimeLow, high, low)) return;
     this.firstTimeHigh = high;
     this.firstTimeLow = low;
   }
@@ -256,6 +261,6 @@ export class MessageBlockScanner {
   }
 }
 
-function read32(bytes: Uint8Array, at: number): number {
+function readUint32(bytes: Uint8Array, at: number): number {
   return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }

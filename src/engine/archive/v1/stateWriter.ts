@@ -1,23 +1,23 @@
 import type { SequencePair } from '../../model';
 
 /** Magic and version bytes. */
-const head = Uint8Array.of(22, 2);
+const stateHeader = Uint8Array.of(22, 2);
 /**
  * Number of leading values: the consumer and stream sequences of the ack floor and of the last delivery, and the
  * pending and redelivered counts.
  */
-const firstNumbers = 6;
+const leadingNumberCount = 6;
 /** Maximum length of a varint in bytes. */
-const varintSize = 10;
+const maxVarintBytes = 10;
 
 /**
  * Builds the `o.dat` of a consumer that has acknowledged all messages up to the given sequences and has none pending.
  */
-export function settledState({ consumer, stream }: SequencePair): Uint8Array {
-  const writer = new StateWriter(head);
-  writer.copy(0, head.length);
-  for (const number of [consumer, stream, consumer, stream, 0n, 0n]) writer.number(number);
-  return writer.written();
+export function buildAcknowledgedState({ consumer, stream }: SequencePair): Uint8Array {
+  const writer = new StateWriter(stateHeader);
+  writer.copy(0, stateHeader.length);
+  for (const number of [consumer, stream, consumer, stream, 0n, 0n]) writer.writeVarint(number);
+  return writer.toBytes();
 }
 
 /** Writes a consumer's `o.dat`, copying parts from an existing one. */
@@ -27,7 +27,7 @@ export class StateWriter {
 
   /** @param from State to copy from. The output, apart from its leading numbers, must not be larger than this. */
   constructor(private readonly from: Uint8Array) {
-    this.out = new Uint8Array(from.length + firstNumbers * varintSize);
+    this.out = new Uint8Array(from.length + leadingNumberCount * maxVarintBytes);
   }
 
   copy(begin: number, end: number): void {
@@ -35,13 +35,13 @@ export class StateWriter {
     this.size += end - begin;
   }
 
-  number(value: bigint): void {
+  writeVarint(value: bigint): void {
     let rest = value;
     for (; rest > 0x7fn; rest >>= 7n) this.out[this.size++] = Number(rest & 0x7fn) | 0x80;
     this.out[this.size++] = Number(rest);
   }
 
-  written(): Uint8Array {
+  toBytes(): Uint8Array {
     return this.out.slice(0, this.size);
   }
 }

@@ -1,16 +1,16 @@
 import type { ArchiveSummary, Integer, StreamConfig } from '../../model';
-import { damaged } from '../bytes/failure';
+import { archiveDamagedError } from '../bytes/archiveErrors';
 import type { BlockIndex } from './blockIndex';
-import { countInParts, type SequenceRange } from './countInParts';
+import { countSequencesPerPart, type SequenceRange } from './countSequencesPerPart';
 import type { RecordTally, ScannedBlock } from './messageBlock';
-import { limits, withinLimit } from '../bytes/limits';
+import { limits, requireWithinLimit } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
 import type { StreamIndex } from './streamIndex';
 import { countOf } from '../../util/countOf';
-import { timeOfNanoseconds } from '../../util/serverTime';
+import { formatNanosecondTime } from '../../util/serverTime';
 
 /** The fields of an archive summary that describe its messages. */
-export type Contents = Pick<
+export type MessageSummary = Pick<
   ArchiveSummary,
   | 'messages'
   | 'uncounted'
@@ -43,11 +43,11 @@ export class StreamContents {
   private streamIndex: StreamIndex | undefined;
   /**
    * Number of live records that `index.db` marks as removed but that have no tombstone, as happens when limits remove
-   * messages. Set by {@link sum}.
+   * messages. Set by {@link summarize}.
    */
-  hiddenByIndex = 0;
-  /** Sequence after which every server version continues once the archive is restored. Set by {@link sum}. */
-  endsAt = 0n;
+  removedOnlyByIndexCount = 0;
+  /** Sequence after which every server version continues once the archive is restored. Set by {@link summarize}. */
+  restoredLastSeq = 0n;
 
   /** Checks whether block `index` has been added. */
   hasBlock(index: number): boolean {
@@ -77,55 +77,55 @@ export class StreamContents {
    */
   addBlock(block: ScannedBlock): void {
     this.blocks.set(block.index, block);
-    withinLimit(this.blocks.size, limits.blocks, 'the number of message blocks');
+    requireWithinLimit(this.blocks.size, limits.blocks, 'the number of message blocks');
     const index = this.blockIndexes.get(block.index);
     if (index === undefined) return;
     if (isUpToDate(index, block)) checkBlockIndex(index, block);
-    index.forgetDeletes();
+    index.releaseDeletedSet();
   }
 
   /** @throws BackupError `archiveDamaged` if `index.db` is up to date but does not match the messages in the blocks. */
-  sum(config: StreamConfig): Contents {
+  summarize(config: StreamConfig): MessageSummary {
     const { times, expiring, oddMessages, sources, hasGaps } = this.tally;
     const contents = {
-      ...this.count(config),
+      ...this.countMessages(config),
       ...(expiring === 0 ? {} : { expiring }),
       ...(oddMessages === 0 ? {} : { oddMessages }),
-      ...(sources === undefined ? {} : { sources: sources.sum() }),
+      ...(sources === undefined ? {} : { sources: sources.listPositions() }),
       ...(hasGaps === undefined ? {} : { hasGaps }),
     };
     if (times === undefined || contents.messages === 0) return contents;
-    return { ...contents, firstTime: timeOfNanoseconds(times.first), lastTime: timeOfNanoseconds(times.last) };
+    return { ...contents, firstTime: formatNanosecondTime(times.first), lastTime: formatNanosecondTime(times.last) };
   }
 
-  private count(config: StreamConfig): Contents {
+  private countMessages(config: StreamConfig): MessageSummary {
     const { hasTombstones } = this.tally;
     const index = this.streamIndex;
-    if (index !== undefined && this.isTrusted(index)) {
+    if (index !== undefined && this.isIndexTrusted(index)) {
       const { live, tombstones } = this.tally;
-      this.hiddenByIndex = live.size - live.countCommon(tombstones) - Number(index.messages);
+      this.removedOnlyByIndexCount = live.size - live.countCommon(tombstones) - Number(index.messages);
       live.deleteAll(index.deleted);
       this.tally.observer?.kept({
         sequences: live,
         blocks: new Map(index.blocks.map((block) => [block.index, block])),
       });
-      this.endsAt = index.lastSeq;
+      this.restoredLastSeq = index.lastSeq;
       return {
         messages: Number(index.messages),
         bytes: Number(index.bytes),
-        firstSeq: index.messages === 0n ? firstOfEmpty(index.lastSeq) : index.firstSeq,
+        firstSeq: index.messages === 0n ? firstSeqOfEmptyStream(index.lastSeq) : index.firstSeq,
         lastSeq: index.lastSeq,
         exact: true,
         hasTombstones,
-        ...this.spreadIn(index.blocks, index.abovePerSubject),
+        ...this.computeSpread(index.blocks, index.messagesAboveSubjectLimit),
       };
     }
-    return this.rebuild(config);
+    return this.rebuildFromBlocks(config);
   }
 
   /** Applies the checks that a server uses to decide between loading `index.db` and rebuilding from the blocks. */
-  private isTrusted(index: StreamIndex): boolean {
-    const kept = index.blocks.filter((block, i) => i === index.blocks.length - 1 || messagesOf(block) > 0n);
+  private isIndexTrusted(index: StreamIndex): boolean {
+    const kept = index.blocks.filter((block, i) => i === index.blocks.length - 1 || countBlockMessages(block) > 0n);
     const last = kept[kept.length - 1];
     const lastScanned = this.blocks.get(index.lastBlock);
     if (last?.index !== index.lastBlock || lastScanned === undefined) return false;
@@ -133,61 +133,70 @@ export class StreamContents {
     for (const block of this.blocks.keys()) if (block > index.lastBlock) return false;
     if (!kept.every((block) => this.blocks.has(block.index))) return false;
     // A server would trust this size, and remove messages to stay within the stream's limit.
-    const tooLarge = kept.find((block) => block.bytes > BigInt(this.blocks.get(block.index)?.size ?? 0));
-    if (tooLarge !== undefined)
-      throw damaged(
-        `msgs/index.db lists ${tooLarge.bytes} bytes for block ${tooLarge.index}, more than the block contains`,
+    const oversizedBlock = kept.find((block) => block.bytes > BigInt(this.blocks.get(block.index)?.size ?? 0));
+    if (oversizedBlock !== undefined)
+      throw archiveDamagedError(
+        `msgs/index.db lists ${oversizedBlock.bytes} bytes for block ${oversizedBlock.index}, more than the block contains`,
       );
-    if (kept.reduce((sum, block) => sum + messagesOf(block), 0n) !== index.messages) return false;
+    if (kept.reduce((sum, block) => sum + countBlockMessages(block), 0n) !== index.messages) return false;
     if (kept.reduce((sum, block) => sum + block.bytes, 0n) !== index.bytes) return false;
     if (kept.reduce((highest, { lastSeq }) => (lastSeq > highest ? lastSeq : highest), 0n) !== index.lastSeq)
       return false;
     const first = kept[0]?.firstSeq ?? 0n;
     if (first > 1n && first !== index.firstSeq) return false;
-    this.checkClaimed(index, kept);
+    this.checkIndexMessageCount(index, kept);
     return true;
   }
 
   /** @throws BackupError `archiveDamaged` if the messages that the index claims differ from those in the blocks. */
-  private checkClaimed(index: StreamIndex, kept: StreamIndex['blocks']): void {
+  private checkIndexMessageCount(index: StreamIndex, kept: StreamIndex['blocks']): void {
     const { live } = this.tally;
-    const claimed = index.messages;
+    const indexedMessageCount = index.messages;
     // Check this first, because it bounds the ranges that are walked below.
     let counted = -1;
-    if (claimed <= BigInt(live.size)) {
+    if (indexedMessageCount <= BigInt(live.size)) {
       counted = -live.countCommon(index.deleted);
       let last = 0n;
       for (const { index: number, firstSeq, lastSeq } of kept) {
         if (lastSeq < firstSeq) continue;
         // With overlapping ranges, a small archive could cause the same messages to be counted almost indefinitely.
-        if (firstSeq <= last) throw damaged(`in msgs/index.db, block ${number} overlaps the previous block`);
+        if (firstSeq <= last)
+          throw archiveDamagedError(`in msgs/index.db, block ${number} overlaps the previous block`);
         counted += live.countRange(firstSeq, lastSeq);
         last = lastSeq;
       }
     }
-    if (claimed !== BigInt(counted)) {
-      throw damaged(
-        `msgs/index.db lists ${countOf(claimed, 'message')}, which does not match the contents of the blocks`,
+    if (indexedMessageCount !== BigInt(counted)) {
+      throw archiveDamagedError(
+        `msgs/index.db lists ${countOf(indexedMessageCount, 'message')}, which does not match the contents of the blocks`,
       );
     }
   }
 
   /**
    * @param ranges Sequence ranges in which live messages are kept.
-   * @param above See {@link SpreadTally.sum}.
+   * @param messagesAboveSubjectLimit See {@link SpreadTally.sum}.
    */
-  private spreadIn(ranges: readonly SequenceRange[], above?: number): Pick<Contents, 'spread'> {
+  private computeSpread(
+    ranges: readonly SequenceRange[],
+    messagesAboveSubjectLimit?: number,
+  ): Pick<MessageSummary, 'spread'> {
     const { live, spread } = this.tally;
     if (spread === undefined) return {};
-    return { spread: spread.sum(countInParts(live, spread.parts.ends(), ranges), above) };
+    return {
+      spread: spread.summarize(
+        countSequencesPerPart(live, spread.parts.lastSequences(), ranges),
+        messagesAboveSubjectLimit,
+      ),
+    };
   }
 
-  private rebuild(config: StreamConfig): Contents {
+  private rebuildFromBlocks(config: StreamConfig): MessageSummary {
     const { live, tombstones } = this.tally;
     const deleted = live.deleteAll(tombstones);
     this.tally.observer?.kept({ sequences: live });
     let lastSeq = 0n;
-    let indexed = this.blocks.size > 0;
+    let areAllBlocksIndexed = this.blocks.size > 0;
     let bytes = this.tally.liveBytes;
     let uncounted = 0;
     let counted = true;
@@ -198,20 +207,21 @@ export class StreamContents {
         bytes += Number(index.bytes) - block.bytes;
         uncounted += block.messages - Number(index.messages);
       }
-      counted &&= index?.miscounts !== true;
-      indexed &&= upToDate;
+      counted &&= index?.hasInconsistentCounts !== true;
+      areAllBlocksIndexed &&= upToDate;
       const last = upToDate ? index.lastSeq : block.lastSeq;
       if (last > lastSeq) lastSeq = last;
     }
-    const startsAt = BigInt(config.first_seq ?? 0);
-    const applyFirstSeq = (last: bigint) => (live.size === 0 && startsAt > last ? startsAt - 1n : last);
-    this.endsAt = applyFirstSeq(lastSeq);
+    const configuredFirstSeq = BigInt(config.first_seq ?? 0);
+    const applyFirstSeq = (last: bigint) =>
+      live.size === 0 && configuredFirstSeq > last ? configuredFirstSeq - 1n : last;
+    this.restoredLastSeq = applyFirstSeq(lastSeq);
     // A stale index still records the last assigned sequence, although not every server version uses it.
     const lastAssignedSeq = this.streamIndex?.lastSeq ?? 0n;
     const hasLaterSeqInIndex = lastAssignedSeq > lastSeq;
     if (hasLaterSeqInIndex) lastSeq = lastAssignedSeq;
     lastSeq = applyFirstSeq(lastSeq);
-    const firstSeq = live.first() ?? firstOfEmpty(lastSeq);
+    const firstSeq = live.first() ?? firstSeqOfEmptyStream(lastSeq);
     return {
       messages: live.size - uncounted,
       ...(uncounted === 0 ? {} : { uncounted }),
@@ -220,15 +230,15 @@ export class StreamContents {
       lastSeq,
       // The sizes of records deleted by a later tombstone are not tracked, and removals by limits leave no trace in the
       // blocks.
-      exact: counted && !hasLaterSeqInIndex && deleted === 0 && (indexed || !hasLimits(config)),
+      exact: counted && !hasLaterSeqInIndex && deleted === 0 && (areAllBlocksIndexed || !hasLimits(config)),
       hasTombstones: this.tally.hasTombstones,
-      ...this.spreadIn([{ firstSeq, lastSeq }]),
+      ...this.computeSpread([{ firstSeq, lastSeq }]),
     };
   }
 }
 
 /** Returns the first sequence of an empty stream: the one after its last sequence, or 0 if it never held a message. */
-function firstOfEmpty(lastSeq: bigint): bigint {
+function firstSeqOfEmptyStream(lastSeq: bigint): bigint {
   return lastSeq === 0n ? 0n : lastSeq + 1n;
 }
 
@@ -238,17 +248,19 @@ function isUpToDate(index: BlockIndex, block: ScannedBlock): boolean {
 }
 
 function checkBlockIndex(index: BlockIndex, block: ScannedBlock): void {
-  if (index.messages !== BigInt(block.messages) && !index.miscounts) {
-    throw damaged(`it contains ${countOf(block.messages, 'message')}, but its index lists ${index.messages}`);
+  if (index.messages !== BigInt(block.messages) && !index.hasInconsistentCounts) {
+    throw archiveDamagedError(
+      `it contains ${countOf(block.messages, 'message')}, but its index lists ${index.messages}`,
+    );
   }
   if (index.bytes > BigInt(block.size)) {
-    throw damaged(`it has ${block.size} bytes, but its index lists ${index.bytes}`);
+    throw archiveDamagedError(`it has ${block.size} bytes, but its index lists ${index.bytes}`);
   }
 }
 
-function messagesOf(block: StreamIndex['blocks'][number]): bigint {
-  const all = block.lastSeq - block.firstSeq + 1n;
-  return all > block.deleted ? all - block.deleted : 0n;
+function countBlockMessages(block: StreamIndex['blocks'][number]): bigint {
+  const sequenceSpan = block.lastSeq - block.firstSeq + 1n;
+  return sequenceSpan > block.deleted ? sequenceSpan - block.deleted : 0n;
 }
 
 function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
@@ -256,6 +268,6 @@ function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 }
 
 function hasLimits(config: StreamConfig): boolean {
-  const limited: unknown[] = [config.max_msgs, config.max_bytes, config.max_age, config.max_msgs_per_subject];
-  return limited.some((limit) => limit !== undefined && (limit as Integer) > 0);
+  const limitValues: unknown[] = [config.max_msgs, config.max_bytes, config.max_age, config.max_msgs_per_subject];
+  return limitValues.some((limit) => limit !== undefined && (limit as Integer) > 0);
 }

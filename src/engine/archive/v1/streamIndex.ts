@@ -1,7 +1,7 @@
-import { damaged } from '../bytes/failure';
+import { archiveDamagedError } from '../bytes/archiveErrors';
 import { RunningHash } from '../bytes/highwayHash';
 import { ItemReader } from '../bytes/itemReader';
-import { highestSequence, limits, withinLimit } from '../bytes/limits';
+import { highestSequence, limits, requireWithinLimit } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
 import { VarintReader } from '../bytes/varint';
 
@@ -15,10 +15,10 @@ const hashSize = 8;
  * Upper bound in bytes for any buffered item: the header, a block entry of up to nine numbers, or a node of a deleted
  * set.
  */
-const largestItem = 600;
-const deletedMagic = 22;
+const maxItemBytes = 600;
+const deletedSetMagic = 22;
 /** Number of bitmap words per node, by version of the deleted set. */
-export const deletedWords: Readonly<Record<number, number>> = { 1: 64, 2: 32 };
+export const bitmapWordsByVersion: Readonly<Record<number, number>> = { 1: 64, 2: 32 };
 
 /**
  * Returns the size in bytes of a node with `words` bitmap words. A node holds its base sequence, the bitmap and its
@@ -45,7 +45,7 @@ export interface StreamIndex {
   firstSeq: bigint;
   lastSeq: bigint;
   /** Number of messages that exceed the per-subject limit. */
-  abovePerSubject: number;
+  messagesAboveSubjectLimit: number;
   blocks: IndexedBlock[];
   /**
    * Deleted sequences within the block ranges. If the records were read first, only sequences that have a record are
@@ -57,7 +57,7 @@ export interface StreamIndex {
   lastChecksum: Uint8Array;
 }
 
-type Step =
+type ParseStep =
   'head' | 'subject' | 'subjectPlace' | 'blockCount' | 'block' | 'deletedHead' | 'deletedNode' | 'tail' | 'end';
 
 /** The leading numbers of the header, and of each block entry. */
@@ -68,14 +68,14 @@ type SevenNumbers = [bigint, bigint, bigint, bigint, bigint, bigint, bigint];
  * number of subjects.
  */
 export class StreamIndexReader {
-  private readonly items = new ItemReader((bytes, start, end) => this.readItem(bytes, start, end), largestItem);
-  private readonly numbers = new VarintReader();
+  private readonly items = new ItemReader((bytes, start, end) => this.readItem(bytes, start, end), maxItemBytes);
+  private readonly varints = new VarintReader();
   private readonly hash: RunningHash;
   private readonly storedHash = new Uint8Array(hashSize);
   private position = 0;
-  private step: Step = 'head';
+  private step: ParseStep = 'head';
   private version = 0;
-  private left = 0n;
+  private remainingEntries = 0n;
   private nodesLeft = 0;
   private nodeWords = 0;
   /** Number of members found so far in the current deleted set. */
@@ -86,7 +86,7 @@ export class StreamIndexReader {
     bytes: 0n,
     firstSeq: 0n,
     lastSeq: 0n,
-    abovePerSubject: 0,
+    messagesAboveSubjectLimit: 0,
     blocks: [],
     deleted: new SequenceSet(),
     lastBlock: 0,
@@ -95,13 +95,13 @@ export class StreamIndexReader {
 
   /**
    * @param size Size of the file in bytes. The last eight bytes are its hash.
-   * @param known `perSubject` is the per-subject message limit. `records` is the set of sequences that have a record,
+   * @param streamFacts `perSubject` is the per-subject message limit. `records` is the set of sequences that have a record,
    * if all blocks have been read; deletes of other sequences are then dropped.
    */
   constructor(
     private readonly size: number,
     key: Uint8Array,
-    private readonly known: { perSubject?: number; records?: SequenceSet } = {},
+    private readonly streamFacts: { perSubject?: number; records?: SequenceSet } = {},
   ) {
     this.hash = new RunningHash(key);
   }
@@ -127,19 +127,19 @@ export class StreamIndexReader {
    */
   end(): StreamIndex | undefined {
     const hash = this.hash.digest();
-    if (this.size < 32) throw damaged('it is too short for an index');
+    if (this.size < 32) throw archiveDamagedError('it is too short for an index');
     if (!hash.every((byte, i) => byte === this.storedHash[i])) {
-      throw damaged('it does not match its checksum');
+      throw archiveDamagedError('it does not match its checksum');
     }
     if (this.version > newestVersion) return undefined;
-    if (this.step !== 'end' || this.items.inItem) throw damaged('it ends inside an entry');
+    if (this.step !== 'end' || this.items.hasPartialItem) throw archiveDamagedError('it ends inside an entry');
     return this.index;
   }
 
   private readItem(bytes: Uint8Array, start: number, end: number): number {
-    this.numbers.at(bytes, start, end);
-    const used = this.readStep(bytes, start, end);
-    return used === undefined ? -(end - start + 1) : used;
+    this.varints.setInput(bytes, start, end);
+    const consumedBytes = this.readStep(bytes, start, end);
+    return consumedBytes === undefined ? -(end - start + 1) : consumedBytes;
   }
 
   /**
@@ -153,94 +153,99 @@ export class StreamIndexReader {
       case 'subject':
         return this.readSubject(start);
       case 'subjectPlace':
-        return this.readSubjectPlace(start);
+        return this.readSubjectBlockRange(start);
       case 'blockCount':
         return this.readBlockCount(start);
       case 'block':
         return this.readBlock(start);
       case 'deletedHead':
-        return this.readDeletedHead(bytes, start, end);
+        return this.readDeletedSetHeader(bytes, start, end);
       case 'deletedNode':
         return this.readDeletedNode(bytes, start, end);
       case 'tail':
         return this.readTail(bytes, start, end);
       case 'end':
         if (this.version > newestVersion) return end - start;
-        throw damaged('it has unexpected trailing bytes');
+        throw archiveDamagedError('it has unexpected trailing bytes');
     }
   }
 
   private readHead(bytes: Uint8Array, start: number, end: number): number | undefined {
     if (end - start < 2) return undefined;
-    if (bytes[start] !== magic || bytes[start + 1] === 0) throw damaged('it does not start with an index header');
+    if (bytes[start] !== magic || bytes[start + 1] === 0)
+      throw archiveDamagedError('it does not start with an index header');
     this.version = bytes[start + 1]!;
     if (this.version > newestVersion) {
       this.step = 'end';
       return end - start;
     }
-    this.numbers.position = start + 2;
+    this.varints.position = start + 2;
     const values = this.readNumbers(7);
     if (values === undefined) return undefined;
     const [messages, size, firstSeq, , lastSeq, , subjects] = values as SevenNumbers;
-    if (firstSeq > highestSequence || lastSeq > highestSequence) throw damaged('its sequence numbers are out of range');
+    if (firstSeq > highestSequence || lastSeq > highestSequence)
+      throw archiveDamagedError('its sequence numbers are out of range');
     Object.assign(this.index, { version: this.version, messages, bytes: size, firstSeq, lastSeq });
-    this.left = subjects;
+    this.remainingEntries = subjects;
     this.step = subjects > 0n ? 'subject' : 'blockCount';
-    return this.numbers.position - start;
+    return this.varints.position - start;
   }
 
   private readSubject(start: number): number | undefined {
-    if (!this.numbers.read()) return undefined;
-    const length = withinLimit(this.numbers.number, limits.subject, 'the length of a subject in index.db');
-    if (length === 0) throw damaged('it contains an empty subject');
+    if (!this.varints.read()) return undefined;
+    const length = requireWithinLimit(this.varints.number, limits.subject, 'the length of a subject in index.db');
+    if (length === 0) throw archiveDamagedError('it contains an empty subject');
     this.step = 'subjectPlace';
-    return this.numbers.position - start + length;
+    return this.varints.position - start + length;
   }
 
-  private readSubjectPlace(start: number): number | undefined {
-    if (!this.numbers.read()) return undefined;
-    const messages = this.numbers.number;
-    const single = messages <= 1;
-    if (!this.numbers.read()) return undefined;
-    if ((!single || this.version >= 4) && !this.numbers.read()) return undefined;
-    this.index.abovePerSubject += Math.max(0, messages - (this.known.perSubject ?? Infinity));
+  private readSubjectBlockRange(start: number): number | undefined {
+    if (!this.varints.read()) return undefined;
+    const messages = this.varints.number;
+    const hasSingleMessage = messages <= 1;
+    if (!this.varints.read()) return undefined;
+    if ((!hasSingleMessage || this.version >= 4) && !this.varints.read()) return undefined;
+    this.index.messagesAboveSubjectLimit += Math.max(0, messages - (this.streamFacts.perSubject ?? Infinity));
     this.nextSubject();
-    return this.numbers.position - start;
+    return this.varints.position - start;
   }
 
   private nextSubject(): void {
-    this.left--;
-    this.step = this.left > 0n ? 'subject' : 'blockCount';
+    this.remainingEntries--;
+    this.step = this.remainingEntries > 0n ? 'subject' : 'blockCount';
   }
 
   private readBlockCount(start: number): number | undefined {
-    if (!this.numbers.read()) return undefined;
-    this.left = BigInt(withinLimit(this.numbers.number, limits.blocks, 'the number of blocks in index.db'));
-    this.step = this.left > 0n ? 'block' : 'tail';
-    return this.numbers.position - start;
+    if (!this.varints.read()) return undefined;
+    this.remainingEntries = BigInt(
+      requireWithinLimit(this.varints.number, limits.blocks, 'the number of blocks in index.db'),
+    );
+    this.step = this.remainingEntries > 0n ? 'block' : 'tail';
+    return this.varints.position - start;
   }
 
   private readBlock(start: number): number | undefined {
     const values = this.readNumbers(7 + Math.min(this.version - 1, 2));
     if (values === undefined) return undefined;
     const [index, bytes, firstSeq, , lastSeq, , deleted] = values as SevenNumbers;
-    if (lastSeq > highestSequence) throw damaged('its sequence numbers are out of range');
+    if (lastSeq > highestSequence) throw archiveDamagedError('its sequence numbers are out of range');
     // Block numbers have 32 bits, both on disk and in the server.
     this.index.blocks.push({ index: Number(index & 0xffff_ffffn), bytes, firstSeq, lastSeq, deleted });
     if (deleted > 0n) this.step = 'deletedHead';
     else this.nextBlock();
-    return this.numbers.position - start;
+    return this.varints.position - start;
   }
 
-  private readDeletedHead(bytes: Uint8Array, start: number, end: number): number | undefined {
+  private readDeletedSetHeader(bytes: Uint8Array, start: number, end: number): number | undefined {
     if (end - start < 10) return undefined;
-    const words = deletedWords[bytes[start + 1]!];
-    if (bytes[start] !== deletedMagic || words === undefined) throw damaged('a set of deleted sequences is unreadable');
+    const words = bitmapWordsByVersion[bytes[start + 1]!];
+    if (bytes[start] !== deletedSetMagic || words === undefined)
+      throw archiveDamagedError('a set of deleted sequences is unreadable');
     this.nodeWords = words;
     this.nodesLeft = viewOf(bytes, start).getUint32(2, true);
     this.deletedBits = 0;
     if (this.nodesLeft > 0) this.step = 'deletedNode';
-    else this.endDeleted();
+    else this.finishDeletedSet();
     return 10;
   }
 
@@ -249,14 +254,15 @@ export class StreamIndexReader {
     if (end - start < size) return undefined;
     const view = viewOf(bytes, start);
     const base = view.getBigUint64(0, true);
-    if (base % BigInt(64 * this.nodeWords) !== 0n) throw damaged('a set of deleted sequences is unreadable');
+    if (base % BigInt(64 * this.nodeWords) !== 0n)
+      throw archiveDamagedError('a set of deleted sequences is unreadable');
     const block = this.index.blocks[this.index.blocks.length - 1]!;
     for (let word = 0; word < 2 * this.nodeWords; word++) {
       const bits = view.getUint32(8 + 4 * word, true);
       if (bits !== 0) this.addDeleted(block, base + BigInt(32 * word), bits);
     }
     this.nodesLeft--;
-    if (this.nodesLeft === 0) this.endDeleted();
+    if (this.nodesLeft === 0) this.finishDeletedSet();
     return size;
   }
 
@@ -270,7 +276,7 @@ export class StreamIndexReader {
       this.deletedBits++;
       const bit = 31 - Math.clz32(rest & -rest);
       if (bit < first || bit > last) continue;
-      if (this.known.records?.has(high, low + bit) !== false) this.index.deleted.add(high, low + bit);
+      if (this.streamFacts.records?.has(high, low + bit) !== false) this.index.deleted.add(high, low + bit);
     }
   }
 
@@ -278,23 +284,23 @@ export class StreamIndexReader {
    * Checks the deleted set against its declared size, because the server computes a block's message count from that
    * size.
    */
-  private endDeleted(): void {
+  private finishDeletedSet(): void {
     if (this.index.blocks.at(-1)?.deleted !== BigInt(this.deletedBits)) {
-      throw damaged('a set of deleted sequences does not match its declared size');
+      throw archiveDamagedError('a set of deleted sequences does not match its declared size');
     }
     this.nextBlock();
   }
 
   private nextBlock(): void {
-    this.left--;
-    this.step = this.left > 0n ? 'block' : 'tail';
+    this.remainingEntries--;
+    this.step = this.remainingEntries > 0n ? 'block' : 'tail';
   }
 
   private readTail(bytes: Uint8Array, start: number, end: number): number | undefined {
-    if (!this.numbers.read()) return undefined;
-    const at = this.numbers.position;
+    if (!this.varints.read()) return undefined;
+    const at = this.varints.position;
     if (end - at < 8) return undefined;
-    this.index.lastBlock = Number(this.numbers.bigint & 0xffff_ffffn);
+    this.index.lastBlock = Number(this.varints.bigint & 0xffff_ffffn);
     this.index.lastChecksum = bytes.slice(at, at + 8);
     this.step = 'end';
     return at + 8 - start;
@@ -304,8 +310,8 @@ export class StreamIndexReader {
   private readNumbers(count: number): bigint[] | undefined {
     const values: bigint[] = [];
     for (let i = 0; i < count; i++) {
-      if (!this.numbers.read()) return undefined;
-      values.push(this.numbers.bigint);
+      if (!this.varints.read()) return undefined;
+      values.push(this.varints.bigint);
     }
     return values;
   }

@@ -3,8 +3,8 @@ import type {
   ArchiveSummary,
   ConsumerPosition,
   ConsumerSnapshot,
-  FilePlace,
-  IndexPlace,
+  ArchiveFileLocation,
+  ArchiveIndexLocation,
   JsonObject,
   ReplacedFile,
   StreamConfig,
@@ -12,17 +12,17 @@ import type {
 import { describeInvalidName } from '../../util/existingName';
 import { readBlockIndex } from './blockIndex';
 import { readConsumerState } from './consumerState';
-import { consumerStateUpTo } from './consumerStateUpTo';
-import { damaged, truncated } from '../bytes/failure';
-import { collectFile, ignoredFile } from './fileSinks';
+import { truncateConsumerState } from './truncateConsumerState';
+import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
+import { createBufferingSink, createDiscardingSink } from './fileSinks';
 import { hashKeys } from '../bytes/highwayHash';
-import { limits, withinLimit } from '../bytes/limits';
+import { limits, requireWithinLimit } from '../bytes/limits';
 import { MessageBlockScanner } from './messageBlock';
 import type { MessageObserver } from '../bytes/messageObserver';
 import { checkConsumerName, consumerFromMeta, MetaFile, streamFromMeta } from '../bytes/metaFile';
 import { SourceTally } from '../bytes/sourceTally';
 import { SpreadTally } from '../bytes/spreadTally';
-import { StreamContents, type Contents } from './streamContents';
+import { StreamContents, type MessageSummary } from './streamContents';
 import { StreamIndexReader, type StreamIndex } from './streamIndex';
 import { type FileSink, TarReader } from './tarReader';
 
@@ -33,7 +33,7 @@ import { type FileSink, TarReader } from './tarReader';
 export type ContentSummary = Omit<ArchiveSummary, 'archiveBytes' | 'uncompressedBytes'>;
 
 /** Highest valid block number. The server stores block numbers in 32 bits. */
-const highestBlock = 2 ** 32 - 1;
+const maxBlockNumber = 2 ** 32 - 1;
 
 interface ConsumerFiles {
   meta: MetaFile;
@@ -56,13 +56,13 @@ export class TarArchiveReader {
   private readonly consumers = new Map<string, ConsumerFiles>();
   private readonly contents = new StreamContents();
   private stream: { config: StreamConfig; created: string | undefined } | undefined;
-  private indexPlace: Omit<IndexPlace, 'hides'> | undefined;
+  private indexPlace: Omit<ArchiveIndexLocation, 'hides'> | undefined;
   /** Whether an `index.db` has followed the blocks, after which no more blocks are allowed. */
-  private blocksEnded = false;
+  private hasIndexAfterBlocks = false;
   /** Message totals. Computed at the first consumer, because consumers follow all messages. */
-  private sums: Contents | undefined;
-  private readonly ahead: ReplacedFile[] = [];
-  private aheadBytes = 0;
+  private messageSummary: MessageSummary | undefined;
+  private readonly consumerStateReplacements: ReplacedFile[] = [];
+  private replacementStateBytes = 0;
   /** Number of the block whose `N.idx` was the most recent file, ignoring `N.fss` files. */
   private indexedBlock: number | undefined;
   private configurationBytes = 0;
@@ -89,52 +89,53 @@ export class TarArchiveReader {
   /** @throws BackupError if part of the archive is missing. */
   end(): ContentSummary {
     this.tar.end();
-    const { config, created } = this.streamOrFail();
+    const { config, created } = this.requireStreamMeta();
     this.meta.check();
     const contents = this.summarize();
-    const { indexPlace, ahead } = this;
+    const { indexPlace, consumerStateReplacements: ahead } = this;
     return {
       format: 'v1',
       stream: config.name,
       config,
       ...(created === undefined ? {} : { created }),
       ...contents,
-      ...(indexPlace === undefined ? {} : { index: { ...indexPlace, hides: this.contents.hiddenByIndex } }),
+      ...(indexPlace === undefined ? {} : { index: { ...indexPlace, hides: this.contents.removedOnlyByIndexCount } }),
       ...(ahead.length === 0 ? {} : { ahead }),
-      consumers: [...this.consumers].map(([name, files]) => consumerOf(name, files)),
+      consumers: [...this.consumers].map(([name, files]) => buildConsumerSnapshot(name, files)),
     };
   }
 
-  private openFile(written: string, size: number): FileSink {
+  private openFile(archivedPath: string, size: number): FileSink {
     // A server on Windows writes consumer paths with backslashes. Names cannot contain a backslash, so replacing them
     // is safe.
-    const path = written.replaceAll('\\', '/');
-    if (this.paths.has(path)) throw damaged(`${path} appears twice`);
+    const path = archivedPath.replaceAll('\\', '/');
+    if (this.paths.has(path)) throw archiveDamagedError(`${path} appears twice`);
     this.paths.add(path);
     if (path.startsWith('obs/')) this.summarize();
     return withPathInErrors(
       path,
-      prefixErrors(path, () => this.sinkFor(path, size)),
+      prefixErrors(path, () => this.createFileSink(path, size)),
     );
   }
 
-  private sinkFor(path: string, size: number): FileSink {
+  private createFileSink(path: string, size: number): FileSink {
     switch (path) {
       case 'meta.inf':
-        return collectFile(size, limits.metadata, (bytes) => this.setStreamMeta(bytes));
+        return createBufferingSink(size, limits.metadata, (bytes) => this.setStreamMeta(bytes));
       case 'meta.sum':
-        return collectFile(size, limits.metadata, (bytes) => this.meta.setSum(bytes));
+        return createBufferingSink(size, limits.metadata, (bytes) => this.meta.setSum(bytes));
       case 'msgs/index.db':
         return this.openStreamIndex(size);
       case 'errors.txt':
-        return collectFile(size, limits.metadata, throwServerError);
+        return createBufferingSink(size, limits.metadata, throwServerError);
     }
     // Reject leading zeros: the server opens block 9 as `9.blk`, even if it found it as `09.blk`.
     const [, number, kind] = /^msgs\/([1-9]\d{0,9})\.(blk|idx|fss)$/.exec(path) ?? [];
-    if (number !== undefined && Number(number) <= highestBlock) return this.openBlockFile(Number(number), kind!, size);
+    if (number !== undefined && Number(number) <= maxBlockNumber)
+      return this.openBlockFile(Number(number), kind!, size);
     const [, consumer, file] = /^obs\/([^/]+)\/(meta\.inf|meta\.sum|o\.dat)$/s.exec(path) ?? [];
     if (consumer !== undefined) return this.openConsumerFile(consumer, file!, size);
-    throw damaged('NATS servers do not write a file with this name');
+    throw archiveDamagedError('NATS servers do not write a file with this name');
   }
 
   private setStreamMeta(bytes: Uint8Array): void {
@@ -155,20 +156,20 @@ export class TarArchiveReader {
   /**
    * Returns the stream's metadata. `meta.inf` must be the first file, because every hash key includes the stream name.
    */
-  private streamOrFail(): { config: StreamConfig; created: string | undefined } {
-    if (this.stream === undefined) throw damaged('meta.inf is not the first file');
+  private requireStreamMeta(): { config: StreamConfig; created: string | undefined } {
+    if (this.stream === undefined) throw archiveDamagedError('meta.inf is not the first file');
     return this.stream;
   }
 
-  private summarize(): Contents {
-    return (this.sums ??= this.contents.sum(this.streamOrFail().config));
+  private summarize(): MessageSummary {
+    return (this.messageSummary ??= this.contents.summarize(this.requireStreamMeta().config));
   }
 
   /**
-   * Wraps a sink so that it passes the file's location to `whenDone` at the end. The callback is skipped for an empty
+   * Wraps a sink so that it passes the file's location to `onComplete` at the end. The callback is skipped for an empty
    * file.
    */
-  private trackLocation(size: number, sink: FileSink, whenDone: (place: FilePlace) => void): FileSink {
+  private trackLocation(size: number, sink: FileSink, onComplete: (place: ArchiveFileLocation) => void): FileSink {
     let start: { begin: number; from: number; at: number } | undefined;
     return {
       write: (bytes) => {
@@ -178,19 +179,20 @@ export class TarArchiveReader {
       },
       end: () => {
         sink.end();
-        if (start !== undefined) whenDone({ ...start, end: this.chunk.compressedBytes, size });
+        if (start !== undefined) onComplete({ ...start, end: this.chunk.compressedBytes, size });
       },
     };
   }
 
   private openStreamIndex(size: number): FileSink {
-    if (this.sums !== undefined) throw damaged('it appears after the consumers, which must be last');
-    const key = hashKeys.stream(this.streamOrFail().config.name);
+    if (this.messageSummary !== undefined)
+      throw archiveDamagedError('it appears after the consumers, which must be last');
+    const key = hashKeys.stream(this.requireStreamMeta().config.name);
     const { live, spread } = this.contents.tally;
-    this.blocksEnded = this.contents.hasBlocks;
+    this.hasIndexAfterBlocks = this.contents.hasBlocks;
     const reader = new StreamIndexReader(size, key, {
-      ...(spread === undefined ? {} : { perSubject: spread.perSubject }),
-      ...(this.blocksEnded ? { records: live } : {}),
+      ...(spread === undefined ? {} : { perSubject: spread.maxMessagesPerSubject }),
+      ...(this.hasIndexAfterBlocks ? { records: live } : {}),
     });
     let index: StreamIndex | undefined;
     const sink = { write: (bytes: Uint8Array) => reader.write(bytes), end: () => void (index = reader.end()) };
@@ -202,21 +204,23 @@ export class TarArchiveReader {
   }
 
   private openBlockFile(index: number, kind: string, size: number): FileSink {
-    if (this.sums !== undefined) throw damaged('it appears after the consumers, which must be last');
-    if (kind === 'fss') return ignoredFile(size, limits.blockIndex);
-    if (this.blocksEnded) throw damaged('it appears after index.db, which must either precede or follow all blocks');
+    if (this.messageSummary !== undefined)
+      throw archiveDamagedError('it appears after the consumers, which must be last');
+    if (kind === 'fss') return createDiscardingSink(size, limits.blockIndex);
+    if (this.hasIndexAfterBlocks)
+      throw archiveDamagedError('it appears after index.db, which must either precede or follow all blocks');
     const { indexedBlock } = this;
     this.indexedBlock = kind === 'idx' ? index : undefined;
     if (indexedBlock !== undefined && (kind === 'idx' || indexedBlock !== index)) {
-      throw damaged(`it follows the index of block ${indexedBlock}, where that block was expected`);
+      throw archiveDamagedError(`it follows the index of block ${indexedBlock}, where that block was expected`);
     }
     if (kind === 'idx') {
-      if (this.contents.hasBlock(index)) throw damaged('it appears after its block');
-      return collectFile(size, limits.blockIndex, (bytes) => {
+      if (this.contents.hasBlock(index)) throw archiveDamagedError('it appears after its block');
+      return createBufferingSink(size, limits.blockIndex, (bytes) => {
         this.contents.addBlockIndex(index, readBlockIndex(bytes));
       });
     }
-    const key = hashKeys.block(this.streamOrFail().config.name, index);
+    const key = hashKeys.block(this.requireStreamMeta().config.name, index);
     const { tally } = this.contents;
     const scanner = new MessageBlockScanner(index, key, tally, this.contents.blockIndexOf(index));
     let hasBegun = false;
@@ -232,25 +236,29 @@ export class TarArchiveReader {
     const files = this.consumers.get(name) ?? this.addConsumer(name);
     if (file === 'meta.inf') {
       this.configurationBytes += size;
-      withinLimit(this.configurationBytes, limits.configurations, 'the total size of the consumer configurations');
-      return collectFile(size, limits.metadata, (bytes) => files.meta.setMeta(bytes));
+      requireWithinLimit(
+        this.configurationBytes,
+        limits.configurations,
+        'the total size of the consumer configurations',
+      );
+      return createBufferingSink(size, limits.metadata, (bytes) => files.meta.setMeta(bytes));
     }
-    if (file === 'meta.sum') return collectFile(size, limits.metadata, (bytes) => files.meta.setSum(bytes));
-    let cut: Uint8Array | undefined;
-    const state = collectFile(size, limits.consumer, (bytes) => {
+    if (file === 'meta.sum') return createBufferingSink(size, limits.metadata, (bytes) => files.meta.setSum(bytes));
+    let truncatedState: Uint8Array | undefined;
+    const state = createBufferingSink(size, limits.consumer, (bytes) => {
       files.position = readConsumerState(bytes);
       const last = this.maxDeliveredSeq(files.meta.json);
       if (files.position.delivered.stream <= last) return;
-      ({ bytes: cut, position: files.position } = consumerStateUpTo(bytes, files.position, last));
+      ({ bytes: truncatedState, position: files.position } = truncateConsumerState(bytes, files.position, last));
     });
     return this.trackLocation(size, state, (place) => {
-      if (cut === undefined) return;
-      this.aheadBytes = withinLimit(
-        this.aheadBytes + cut.length,
+      if (truncatedState === undefined) return;
+      this.replacementStateBytes = requireWithinLimit(
+        this.replacementStateBytes + truncatedState.length,
         limits.consumer,
         'the total state size of the consumers that are ahead of the stream',
       );
-      this.ahead.push({ ...place, bytes: cut });
+      this.consumerStateReplacements.push({ ...place, bytes: truncatedState });
     });
   }
 
@@ -259,33 +267,33 @@ export class TarArchiveReader {
    * consumer is configured to start later.
    */
   private maxDeliveredSeq(consumer: JsonObject = {}): bigint {
-    const { endsAt } = this.contents;
+    const { restoredLastSeq: endsAt } = this.contents;
     const { deliver_policy: policy, opt_start_seq: start } = consumer;
     const isInteger = typeof start === 'bigint' || (typeof start === 'number' && Number.isInteger(start));
-    const begins = policy === 'by_start_sequence' && isInteger ? BigInt(start) - 1n : 0n;
-    return begins > endsAt ? begins : endsAt;
+    const seqBeforeStart = policy === 'by_start_sequence' && isInteger ? BigInt(start) - 1n : 0n;
+    return seqBeforeStart > endsAt ? seqBeforeStart : endsAt;
   }
 
   private addConsumer(name: string): ConsumerFiles {
-    const wrong = describeInvalidName('consumer', name);
-    if (wrong !== undefined) throw damaged(`its folder ${wrong}`);
-    const key = hashKeys.consumer(this.streamOrFail().config.name, name);
+    const nameProblem = describeInvalidName('consumer', name);
+    if (nameProblem !== undefined) throw archiveDamagedError(`its folder ${nameProblem}`);
+    const key = hashKeys.consumer(this.requireStreamMeta().config.name, name);
     const files = { meta: new MetaFile(`obs/${name}/`, () => key, ['Name']) };
     this.consumers.set(name, files);
-    withinLimit(this.consumers.size, limits.consumers, 'the number of consumers');
+    requireWithinLimit(this.consumers.size, limits.consumers, 'the number of consumers');
     return files;
   }
 }
 
-function consumerOf(name: string, files: ConsumerFiles): ConsumerSnapshot {
+function buildConsumerSnapshot(name: string, files: ConsumerFiles): ConsumerSnapshot {
   const config = consumerFromMeta(files.meta.check());
   checkConsumerName(name, config);
-  if (files.position === undefined) throw damaged(`obs/${name}/o.dat is missing`);
+  if (files.position === undefined) throw archiveDamagedError(`obs/${name}/o.dat is missing`);
   return { name, config, position: files.position };
 }
 
 function throwServerError(bytes: Uint8Array): never {
-  throw truncated(`the server aborted the snapshot: ${new TextDecoder().decode(bytes).trim()}`);
+  throw archiveTruncatedError(`the server aborted the snapshot: ${new TextDecoder().decode(bytes).trim()}`);
 }
 
 /** Wraps a sink so that every error message is prefixed with the file's path. */

@@ -1,10 +1,10 @@
 import { Header } from 'tar/header';
-import { damaged, truncated } from '../bytes/failure';
-import { limits, withinLimit } from '../bytes/limits';
+import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
+import { limits, requireWithinLimit } from '../bytes/limits';
 import { readExtendedHeader, type ExtendedHeader } from './extendedHeader';
 
 const blockSize = 512;
-const zeros = Buffer.alloc(blockSize);
+const zeroBlock = Buffer.alloc(blockSize);
 
 /** Receives the contents of one file. */
 export interface FileSink {
@@ -26,13 +26,13 @@ export class TarReader {
   position = 0;
   private readonly block = Buffer.alloc(blockSize);
   private blockBytes = 0;
-  private extended: ExtendedHeader | undefined;
+  private extendedHeader: ExtendedHeader | undefined;
   private paxText: Buffer | undefined;
   private paxBytes = 0;
   private sink: FileSink | undefined;
   private path = '';
   /** Remaining bytes of the current file. `paddingLeft` counts the zeros that pad its last block. */
-  private fileLeft = 0;
+  private fileBytesLeft = 0;
   private paddingLeft = 0;
   private zeroBlocks = 0;
 
@@ -48,34 +48,34 @@ export class TarReader {
   /** @throws BackupError `archiveDamaged`, `limitExceeded` */
   write(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length;) {
-      const taken = this.take(bytes, at);
-      this.position += taken;
-      at += taken;
+      const consumedBytes = this.consume(bytes, at);
+      this.position += consumedBytes;
+      at += consumedBytes;
     }
   }
 
   /** @throws BackupError `archiveTruncated` unless the input ended with the two zero blocks. */
   end(): void {
-    if (this.sink !== undefined) throw truncated(`it ends inside ${this.path}`);
+    if (this.sink !== undefined) throw archiveTruncatedError(`it ends inside ${this.path}`);
     if (this.zeroBlocks < 2 || this.blockBytes > 0) {
-      throw truncated(
+      throw archiveTruncatedError(
         this.path === '' ? 'it ends before its first file' : `it ends after ${this.path} without an end marker`,
       );
     }
   }
 
-  private take(bytes: Uint8Array, position: number): number {
-    if (this.fileLeft > 0) return this.takeFile(bytes, position);
-    if (this.paddingLeft > 0) return this.takePadding(bytes, position);
-    return this.takeBlock(bytes, position);
+  private consume(bytes: Uint8Array, position: number): number {
+    if (this.fileBytesLeft > 0) return this.consumeFileBytes(bytes, position);
+    if (this.paddingLeft > 0) return this.consumePadding(bytes, position);
+    return this.consumeHeaderBlock(bytes, position);
   }
 
-  private takeFile(bytes: Uint8Array, position: number): number {
-    const taken = Math.min(this.fileLeft, bytes.length - position);
-    this.sink?.write(bytes.subarray(position, position + taken));
-    this.fileLeft -= taken;
-    if (this.fileLeft === 0) this.endFile();
-    return taken;
+  private consumeFileBytes(bytes: Uint8Array, position: number): number {
+    const consumedBytes = Math.min(this.fileBytesLeft, bytes.length - position);
+    this.sink?.write(bytes.subarray(position, position + consumedBytes));
+    this.fileBytesLeft -= consumedBytes;
+    if (this.fileBytesLeft === 0) this.endFile();
+    return consumedBytes;
   }
 
   private endFile(): void {
@@ -83,68 +83,70 @@ export class TarReader {
     this.sink = undefined;
   }
 
-  private takePadding(bytes: Uint8Array, position: number): number {
-    const taken = Math.min(this.paddingLeft, bytes.length - position);
-    this.paddingLeft -= taken;
-    return taken;
+  private consumePadding(bytes: Uint8Array, position: number): number {
+    const consumedBytes = Math.min(this.paddingLeft, bytes.length - position);
+    this.paddingLeft -= consumedBytes;
+    return consumedBytes;
   }
 
-  private takeBlock(bytes: Uint8Array, position: number): number {
-    if (this.zeroBlocks === 2) throw damaged('there are bytes after the end of the tar');
-    const taken = Math.min(blockSize - this.blockBytes, bytes.length - position);
-    this.block.set(bytes.subarray(position, position + taken), this.blockBytes);
-    this.blockBytes += taken;
-    if (this.blockBytes < blockSize) return taken;
+  private consumeHeaderBlock(bytes: Uint8Array, position: number): number {
+    if (this.zeroBlocks === 2) throw archiveDamagedError('there are bytes after the end of the tar');
+    const consumedBytes = Math.min(blockSize - this.blockBytes, bytes.length - position);
+    this.block.set(bytes.subarray(position, position + consumedBytes), this.blockBytes);
+    this.blockBytes += consumedBytes;
+    if (this.blockBytes < blockSize) return consumedBytes;
     this.blockBytes = 0;
     this.onBlock(this.block);
     if (this.paxText === undefined) this.readHeader();
-    else this.addPax(this.paxText);
-    return taken;
+    else this.appendPaxBlock(this.paxText);
+    return consumedBytes;
   }
 
   private readHeader(): void {
-    if (this.block.equals(zeros)) {
-      if (this.extended !== undefined)
-        throw damaged(`the tar ends between the two headers of a file after ${this.path}`);
+    if (this.block.equals(zeroBlock)) {
+      if (this.extendedHeader !== undefined)
+        throw archiveDamagedError(`the tar ends between the two headers of a file after ${this.path}`);
       this.zeroBlocks++;
       return;
     }
-    if (this.zeroBlocks > 0) throw damaged('the tar continues after a block of zeros');
+    if (this.zeroBlocks > 0) throw archiveDamagedError('the tar continues after a block of zeros');
     const header = decodeHeader(this.block);
     if (!header.cksumValid)
-      throw damaged(`the tar header after ${this.path || 'the beginning'} does not match its checksum`);
+      throw archiveDamagedError(`the tar header after ${this.path || 'the beginning'} does not match its checksum`);
     const { size = -1 } = header;
-    const path = this.extended?.path ?? header.path ?? '';
+    const path = this.extendedHeader?.path ?? header.path ?? '';
     if (header.type === 'ExtendedHeader') {
-      if (this.extended !== undefined) throw damaged(`${path} has two extended headers`);
-      this.paxText = Buffer.alloc(withinLimit(size, limits.paxHeader, `the size of the extended header ${path}`));
+      if (this.extendedHeader !== undefined) throw archiveDamagedError(`${path} has two extended headers`);
+      this.paxText = Buffer.alloc(
+        requireWithinLimit(size, limits.paxHeader, `the size of the extended header ${path}`),
+      );
       this.paxBytes = 0;
-      if (size === 0) this.endPax(this.paxText);
+      if (size === 0) this.finishPaxHeader(this.paxText);
     } else if (header.type === 'File' || header.type === 'OldFile') {
-      this.beginFile(path, withinLimit(size, Number.MAX_SAFE_INTEGER, `the size of ${path}`));
+      this.beginFile(path, requireWithinLimit(size, Number.MAX_SAFE_INTEGER, `the size of ${path}`));
     } else {
-      throw damaged(`${path} is a tar entry of type ${header.type}, which NATS servers do not write`);
+      throw archiveDamagedError(`${path} is a tar entry of type ${header.type}, which NATS servers do not write`);
     }
   }
 
   private beginFile(path: string, size: number): void {
-    this.extended = undefined;
+    this.extendedHeader = undefined;
     this.path = path;
     this.sink = this.openFile(path, size);
-    this.fileLeft = size;
+    this.fileBytesLeft = size;
     this.paddingLeft = (blockSize - (size % blockSize)) % blockSize;
     if (size === 0) this.endFile();
   }
 
-  private addPax(text: Buffer): void {
+  private appendPaxBlock(text: Buffer): void {
     const count = Math.min(blockSize, text.length - this.paxBytes);
     this.block.copy(text, this.paxBytes, 0, count);
     this.paxBytes += count;
-    if (this.paxBytes === text.length) this.endPax(text);
+    if (this.paxBytes === text.length) this.finishPaxHeader(text);
   }
 
-  private endPax(text: Buffer): void {
-    this.extended = readExtendedHeader(text);
+  private finishPaxHeader(text: Buffer): void {
+    this.extendedHeader = readExtendedHeader(text);
     this.paxText = undefined;
   }
 }
@@ -171,8 +173,8 @@ function decodeHeader(block: Buffer): Header {
     try {
       return new Header(block);
     } catch (error) {
-      throw damaged('a tar header is unreadable', error);
+      throw archiveDamagedError('a tar header is unreadable', error);
     }
   }
-  throw damaged('a tar header is unreadable');
+  throw archiveDamagedError('a tar header is unreadable');
 }

@@ -8,11 +8,11 @@ import type {
 } from '../../model';
 import { hasMessageId } from '../../util/hasMessageId';
 import { describeInvalidName } from '../../util/existingName';
-import { damaged, truncated } from '../bytes/failure';
+import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
 import { ItemReader } from '../bytes/itemReader';
-import { highestSequence, limits, withinLimit } from '../bytes/limits';
+import { highestSequence, limits, requireWithinLimit } from '../bytes/limits';
 import type { MessageObserver } from '../bytes/messageObserver';
-import { ttlOf } from '../bytes/messageTtl';
+import { readTtlHeader } from '../bytes/messageTtl';
 import { checkConsumerName, checkTime, parseObject } from '../bytes/metaFile';
 import { SourceTally } from '../bytes/sourceTally';
 import { SpreadTally } from '../bytes/spreadTally';
@@ -21,19 +21,19 @@ import { stringifyJson } from '../../util/json/losslessJson';
 import type { ContentSummary } from '../v1/tarArchive';
 import { VarintReader } from '../bytes/varint';
 import { loadWasm, messageFlags } from '../bytes/wasm';
-import { isAbove, uint64FromHalves } from '../bytes/uint64';
-import { LimitingMessages } from './limitingMessages';
+import { isUint64Greater, uint64FromHalves } from '../bytes/uint64';
+import { RejectionRiskTracker } from './rejectionRiskTracker';
 import { countOf } from '../../util/countOf';
 
 /** Magic string at the start of the uncompressed content of a V2 archive. */
 export const natsArchiveMagic = 'NATSARC1';
 
-const stateName = 'state.json';
+const stateEntryName = 'state.json';
 const consumerPrefix = 'consumers/';
 /** Maximum size in bytes of the headers that a server accepts. Larger headers are not inspected. */
 const maxHeaderBytes = 64 * 1024;
 /** Multiplier for the upper 32-bit half of a number. */
-const word = 0x1_0000_0000;
+const highHalfMultiplier = 0x1_0000_0000;
 /**
  * Size in bytes of a file store record, excluding the subject, headers and body. A record with headers has four more
  * bytes.
@@ -41,7 +41,7 @@ const word = 0x1_0000_0000;
 const recordOverhead = 30;
 
 /** Header of an entry that precedes the messages. */
-interface EntryHead {
+interface EntryHeader {
   /** Encoded size of the five header numbers in bytes. */
   size: number;
   nameSize: number;
@@ -62,7 +62,7 @@ interface DeclaredState {
   consumers: number;
 }
 
-type Expects = 'magic' | 'state' | 'consumer' | 'message' | 'nothing';
+type ExpectedItem = 'magic' | 'state' | 'consumer' | 'message' | 'nothing';
 
 /**
  * Verifies the entries of a V2 archive, as written by server 2.15 and later, against every rule that the server applies
@@ -70,38 +70,38 @@ type Expects = 'magic' | 'state' | 'consumer' | 'message' | 'nothing';
  */
 export class NatsArchiveReader {
   private readonly items = new ItemReader((bytes, start, end) => this.readItem(bytes, start, end), limits.consumer);
-  private readonly numbers = new VarintReader();
-  private expects: Expects = 'magic';
+  private readonly varints = new VarintReader();
+  private expectedItem: ExpectedItem = 'magic';
   private state: DeclaredState = { messages: 0n, firstSeq: 0n, lastSeq: 0n, consumers: 0 };
   private declared: JsonObject = {};
   private readonly consumers = new Map<string, ConsumerSnapshot>();
   /** Uncompressed offset of the current entry. */
   private position = 0;
   private messages = 0;
-  private expiring = 0;
+  private ttlMessageCount = 0;
   private oddMessages = 0;
   /** Timestamp of the newest message with a message ID, in nanoseconds. */
   private lastMessageIdTime = 0;
   private configurationBytes = 0;
   private bytes = 0;
   private firstSeq: bigint | undefined;
-  private lastHigh = 0;
-  private lastLow = 0;
+  private lastSeqHigh = 0;
+  private lastSeqLow = 0;
   /** The declared last sequence, as two 32-bit halves. */
-  private declaredLastHigh = 0;
-  private declaredLastLow = 0;
+  private declaredLastSeqHigh = 0;
+  private declaredLastSeqLow = 0;
   private readonly wasm = loadWasm();
-  private readonly limiting = new LimitingMessages();
+  private readonly rejectionRisks = new RejectionRiskTracker();
   private readonly spread: SpreadTally | undefined;
   private readonly sources: SourceTally | undefined;
 
-  /** @param sent The configuration that the restore will send. See `VerifierOptions`. */
+  /** @param restoreConfig The configuration that the restore will send. See `VerifierOptions`. */
   constructor(
-    sent?: Partial<StreamConfig>,
+    restoreConfig?: Partial<StreamConfig>,
     private readonly observer?: MessageObserver,
   ) {
-    this.spread = sent === undefined ? undefined : new SpreadTally(sent);
-    this.sources = sent?.sources === undefined ? undefined : new SourceTally();
+    this.spread = restoreConfig === undefined ? undefined : new SpreadTally(restoreConfig);
+    this.sources = restoreConfig?.sources === undefined ? undefined : new SourceTally();
   }
 
   /** @throws BackupError at the first problem. */
@@ -111,55 +111,55 @@ export class NatsArchiveReader {
 
   /** @throws BackupError `archiveTruncated` if the end marker was not reached. */
   end(): ContentSummary {
-    if (this.expects !== 'nothing') {
-      const inside = this.items.inItem ? 'inside an entry' : 'without an end marker';
-      throw truncated(`it ends ${inside}, after ${this.progress()}`);
+    if (this.expectedItem !== 'nothing') {
+      const endDescription = this.items.hasPartialItem ? 'inside an entry' : 'without an end marker';
+      throw archiveTruncatedError(`it ends ${endDescription}, after ${this.describeProgress()}`);
     }
-    const last = uint64FromHalves(this.lastHigh, this.lastLow);
+    const last = uint64FromHalves(this.lastSeqHigh, this.lastSeqLow);
     const lastSeq = this.messages > 0 && last > this.state.lastSeq ? last : this.state.lastSeq;
     return {
       format: 'v2',
       messages: this.messages,
-      ...(this.expiring === 0 ? {} : { expiring: this.expiring }),
+      ...(this.ttlMessageCount === 0 ? {} : { expiring: this.ttlMessageCount }),
       ...(this.oddMessages === 0 ? {} : { oddMessages: this.oddMessages }),
       bytes: this.bytes,
       firstSeq: this.firstSeq ?? (lastSeq === 0n ? 0n : lastSeq + 1n),
       lastSeq,
       exact: true,
       hasTombstones: false,
-      ...(this.spread === undefined ? {} : { spread: this.spread.sum() }),
-      ...(this.sources === undefined ? {} : { sources: this.sources.sum() }),
+      ...(this.spread === undefined ? {} : { spread: this.spread.summarize() }),
+      ...(this.sources === undefined ? {} : { sources: this.sources.listPositions() }),
       ...(this.lastMessageIdTime === 0 ? {} : { lastMessageIdTime: this.lastMessageIdTime / 1e6 }),
       declared: this.declared,
       consumers: [...this.consumers.values()],
-      ...this.limiting.found(),
+      ...this.rejectionRisks.summarize(),
     };
   }
 
-  private progress(): string {
+  private describeProgress(): string {
     return `${this.consumers.size} of ${countOf(this.state.consumers, 'consumer')} and ${countOf(this.messages, 'message')}`;
   }
 
   private readItem(bytes: Uint8Array, start: number, end: number): number {
-    const used = this.readExpected(bytes, start, end);
-    if (used > 0) this.position += used;
-    return used;
+    const consumedBytes = this.readExpectedItem(bytes, start, end);
+    if (consumedBytes > 0) this.position += consumedBytes;
+    return consumedBytes;
   }
 
-  private readExpected(bytes: Uint8Array, start: number, end: number): number {
-    if (this.expects === 'nothing') throw damaged('there are bytes after its end marker');
-    if (this.expects === 'magic') return this.readMagic(bytes, start, end);
-    if (this.expects === 'message') return this.readMessage(bytes, start, end);
+  private readExpectedItem(bytes: Uint8Array, start: number, end: number): number {
+    if (this.expectedItem === 'nothing') throw archiveDamagedError('there are bytes after its end marker');
+    if (this.expectedItem === 'magic') return this.readMagic(bytes, start, end);
+    if (this.expectedItem === 'message') return this.readMessage(bytes, start, end);
     const head = this.readHead(bytes, start, end);
     if (head === undefined) return -(end - start + 1);
-    const max = this.expects === 'state' ? limits.metadata : limits.consumer;
-    const dataSize = withinLimit(head.payloadSize, max, `the size of an entry before the messages`);
+    const max = this.expectedItem === 'state' ? limits.metadata : limits.consumer;
+    const dataSize = requireWithinLimit(head.payloadSize, max, `the size of an entry before the messages`);
     const size = head.size + head.nameSize + dataSize;
     if (end - start < size) return -size;
-    const dataAt = start + head.size + head.nameSize;
+    const dataOffset = start + head.size + head.nameSize;
     const name = Buffer.from(bytes.buffer, bytes.byteOffset + start + head.size, head.nameSize).toString('utf8');
-    const data = bytes.subarray(dataAt, dataAt + dataSize);
-    if (this.expects === 'state') this.readState(name, head, data);
+    const data = bytes.subarray(dataOffset, dataOffset + dataSize);
+    if (this.expectedItem === 'state') this.readState(name, head, data);
     else this.readConsumer(name, head, data);
     return size;
   }
@@ -167,22 +167,22 @@ export class NatsArchiveReader {
   private readMagic(bytes: Uint8Array, start: number, end: number): number {
     if (end - start < natsArchiveMagic.length) return -natsArchiveMagic.length;
     const magic = String.fromCharCode(...bytes.subarray(start, start + natsArchiveMagic.length));
-    if (magic !== natsArchiveMagic) throw damaged(`it does not begin with ${natsArchiveMagic}`);
-    this.expects = 'state';
+    if (magic !== natsArchiveMagic) throw archiveDamagedError(`it does not begin with ${natsArchiveMagic}`);
+    this.expectedItem = 'state';
     return natsArchiveMagic.length;
   }
 
-  private readHead(bytes: Uint8Array, start: number, end: number): EntryHead | undefined {
-    const numbers = this.numbers.at(bytes, start, end);
+  private readHead(bytes: Uint8Array, start: number, end: number): EntryHeader | undefined {
+    const numbers = this.varints.setInput(bytes, start, end);
     if (!numbers.read()) return undefined;
-    const nameSize = withinLimit(numbers.number, limits.entryName, 'the length of a name');
+    const nameSize = requireWithinLimit(numbers.number, limits.entryName, 'the length of a name');
     // Skip the timestamp, then read the sequence.
     if (!numbers.read() || !numbers.read()) return undefined;
     let isPlain = numbers.number === 0;
     if (!numbers.read()) return undefined;
     isPlain &&= numbers.number === 0;
     if (!numbers.read()) return undefined;
-    const payloadSize = withinLimit(numbers.number, Number.MAX_SAFE_INTEGER, 'the size of an entry');
+    const payloadSize = requireWithinLimit(numbers.number, Number.MAX_SAFE_INTEGER, 'the size of an entry');
     return { size: numbers.position - start, nameSize, isPlain, payloadSize };
   }
 
@@ -195,125 +195,141 @@ export class NatsArchiveReader {
     const at = wasm.addressOf(bytes, start, end);
     const flags = wasm.call.entry(at, at + end - start, maxHeaderBytes);
     if (flags === 0) return -(end - start + 1);
-    if (flags < 0) throw damaged('a number exceeds 64 bits');
+    if (flags < 0) throw archiveDamagedError('a number exceeds 64 bits');
     const headSize = r[0]!;
     const low = r[6]!;
     const high = r[7]!;
-    const nameSize = withinLimit(r[3]! * word + r[2]!, limits.entryName, 'the length of a name');
-    const headersSize = withinLimit(r[9]! * word + r[8]!, Number.MAX_SAFE_INTEGER, "the size of a message's headers");
-    const payloadSize = withinLimit(r[11]! * word + r[10]!, Number.MAX_SAFE_INTEGER, 'the size of a message');
-    const headersAt = headSize + nameSize;
+    const nameSize = requireWithinLimit(r[3]! * highHalfMultiplier + r[2]!, limits.entryName, 'the length of a name');
+    const headersSize = requireWithinLimit(
+      r[9]! * highHalfMultiplier + r[8]!,
+      Number.MAX_SAFE_INTEGER,
+      "the size of a message's headers",
+    );
+    const payloadSize = requireWithinLimit(
+      r[11]! * highHalfMultiplier + r[10]!,
+      Number.MAX_SAFE_INTEGER,
+      'the size of a message',
+    );
+    const headersOffset = headSize + nameSize;
     const shouldInspectHeaders = headersSize > 0 && headersSize <= maxHeaderBytes;
-    const isZero = (low | high) === 0;
-    if (isZero && (r[4]! | r[5]!) === 0 && nameSize === 0 && headersSize === 0 && payloadSize === 0) {
-      this.expects = 'nothing';
+    const isSequenceZero = (low | high) === 0;
+    if (isSequenceZero && (r[4]! | r[5]!) === 0 && nameSize === 0 && headersSize === 0 && payloadSize === 0) {
+      this.expectedItem = 'nothing';
       return headSize;
     }
     // Request more input before counting anything, because the entry will be parsed again.
-    if ((flags & messageFlags.isSeen) === 0) return -(headersAt + (shouldInspectHeaders ? headersSize : 0));
-    if (isZero) throw damaged(`an entry after ${this.progress()} is neither a message nor the end marker`);
+    if ((flags & messageFlags.isSeen) === 0) return -(headersOffset + (shouldInspectHeaders ? headersSize : 0));
+    if (isSequenceZero)
+      throw archiveDamagedError(`an entry after ${this.describeProgress()} is neither a message nor the end marker`);
     const size = recordOverhead + nameSize + headersSize + payloadSize + (headersSize > 0 ? 4 : 0);
-    if (size > limits.message) withinLimit(size, limits.message, `the size of message ${uint64FromHalves(high, low)}`);
-    this.checkOrder(high, low);
-    this.lastHigh = high;
-    this.lastLow = low;
+    if (size > limits.message)
+      requireWithinLimit(size, limits.message, `the size of message ${uint64FromHalves(high, low)}`);
+    this.checkSequenceOrder(high, low);
+    this.lastSeqHigh = high;
+    this.lastSeqLow = low;
     this.messages++;
     this.bytes += size;
-    this.limiting.trackSize(high, low, headersSize + payloadSize);
+    this.rejectionRisks.trackSize(high, low, headersSize + payloadSize);
     if ((flags & messageFlags.hasOddForm) !== 0) this.oddMessages++;
     if ((flags & messageFlags.hasTtl) !== 0) {
-      this.expiring++;
-      this.limiting.trackTtl(high, low, ttlOf(bytes, start + headersAt, start + headersAt + headersSize) ?? '');
+      this.ttlMessageCount++;
+      this.rejectionRisks.trackTtl(
+        high,
+        low,
+        readTtlHeader(bytes, start + headersOffset, start + headersOffset + headersSize) ?? '',
+      );
     }
     const { spread, sources, observer } = this;
-    if (shouldInspectHeaders) sources?.add(this.messages, bytes, start + headersAt, start + headersAt + headersSize);
+    if (shouldInspectHeaders)
+      sources?.add(this.messages, bytes, start + headersOffset, start + headersOffset + headersSize);
     // The timestamp is zigzag-encoded and assumed to be after 1970, so halving decodes it.
-    const time = (r[5]! * word + r[4]!) / 2;
+    const time = (r[5]! * highHalfMultiplier + r[4]!) / 2;
     if (
       shouldInspectHeaders &&
       spread !== undefined &&
-      hasMessageId(bytes, start + headersAt, start + headersAt + headersSize)
+      hasMessageId(bytes, start + headersOffset, start + headersOffset + headersSize)
     ) {
       this.lastMessageIdTime = Math.max(this.lastMessageIdTime, time);
     }
-    observer?.message(this.position, headersAt + headersSize + payloadSize, high, low, time);
-    observer?.subject(bytes, start + headSize, start + headersAt);
+    observer?.message(this.position, headersOffset + headersSize + payloadSize, high, low, time);
+    observer?.subject(bytes, start + headSize, start + headersOffset);
     spread?.parts.add(high, low, size, time);
-    if (nameSize > 0) spread?.subjects?.add(bytes, start + headSize, start + headersAt);
-    return headersAt + headersSize + payloadSize;
+    if (nameSize > 0) spread?.subjects?.add(bytes, start + headSize, start + headersOffset);
+    return headersOffset + headersSize + payloadSize;
   }
 
-  private checkOrder(high: number, low: number): void {
-    if (this.firstSeq === undefined) this.firstSeq = this.checkFirst(uint64FromHalves(high, low));
-    else if (!isAbove(high, low, this.lastHigh, this.lastLow)) {
-      throw damaged(
-        `message ${uint64FromHalves(high, low)} comes after message ${uint64FromHalves(this.lastHigh, this.lastLow)}`,
+  private checkSequenceOrder(high: number, low: number): void {
+    if (this.firstSeq === undefined) this.firstSeq = this.checkFirstSequence(uint64FromHalves(high, low));
+    else if (!isUint64Greater(high, low, this.lastSeqHigh, this.lastSeqLow)) {
+      throw archiveDamagedError(
+        `message ${uint64FromHalves(high, low)} comes after message ${uint64FromHalves(this.lastSeqHigh, this.lastSeqLow)}`,
       );
     }
-    if (isAbove(high, low, this.declaredLastHigh, this.declaredLastLow))
-      throw damaged(`message ${uint64FromHalves(high, low)} is above the declared last sequence`);
+    if (isUint64Greater(high, low, this.declaredLastSeqHigh, this.declaredLastSeqLow))
+      throw archiveDamagedError(`message ${uint64FromHalves(high, low)} is above the declared last sequence`);
   }
 
-  private checkFirst(seq: bigint): bigint {
+  private checkFirstSequence(seq: bigint): bigint {
     if (seq >= this.state.firstSeq) return seq;
-    throw damaged(`message ${seq} is below the declared first sequence ${this.state.firstSeq}`);
+    throw archiveDamagedError(`message ${seq} is below the declared first sequence ${this.state.firstSeq}`);
   }
 
-  private readState(name: string, head: EntryHead, data: Uint8Array): void {
-    if (name !== stateName || !head.isPlain) throw damaged('its first entry is not state.json');
-    const json = parseObject(data, stateName);
-    const messages = unsigned(json.messages, '"messages" in state.json');
-    const firstSeq = unsigned(json.first_seq, '"first_seq" in state.json');
-    const lastSeq = unsigned(json.last_seq, '"last_seq" in state.json');
-    const bytes = unsigned(json.bytes, '"bytes" in state.json');
+  private readState(name: string, head: EntryHeader, data: Uint8Array): void {
+    if (name !== stateEntryName || !head.isPlain) throw archiveDamagedError('its first entry is not state.json');
+    const json = parseObject(data, stateEntryName);
+    const messages = parseUint64(json.messages, '"messages" in state.json');
+    const firstSeq = parseUint64(json.first_seq, '"first_seq" in state.json');
+    const lastSeq = parseUint64(json.last_seq, '"last_seq" in state.json');
+    const bytes = parseUint64(json.bytes, '"bytes" in state.json');
     // The server reserves this much space before it reads the first message.
-    withinLimit(Number(bytes), Number.MAX_SAFE_INTEGER, '"bytes" in state.json');
+    requireWithinLimit(Number(bytes), Number.MAX_SAFE_INTEGER, '"bytes" in state.json');
     for (const name of ['num_subjects', 'num_deleted']) {
-      withinLimit(Number(json[name] ?? 0), Number.MAX_SAFE_INTEGER, `"${name}" in state.json`);
+      requireWithinLimit(Number(json[name] ?? 0), Number.MAX_SAFE_INTEGER, `"${name}" in state.json`);
     }
     for (const name of ['first_ts', 'last_ts']) checkTime(json[name], `"${name}" in state.json`);
-    const consumers = withinLimit(
-      Number(unsigned(json.consumer_count, '"consumer_count" in state.json')),
+    const consumers = requireWithinLimit(
+      Number(parseUint64(json.consumer_count, '"consumer_count" in state.json')),
       limits.consumers,
       '"consumer_count" in state.json',
     );
-    if (lastSeq > highestSequence) throw damaged(`"last_seq" in state.json is ${lastSeq}, which is out of range`);
+    if (lastSeq > highestSequence)
+      throw archiveDamagedError(`"last_seq" in state.json is ${lastSeq}, which is out of range`);
     const range = firstSeq === 0n ? 0n : lastSeq - firstSeq + 1n;
     if ((firstSeq === 0n && lastSeq !== 0n) || range < 0n || messages > range) {
-      throw damaged(
+      throw archiveDamagedError(
         `state.json declares ${countOf(messages, 'message')} from ${firstSeq} to ${lastSeq}, which is impossible`,
       );
     }
     this.state = { messages, firstSeq, lastSeq, consumers };
-    this.declaredLastHigh = Number(lastSeq >> 32n);
-    this.declaredLastLow = Number(lastSeq & 0xffff_ffffn);
+    this.declaredLastSeqHigh = Number(lastSeq >> 32n);
+    this.declaredLastSeqLow = Number(lastSeq & 0xffff_ffffn);
     this.declared = Object.fromEntries(declaredFields.map((name) => [name, json[name]]));
-    this.expects = consumers > 0 ? 'consumer' : 'message';
+    this.expectedItem = consumers > 0 ? 'consumer' : 'message';
   }
 
-  private readConsumer(entry: string, head: EntryHead, data: Uint8Array): void {
+  private readConsumer(entry: string, head: EntryHeader, data: Uint8Array): void {
     if (!entry.startsWith(consumerPrefix) || entry === consumerPrefix || !head.isPlain) {
-      throw damaged(
+      throw archiveDamagedError(
         `expected consumer ${this.consumers.size + 1} of ${this.state.consumers}, ` +
           `but found an entry named ${JSON.stringify(entry)}`,
       );
     }
     const name = entry.slice(consumerPrefix.length);
-    const wrong = describeInvalidName('consumer', name);
-    if (wrong !== undefined) throw damaged(`an entry ${wrong}`);
-    if (this.consumers.has(name)) throw damaged(`consumer ${name} appears twice`);
+    const nameProblem = describeInvalidName('consumer', name);
+    if (nameProblem !== undefined) throw archiveDamagedError(`an entry ${nameProblem}`);
+    if (this.consumers.has(name)) throw archiveDamagedError(`consumer ${name} appears twice`);
     const json = parseObject(data, entry);
-    if (!isObject(json.config)) throw damaged(`${entry} has no config`);
+    if (!isObject(json.config)) throw archiveDamagedError(`${entry} has no config`);
     checkConsumerName(name, json.config);
     this.configurationBytes += stringifyJson(json.config).length;
-    withinLimit(this.configurationBytes, limits.configurations, 'the total size of the consumer configurations');
-    if (!isObject(json.state)) throw damaged(`${entry} has no state`);
+    requireWithinLimit(this.configurationBytes, limits.configurations, 'the total size of the consumer configurations');
+    if (!isObject(json.state)) throw archiveDamagedError(`${entry} has no state`);
     this.consumers.set(name, {
       name,
       config: json.config,
       position: readPosition(json.state, entry),
     });
-    if (this.consumers.size === this.state.consumers) this.expects = 'message';
+    if (this.consumers.size === this.state.consumers) this.expectedItem = 'message';
   }
 }
 
@@ -322,45 +338,45 @@ export class NatsArchiveReader {
  *
  * @throws BackupError `archiveDamaged` if server 2.15 would reject it.
  */
-function readPosition(state: JsonObject, what: string): ConsumerPosition {
-  const delivered = readPair(state.delivered, `"delivered" in ${what}`);
-  const ackFloor = readPair(state.ack_floor, `"ack_floor" in ${what}`);
+function readPosition(state: JsonObject, description: string): ConsumerPosition {
+  const delivered = readSequencePair(state.delivered, `"delivered" in ${description}`);
+  const ackFloor = readSequencePair(state.ack_floor, `"ack_floor" in ${description}`);
   if (ackFloor.consumer > delivered.consumer || ackFloor.stream > delivered.stream) {
-    throw damaged(`${what} has an ack floor above its last delivered sequence`);
+    throw archiveDamagedError(`${description} has an ack floor above its last delivered sequence`);
   }
-  const pending = keysOf(state.pending, `"pending" in ${what}`);
+  const pending = keysOf(state.pending, `"pending" in ${description}`);
   for (const key of pending) {
     const seq = /^[1-9]\d{0,19}$/.test(key) ? BigInt(key) : -1n;
     if (seq <= ackFloor.stream || seq > delivered.stream)
-      throw damaged(`pending sequence ${key} in ${what} is out of range`);
-    if (hasLongNumber((state.pending as JsonObject)[key]))
-      throw damaged(`pending sequence ${key} in ${what} has an invalid timestamp`);
+      throw archiveDamagedError(`pending sequence ${key} in ${description} is out of range`);
+    if (hasInt64Overflow((state.pending as JsonObject)[key]))
+      throw archiveDamagedError(`pending sequence ${key} in ${description} has an invalid timestamp`);
   }
-  const redelivered = keysOf(state.redelivered, `"redelivered" in ${what}`).length;
+  const redelivered = keysOf(state.redelivered, `"redelivered" in ${description}`).length;
   return { delivered, ackFloor, ackPending: pending.length, redelivered };
 }
 
 /** Checks for a value that overflows the signed 64-bit integer that the server uses for timestamps. */
-function hasLongNumber(value: JsonValue | undefined): boolean {
+function hasInt64Overflow(value: JsonValue | undefined): boolean {
   return isObject(value) && Object.values(value).some((each) => typeof each === 'bigint' && each >= 1n << 63n);
 }
 
-function readPair(value: JsonValue | undefined, what: string): SequencePair {
-  if (!isObject(value)) throw damaged(`${what} is missing`);
-  return { consumer: unsigned(value.consumer_seq, what), stream: unsigned(value.stream_seq, what) };
+function readSequencePair(value: JsonValue | undefined, description: string): SequencePair {
+  if (!isObject(value)) throw archiveDamagedError(`${description} is missing`);
+  return { consumer: parseUint64(value.consumer_seq, description), stream: parseUint64(value.stream_seq, description) };
 }
 
-function keysOf(value: JsonValue | undefined, what: string): string[] {
+function keysOf(value: JsonValue | undefined, description: string): string[] {
   if (value === undefined || value === null) return [];
-  if (!isObject(value)) throw damaged(`${what} is unreadable`);
+  if (!isObject(value)) throw archiveDamagedError(`${description} is unreadable`);
   return Object.keys(value);
 }
 
 /** Converts a JSON value to an unsigned 64-bit integer. */
-function unsigned(value: JsonValue | undefined, what: string): bigint {
+function parseUint64(value: JsonValue | undefined, description: string): bigint {
   if (typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value))) {
     const exact = BigInt(value);
     if (exact >= 0n && exact < 1n << 64n) return exact;
   }
-  throw damaged(`${what} is not an unsigned 64-bit integer`);
+  throw archiveDamagedError(`${description} is not an unsigned 64-bit integer`);
 }

@@ -1,4 +1,4 @@
-import { damaged, truncated } from '../bytes/failure';
+import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
 import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
 import { VarintReader } from '../bytes/varint';
@@ -35,30 +35,30 @@ export async function* readEntries(chunks: AsyncIterable<Uint8Array>): AsyncGene
     }
   }
   decoder.end();
-  if (!parser.hasEnded) throw truncated('it has no end marker');
+  if (!parser.hasEnded) throw archiveTruncatedError('it has no end marker');
 }
 
 class EntryParser {
   readonly entries: ArchiveEntry[] = [];
   hasEnded = false;
-  private hasBegun = false;
+  private hasReadMagic = false;
   private readonly numbers = new VarintReader();
 
   /** Follows the contract of `ReadItem`: returns the size of the item, or minus the number of bytes that it needs. */
   read(bytes: Uint8Array, start: number, end: number): number {
-    if (this.hasEnded) throw damaged('there are bytes after its end marker');
-    if (!this.hasBegun) return this.readMagic(bytes, start, end);
-    const numbers = this.numbers.at(bytes, start, end);
-    const needMore = -(end - start + 1);
-    if (!numbers.read()) return needMore;
+    if (this.hasEnded) throw archiveDamagedError('there are bytes after its end marker');
+    if (!this.hasReadMagic) return this.readMagic(bytes, start, end);
+    const numbers = this.numbers.setInput(bytes, start, end);
+    const needMoreInput = -(end - start + 1);
+    if (!numbers.read()) return needMoreInput;
     const nameSize = numbers.number;
-    if (!numbers.read()) return needMore;
+    if (!numbers.read()) return needMoreInput;
     const time = numbers.signed;
-    if (!numbers.read()) return needMore;
+    if (!numbers.read()) return needMoreInput;
     const seq = numbers.bigint;
-    if (!numbers.read()) return needMore;
+    if (!numbers.read()) return needMoreInput;
     const bodyStart = nameSize + numbers.number;
-    if (!numbers.read()) return needMore;
+    if (!numbers.read()) return needMoreInput;
     const entryEnd = numbers.position + bodyStart + numbers.number;
     if (entryEnd > end) return start - entryEnd;
     this.hasEnded = seq === 0n && nameSize === 0;
@@ -80,8 +80,8 @@ class EntryParser {
   private readMagic(bytes: Uint8Array, start: number, end: number): number {
     const size = natsArchiveMagic.length;
     if (end - start < size) return -size;
-    this.hasBegun = String.fromCharCode(...bytes.subarray(start, start + size)) === natsArchiveMagic;
-    if (!this.hasBegun) throw damaged(`it does not begin with ${natsArchiveMagic}`);
+    this.hasReadMagic = String.fromCharCode(...bytes.subarray(start, start + size)) === natsArchiveMagic;
+    if (!this.hasReadMagic) throw archiveDamagedError(`it does not begin with ${natsArchiveMagic}`);
     return size;
   }
 }

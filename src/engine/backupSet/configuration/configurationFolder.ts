@@ -1,6 +1,6 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { canonicalConsumerConfig, canonicalStreamConfig, isSameText } from '../../config/text/canonicalJson';
+import { canonicalConsumerConfig, canonicalStreamConfig, matchesCanonicalText } from '../../config/text/canonicalJson';
 import { parseConfiguration } from '../../config/text/parseConfiguration';
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
@@ -35,24 +35,26 @@ export interface ConfigurationFile {
  */
 export class ConfigurationFiles {
   /** File name component for each stream, keyed by stream name. */
-  readonly names: ReadonlyMap<string, string>;
+  readonly fileNameParts: ReadonlyMap<string, string>;
 
   /** @param streams Names of all streams in the account, including those that will not be written. */
   constructor(streams: Iterable<string>) {
-    this.names = assignStreamNames(streams);
+    this.fileNameParts = assignStreamNames(streams);
   }
 
   /**
    * Yields the files one at a time so that the caller can yield to the event loop. A stream can have thousands of
    * consumers.
    */
-  *of(config: StreamConfig, consumers: readonly ConsumerConfig[]): Generator<ConfigurationFile, void> {
-    const part = this.names.get(config.name);
+  *generateFiles(config: StreamConfig, consumers: readonly ConsumerConfig[]): Generator<ConfigurationFile, void> {
+    const part = this.fileNameParts.get(config.name);
     if (part === undefined) throw new BackupError('internal', `Stream ${config.name} has no file name.`);
-    const byName = new Map(consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]));
-    const parts = assignConsumerNames(byName.keys());
+    const consumersByName = new Map(
+      consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]),
+    );
+    const parts = assignConsumerNames(consumersByName.keys());
     yield { name: streamFileName(part), text: canonicalStreamConfig(config) };
-    for (const [name, consumer] of byName) {
+    for (const [name, consumer] of consumersByName) {
       yield { name: consumerFileName(part, parts.get(name) ?? name), text: canonicalConsumerConfig(consumer) };
     }
   }
@@ -74,7 +76,7 @@ export async function updateConfigurationFile(
   const path = join(folder, name);
   const existingText = await readExistingText(path);
   if (existingText !== undefined) {
-    if (isSameText(existingText, text)) return false;
+    if (matchesCanonicalText(existingText, text)) return false;
     assertSameEntity(path, existingText, text);
     await saveOriginal?.(name, existingText);
   }
@@ -83,7 +85,7 @@ export async function updateConfigurationFile(
   return true;
 }
 
-const remedy = 'Move it elsewhere, or choose another folder.';
+const overwriteRemedy = 'Move it elsewhere, or choose another folder.';
 
 async function readExistingText(path: string): Promise<string | undefined> {
   const found = await withFileErrors('read the file', path, () => ifExists(lstat(path)));
@@ -92,14 +94,14 @@ async function readExistingText(path: string): Promise<string | undefined> {
     return (await readSmallFile(path, maxConfigurationBytes)).toString();
   }
   const what = found.isFile() ? 'too large to be a configuration file' : 'not a regular file';
-  throw new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${remedy}`);
+  throw new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${overwriteRemedy}`);
 }
 
 function assertSameEntity(path: string, existingText: string, text: string): void {
-  const [theirs, ours] = [parseConfiguration(existingText, path), parseConfiguration(text, path)];
+  const [existingConfig, newConfig] = [parseConfiguration(existingText, path), parseConfiguration(text, path)];
   const notOverwrittenError = (what: string) =>
-    new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${remedy}`);
-  if (theirs.form !== 'plain') throw notOverwrittenError('a backup in an older format');
-  if (theirs.kind === ours.kind && theirs.name === ours.name) return;
-  throw notOverwrittenError(`the configuration of ${theirs.kind} ${theirs.name}`);
+    new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${overwriteRemedy}`);
+  if (existingConfig.form !== 'plain') throw notOverwrittenError('a backup in an older format');
+  if (existingConfig.kind === newConfig.kind && existingConfig.name === newConfig.name) return;
+  throw notOverwrittenError(`the configuration of ${existingConfig.kind} ${existingConfig.name}`);
 }

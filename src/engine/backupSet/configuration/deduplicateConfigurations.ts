@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
-import { differencesOf } from '../../config/fields/differences';
+import { diffConfigurations } from '../../config/fields/differences';
 import { entityKey } from '../../config/names/entityKey';
 import type { ConfigurationProblem, SourceConfiguration } from './configurationSource';
 import type { FoundConfiguration } from './collectedConfigurations';
@@ -12,12 +12,12 @@ import { EventLoopYielder } from '../../util/eventLoopYielder';
  * ambiguous unless they are in different folders and have the same configuration. If they are ambiguous, neither is
  * used and the reported problem names both. Yields to the event loop periodically.
  *
- * @param among Use `sources` if the configurations come from separate sources that the user selected. Standalone files
+ * @param inputKind Use `sources` if the configurations come from separate sources that the user selected. Standalone files
  * then have no precedence.
  */
 export async function deduplicateConfigurations(
   found: readonly FoundConfiguration[],
-  among: 'files' | 'sources' = 'files',
+  inputKind: 'files' | 'sources' = 'files',
 ): Promise<{
   configurations: SourceConfiguration[];
   problems: ConfigurationProblem[];
@@ -36,12 +36,12 @@ export async function deduplicateConfigurations(
   for (const key of [...groups.keys()].sort()) {
     await yielder.yieldIfDue();
     const all = groups.get(key) ?? [];
-    const files = all.filter(({ form }) => among === 'files' && isStandaloneFile(form));
+    const files = all.filter(({ form }) => inputKind === 'files' && isStandaloneFile(form));
     const [first, ...others] = files.length > 0 ? files : all;
     if (first === undefined) continue;
-    const other = others.find((each) => !isSame(first, each));
+    const other = others.find((each) => !isEquivalentCopy(first, each));
     if (other === undefined) configurations.push(withoutLine(first));
-    else problems.push(duplicateProblem(first, other, others.length - 1));
+    else problems.push(createDuplicateProblem(first, other, others.length - 1));
   }
   return { configurations, problems };
 }
@@ -51,19 +51,19 @@ export function isStandaloneFile(form: SourceConfiguration['form']): boolean {
   return form === 'plain' || form === 'envelope';
 }
 
-function isSame(a: FoundConfiguration, b: FoundConfiguration): boolean {
+function isEquivalentCopy(a: FoundConfiguration, b: FoundConfiguration): boolean {
   const areSeparate = dirname(a.file) !== dirname(b.file) || a.file === b.file;
-  return areSeparate && differencesOf(a.config, b.config).length === 0;
+  return areSeparate && diffConfigurations(a.config, b.config).length === 0;
 }
 
-function duplicateProblem(
+function createDuplicateProblem(
   first: FoundConfiguration,
   { file, line }: FoundConfiguration,
-  more: number,
+  otherDuplicateCount: number,
 ): ConfigurationProblem {
   const what =
     first.kind === 'stream' ? `stream ${first.stream}` : `consumer ${first.consumer} of stream ${first.stream}`;
-  const rest = more === 0 ? '' : ` (and ${more} more)`;
+  const rest = otherDuplicateCount === 0 ? '' : ` (and ${otherDuplicateCount} more)`;
   const text =
     `defines ${what}, which is also defined in ${first.file}${rest}. ` +
     `Keep only the file you want, or select only its folder.`;

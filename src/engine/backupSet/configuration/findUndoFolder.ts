@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { canWriteBelow } from '../../disk/canWriteBelow';
+import { canWriteToFolder } from '../../disk/canWriteToFolder';
 import { configFolder, undoFolderName } from '../layout/layout';
 import { contextFolderName } from '../layout/names';
 import { undoFolderOf } from './saveConfigurations';
@@ -25,18 +25,19 @@ export async function findUndoFolder(
   roots: readonly BackupRoot[],
 ): Promise<string | undefined> {
   const containsSource = ({ path }: BackupRoot) => sources.some((source) => resolve(source).startsWith(path + sep));
-  const known = roots.map(async (root) =>
+  const rootsWithBackups = roots.map(async (root) =>
     stat(dirname(undoFolderOf(root.backupFolder, context))).then(
       () => [root],
       () => [],
     ),
   );
-  const orderedRoots = [...roots.filter(containsSource), ...(await Promise.all(known)).flat(), ...roots];
-  const places = [
+  const orderedRoots = [...roots.filter(containsSource), ...(await Promise.all(rootsWithBackups)).flat(), ...roots];
+  const candidateFolders = [
     ...sources.flatMap((source) => findUndoFolderNear(source, context) ?? []),
     ...orderedRoots.map(({ backupFolder }) => undoFolderOf(backupFolder, context)),
   ];
-  for (const place of new Set(places)) if (await canWriteBelow(place)) return place;
+  for (const candidateFolder of new Set(candidateFolders))
+    if (await canWriteToFolder(candidateFolder)) return candidateFolder;
   return undefined;
 }
 

@@ -1,13 +1,13 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { canonicalConsumerConfig, canonicalStreamConfig, isSameText } from '../../config/text/canonicalJson';
+import { canonicalConsumerConfig, canonicalStreamConfig, matchesCanonicalText } from '../../config/text/canonicalJson';
 import { parseConfiguration } from '../../config/text/parseConfiguration';
 import type { GoneFile } from '../../results/configurationResults';
 import { inParallel } from '../../util/inParallel';
 import { withFileErrors } from '../../disk/fileError';
 import { sha256Of } from '../../disk/privateFile';
-import { configurationNamesIn } from '../layout/listFolder';
-import { assignStreamNames, isConsumerPart, isStreamFileName, partsOfFileName } from '../layout/names';
+import { listConfigurationFileNames } from '../layout/listFolder';
+import { assignStreamNames, isConsumerPart, isStreamFileName, parseConfigurationFileName } from '../layout/names';
 import { maxConfigurationBytes } from './readConfigurationFile';
 import { readSmallFile } from '../../disk/readJson';
 
@@ -31,41 +31,43 @@ interface InspectedFile extends GoneFile {
   stream?: string;
   consumer?: string;
   /** Whether the file contains the canonical text of its configuration. */
-  canonical: boolean;
+  isCanonical: boolean;
 }
 
 /**
  * Finds the files in a configuration folder whose stream or consumer no longer exists. Only files with the canonical
  * text and the expected name are included. Any other file is assumed to belong to the user.
  *
- * @param only Streams to check. Default: all streams.
+ * @param selectedStreams Streams to check. Default: all streams.
  * @returns The files, sorted by name.
  * @throws BackupError `fileAccess`
  */
 export async function findOrphanedConfigurations(
   folder: string,
   live: LiveNames,
-  only?: ReadonlySet<string>,
+  selectedStreams?: ReadonlySet<string>,
 ): Promise<OrphanedConfiguration[]> {
-  const names = await configurationNamesIn(folder);
+  const names = await listConfigurationFileNames(folder);
   const files = await inParallel(names, maxConcurrentReads, (name) => inspectFile(folder, name));
-  const byPart = new Map([...assignStreamNames(live.streams)].map(([stream, part]) => [part, stream]));
+  const streamsByPart = new Map([...assignStreamNames(live.streams)].map(([stream, part]) => [part, stream]));
   for (const { name, stream } of files) {
-    const part = partsOfFileName(name)?.stream;
-    if (stream !== undefined && part !== undefined) byPart.set(part, stream);
+    const part = parseConfigurationFileName(name)?.stream;
+    if (stream !== undefined && part !== undefined) streamsByPart.set(part, stream);
   }
-  const gone = files.flatMap(({ name, sha256, stream, consumer, canonical }): OrphanedConfiguration[] => {
-    const parts = partsOfFileName(name);
-    if (!canonical || parts === undefined) return [];
-    const owner = stream ?? byPart.get(parts.stream);
-    if (owner === undefined || (only !== undefined && !only.has(owner))) return [];
-    const file = { name, sha256, stream: owner };
-    if (consumer === undefined) return !live.streams.has(owner) && isStreamFileName(name, owner) ? [file] : [];
-    const isGone = !live.streams.has(owner) || live.consumers.get(owner)?.has(consumer) === false;
-    const hasOwnName = parts.consumer !== undefined && isConsumerPart(parts.consumer, consumer);
-    return isGone && hasOwnName ? [{ ...file, consumer }] : [];
-  });
-  return gone.sort((a, b) => (a.name < b.name ? -1 : 1));
+  const orphans = files.flatMap(
+    ({ name, sha256, stream, consumer, isCanonical: canonical }): OrphanedConfiguration[] => {
+      const parts = parseConfigurationFileName(name);
+      if (!canonical || parts === undefined) return [];
+      const owner = stream ?? streamsByPart.get(parts.stream);
+      if (owner === undefined || (selectedStreams !== undefined && !selectedStreams.has(owner))) return [];
+      const file = { name, sha256, stream: owner };
+      if (consumer === undefined) return !live.streams.has(owner) && isStreamFileName(name, owner) ? [file] : [];
+      const isDeleted = !live.streams.has(owner) || live.consumers.get(owner)?.has(consumer) === false;
+      const hasExpectedName = parts.consumer !== undefined && isConsumerPart(parts.consumer, consumer);
+      return isDeleted && hasExpectedName ? [{ ...file, consumer }] : [];
+    },
+  );
+  return orphans.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /**
@@ -78,13 +80,13 @@ export async function findOrphanedConfigurations(
  */
 export async function removeConfirmedOrphans(
   folder: string,
-  gone: readonly GoneFile[],
+  orphans: readonly GoneFile[],
   confirmed: readonly GoneFile[],
   saveOriginal: (name: string, text: string) => Promise<void>,
 ): Promise<string[]> {
   const hashes = new Map(confirmed.map(({ name, sha256 }) => [name, sha256]));
   const removed: string[] = [];
-  for (const { name, sha256 } of gone) {
+  for (const { name, sha256 } of orphans) {
     if (hashes.get(name) !== sha256) continue;
     const path = join(folder, name);
     const bytes = await withFileErrors('read the file', path, () => readSmallFile(path, maxConfigurationBytes));
@@ -103,11 +105,21 @@ async function inspectFile(folder: string, name: string): Promise<InspectedFile>
     const [text, sha256] = [bytes.toString(), sha256Of(bytes)];
     const parsed = parseConfiguration(text, path);
     if (parsed.kind === 'stream') {
-      return { name, sha256, stream: parsed.name, canonical: isSameText(text, canonicalStreamConfig(parsed.config)) };
+      return {
+        name,
+        sha256,
+        stream: parsed.name,
+        isCanonical: matchesCanonicalText(text, canonicalStreamConfig(parsed.config)),
+      };
     }
-    return { name, sha256, consumer: parsed.name, canonical: isSameText(text, canonicalConsumerConfig(parsed.config)) };
+    return {
+      name,
+      sha256,
+      consumer: parsed.name,
+      isCanonical: matchesCanonicalText(text, canonicalConsumerConfig(parsed.config)),
+    };
   } catch {
     // An unreadable or invalid file is treated as the user's file.
-    return { name, sha256: '', canonical: false };
+    return { name, sha256: '', isCanonical: false };
   }
 }

@@ -3,10 +3,10 @@ import { ConfigurationError } from '../../config/text/configurationError';
 import { parseConfiguration, type ParsedConfiguration } from '../../config/text/parseConfiguration';
 import { toBackupError } from '../../errors';
 import { formatBytes } from '../../util/formatBytes';
-import { assertInside } from '../../disk/assertInside';
+import { assertInsideFolder } from '../../disk/assertInsideFolder';
 import type { ConfigurationProblem } from './configurationSource';
 import { withFileErrors } from '../../disk/fileError';
-import { isConfigurationName } from '../layout/layout';
+import { isConfigurationFileName } from '../layout/layout';
 import { streamFileName } from '../layout/names';
 import { sha256Of } from '../../disk/privateFile';
 import { readSmallFile, statRegularFile } from '../../disk/readJson';
@@ -15,16 +15,16 @@ import { readSmallFile, statRegularFile } from '../../disk/readJson';
 export const maxConfigurationBytes = 1024 * 1024;
 
 /** Result of reading a file: the parsed configuration or a problem. */
-export type ReadConfiguration = { file: string } & (
+export type ConfigurationReadResult = { file: string } & (
   { parsed: ParsedConfiguration; sha256: string } | { problem: ConfigurationProblem }
 );
 
 /**
- * Reads one configuration file. If `inside` is given, the file must not be a symlink that points outside that folder.
+ * Reads one configuration file. If `rootFolder` is given, the file must not be a symlink that points outside that folder.
  */
-export async function readConfigurationFile(file: string, inside?: string): Promise<ReadConfiguration> {
+export async function readConfigurationFile(file: string, rootFolder?: string): Promise<ConfigurationReadResult> {
   try {
-    if (inside !== undefined) await assertInside(inside, file);
+    if (rootFolder !== undefined) await assertInsideFolder(rootFolder, file);
     const { size } = await withFileErrors('read the file', file, () => statRegularFile(file));
     if (size > maxConfigurationBytes) {
       const what =
@@ -33,11 +33,11 @@ export async function readConfigurationFile(file: string, inside?: string): Prom
       throw new ConfigurationError('limitExceeded', file, what);
     }
     const bytes = await readSmallFile(file, maxConfigurationBytes);
-    const parsed = parseConfiguration(decode(bytes, file), file);
+    const parsed = parseConfiguration(decodeUtf8(bytes, file), file);
     assertIntendedAsStream(file, parsed);
     return { file, parsed, sha256: sha256Of(bytes) };
   } catch (error) {
-    return { file, problem: problemOf(file, error) };
+    return { file, problem: toConfigurationProblem(file, error) };
   }
 }
 
@@ -46,21 +46,21 @@ export async function readConfigurationFile(file: string, inside?: string): Prom
  * stream, so in that case the file name must identify it as a configuration.
  */
 function assertIntendedAsStream(file: string, parsed: ParsedConfiguration): void {
-  if (parsed.kind !== 'stream' || parsed.uncertain !== true || isConfigurationName(basename(file))) return;
+  if (parsed.kind !== 'stream' || parsed.uncertain !== true || isConfigurationFileName(basename(file))) return;
   const what =
     `has no stream-specific fields. If it is a stream configuration, add "subjects" or ` +
     `rename the file to ${streamFileName(basename(file, '.json'))}.`;
   throw new ConfigurationError('notABackup', file, what, parsed.line);
 }
 
-export function problemOf(file: string, thrown: unknown): ConfigurationProblem {
+export function toConfigurationProblem(file: string, thrown: unknown): ConfigurationProblem {
   const error = toBackupError(thrown);
   const line = error instanceof ConfigurationError ? error.line : undefined;
   return { file, ...(line === undefined ? {} : { line }), error };
 }
 
 /** Decodes UTF-8. The decoder strips the byte order mark that Windows editors add. */
-function decode(bytes: Buffer, file: string): string {
+function decodeUtf8(bytes: Buffer, file: string): string {
   const start = bytes.toString('hex', 0, 2);
   if (start === 'fffe' || start === 'feff') {
     throw new ConfigurationError('notABackup', file, 'is encoded as UTF-16. Save it as UTF-8.', 1);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { setFolderName } from '../layout/layout';
-import { partsOfFileName, streamFileName } from '../layout/names';
+import { parseConfigurationFileName, streamFileName } from '../layout/names';
 import { maxConfigurationBytes, readConfigurationFile } from './readConfigurationFile';
 import { flush, writePrivateFile } from '../../disk/privateFile';
 import { readSmallFile } from '../../disk/readJson';
@@ -13,7 +13,7 @@ import { createUndoFolder } from './saveConfigurations';
 export class ReplacedFiles {
   private folder: Promise<string> | undefined;
   private createdFolder: string | undefined;
-  private readonly kept = new Set<string>();
+  private readonly savedNames = new Set<string>();
 
   /**
    * @param directory Absolute path of the folder that contains the files.
@@ -36,12 +36,12 @@ export class ReplacedFiles {
    *
    * @throws BackupError `diskFull`, `fileAccess`
    */
-  async keep(name: string, text: string): Promise<void> {
+  async saveOriginal(name: string, text: string): Promise<void> {
     await this.write(name, text);
-    const parts = partsOfFileName(name);
+    const parts = parseConfigurationFileName(name);
     if (parts?.consumer === undefined) return;
     const streamFile = streamFileName(parts.stream);
-    if (this.kept.has(streamFile)) return;
+    if (this.savedNames.has(streamFile)) return;
     const path = join(this.directory, streamFile);
     // A missing or unrelated file does not identify a stream.
     if (!('parsed' in (await readConfigurationFile(path)))) return;
@@ -49,7 +49,7 @@ export class ReplacedFiles {
   }
 
   private async write(name: string, text: string): Promise<void> {
-    this.kept.add(name);
+    this.savedNames.add(name);
     this.folder ??= createUndoFolder(this.undoFolder, setFolderName(this.now));
     this.createdFolder = await this.folder;
     const path = join(this.createdFolder, name);

@@ -3,14 +3,14 @@ import type { ConfigurationProblem } from './configurationSource';
 import { ConfigurationError } from '../../config/text/configurationError';
 import type { FoundConfiguration } from './collectedConfigurations';
 import { isSetFolderName, undoFolderName } from '../layout/layout';
-import { isConsumerPart, isStreamFileName, partsOfFileName, streamOfPart } from '../layout/names';
-import type { ReadConfiguration } from './readConfigurationFile';
-import { existingNameProblem } from '../../util/existingName';
+import { isConsumerPart, isStreamFileName, parseConfigurationFileName, unescapeStreamName } from '../layout/names';
+import type { ConfigurationReadResult } from './readConfigurationFile';
+import { findExistingNameProblem } from '../../util/existingName';
 import { EventLoopYielder } from '../../util/eventLoopYielder';
 
-type Parsed = Extract<ReadConfiguration, { parsed: unknown }>;
+type ParsedFile = Extract<ConfigurationReadResult, { parsed: unknown }>;
 
-const separator = '_consumer_';
+const consumerSeparator = '_consumer_';
 
 /**
  * Determines the stream of each configuration in one folder. A file's contents decide what it configures, but a plain
@@ -20,49 +20,49 @@ const separator = '_consumer_';
  * @param siblings Stream files that are read only to resolve the streams of consumers.
  */
 export async function resolveConsumerStreams(
-  read: readonly ReadConfiguration[],
-  siblings: readonly ReadConfiguration[] = [],
+  read: readonly ConfigurationReadResult[],
+  siblings: readonly ConfigurationReadResult[] = [],
 ): Promise<{ found: FoundConfiguration[]; problems: ConfigurationProblem[] }> {
   const problems = read.flatMap((each) => ('problem' in each ? [each.problem] : []));
-  const parsed = read.filter((each): each is Parsed => 'parsed' in each);
+  const parsed = read.filter((each): each is ParsedFile => 'parsed' in each);
   const streams = new Map<string, string | undefined>();
   const yielder = new EventLoopYielder();
   for (const each of [...siblings, ...read]) {
     await yielder.yieldIfDue();
-    if ('problem' in each) streams.set(stem(each.file), undefined);
-    else if (each.parsed.kind === 'stream') streams.set(stem(each.file), each.parsed.name);
+    if ('problem' in each) streams.set(fileStemOf(each.file), undefined);
+    else if (each.parsed.kind === 'stream') streams.set(fileStemOf(each.file), each.parsed.name);
   }
   const found: FoundConfiguration[] = [];
   for (const each of parsed) {
     await yielder.yieldIfDue();
-    const named = resolveStream(each, streams);
-    if ('problem' in named) problems.push(named.problem);
-    else found.push(named);
+    const resolved = resolveStream(each, streams);
+    if ('problem' in resolved) problems.push(resolved.problem);
+    else found.push(resolved);
   }
   return { found, problems };
 }
 
 function resolveStream(
-  read: Parsed,
+  read: ParsedFile,
   streams: ReadonlyMap<string, string | undefined>,
 ): FoundConfiguration | { problem: ConfigurationProblem } {
   const { file, parsed, sha256 } = read;
   const { form, line } = parsed;
-  const at = line === undefined ? {} : { line };
-  const base = { file, form, ...(form === 'plain' ? { sha256 } : {}), ...at };
+  const lineField = line === undefined ? {} : { line };
+  const base = { file, form, ...(form === 'plain' ? { sha256 } : {}), ...lineField };
   if (parsed.kind === 'stream') {
     const { name: stream, config } = parsed;
     return { ...base, ...toWarnings(checkStreamFileName(read)), kind: 'stream', stream, config };
   }
   const { name: consumer, config } = parsed;
-  const prefix = parsed.stream === undefined ? prefixOf(file, consumer, streams) : undefined;
-  const stream = parsed.stream ?? (prefix === undefined ? streamOfUndoFile(file, consumer) : streams.get(prefix));
+  const prefix = parsed.stream === undefined ? findStreamPrefix(file, consumer, streams) : undefined;
+  const stream = parsed.stream ?? (prefix === undefined ? inferStreamOfUndoFile(file, consumer) : streams.get(prefix));
   if (stream === undefined)
-    return { problem: { file, ...at, error: missingStreamError(file, consumer, prefix, line) } };
-  const isMisnamed = prefix !== undefined && !isConsumerPart(partAfter(prefix, file), consumer);
+    return { problem: { file, ...lineField, error: missingStreamError(file, consumer, prefix, line) } };
+  const isMisnamed = prefix !== undefined && !isConsumerPart(consumerPartAfter(prefix, file), consumer);
   return {
     ...base,
-    ...toWarnings(isMisnamed ? nameMismatchWarning(read) : undefined),
+    ...toWarnings(isMisnamed ? formatNameMismatchWarning(read) : undefined),
     kind: 'consumer',
     stream,
     consumer,
@@ -75,29 +75,29 @@ function resolveStream(
  * files without their stream file (as written by commit 066f190). In other folders, the file name is not reliable
  * enough for this.
  */
-function streamOfUndoFile(file: string, consumer: string): string | undefined {
+function inferStreamOfUndoFile(file: string, consumer: string): string | undefined {
   const folder = dirname(file);
   if (!isSetFolderName(basename(folder)) || basename(dirname(folder)) !== undoFolderName) return undefined;
-  const parts = partsOfFileName(basename(file));
+  const parts = parseConfigurationFileName(basename(file));
   if (parts?.consumer === undefined || !isConsumerPart(parts.consumer, consumer)) return undefined;
-  const stream = streamOfPart(parts.stream);
-  return stream !== undefined && existingNameProblem(stream) === undefined ? stream : undefined;
+  const stream = unescapeStreamName(parts.stream);
+  return stream !== undefined && findExistingNameProblem(stream) === undefined ? stream : undefined;
 }
 
 /**
  * Returns the stream prefix of a consumer file name. In names written by this extension, the first `_consumer_` is the
  * separator. Tools that do not escape names can also have it inside the stream name.
  */
-function prefixOf(file: string, consumer: string, streams: ReadonlyMap<string, unknown>): string | undefined {
-  const name = stem(file);
+function findStreamPrefix(file: string, consumer: string, streams: ReadonlyMap<string, unknown>): string | undefined {
+  const name = fileStemOf(file);
   const prefixes = [...name.matchAll(/_(?=consumer_)/g)].map(({ index }) => name.slice(0, index));
   const known = prefixes.filter((prefix) => streams.has(prefix));
-  const fits = (prefix: string) => isConsumerPart(partAfter(prefix, file), consumer);
-  return known.find(fits) ?? known[0];
+  const matchesConsumer = (prefix: string) => isConsumerPart(consumerPartAfter(prefix, file), consumer);
+  return known.find(matchesConsumer) ?? known[0];
 }
 
-function partAfter(prefix: string, file: string): string {
-  return stem(file).slice(prefix.length + separator.length);
+function consumerPartAfter(prefix: string, file: string): string {
+  return fileStemOf(file).slice(prefix.length + consumerSeparator.length);
 }
 
 function missingStreamError(
@@ -108,7 +108,7 @@ function missingStreamError(
 ): ConfigurationError {
   const reason =
     prefix === undefined
-      ? `its folder has no stream file such as ${stem(file).split(separator)[0] ?? ''}.json`
+      ? `its folder has no stream file such as ${fileStemOf(file).split(consumerSeparator)[0] ?? ''}.json`
       : `the stream file ${prefix}.json cannot be used`;
   const what =
     `defines consumer ${JSON.stringify(consumer)}, but its stream is unknown: ${reason}. ` +
@@ -116,15 +116,15 @@ function missingStreamError(
   return new ConfigurationError('notABackup', file, what, line);
 }
 
-function checkStreamFileName(read: Parsed): string | undefined {
+function checkStreamFileName(read: ParsedFile): string | undefined {
   const { file, parsed } = read;
-  const own = basename(file);
-  if (parsed.form === 'backupJson' || !own.startsWith('stream_') || isStreamFileName(own, parsed.name))
+  const fileName = basename(file);
+  if (parsed.form === 'backupJson' || !fileName.startsWith('stream_') || isStreamFileName(fileName, parsed.name))
     return undefined;
-  return nameMismatchWarning(read);
+  return formatNameMismatchWarning(read);
 }
 
-function nameMismatchWarning({ file, parsed: { kind, name, line } }: Parsed): string {
+function formatNameMismatchWarning({ file, parsed: { kind, name, line } }: ParsedFile): string {
   const where = line === undefined ? '' : `, line ${line},`;
   return (
     `${file}${where} defines ${kind} ${name}, which does not match the file name. ` +
@@ -136,6 +136,6 @@ function toWarnings(warning: string | undefined): { warnings?: string[] } {
   return warning === undefined ? {} : { warnings: [warning] };
 }
 
-function stem(file: string): string {
+function fileStemOf(file: string): string {
   return basename(file, '.json');
 }

@@ -27,7 +27,7 @@ export async function saveConfigurations(
   const folder = await createUndoFolder(undoFolder, setFolderName(now));
   const files = new ConfigurationFiles(saved.streams.map(({ name }) => name));
   for (const config of saved.streams) {
-    for (const file of files.of(config, saved.consumers.get(config.name) ?? [])) {
+    for (const file of files.generateFiles(config, saved.consumers.get(config.name) ?? [])) {
       await updateConfigurationFile(folder, file);
     }
   }

@@ -17,7 +17,7 @@ export const catalogFolderName = '.catalog';
 export const archiveNames: Record<ArchiveFormat, string> = { v1: 'stream.tar.s2', v2: 'stream.arc.s2' };
 
 /** Separator between a set's final name and a random suffix while the set is being written. */
-const partialMark = '.partial-';
+const partialSeparator = '.partial-';
 
 /**
  * Returns a set's folder name: the UTC time to the second, in characters valid on every file system
@@ -30,8 +30,8 @@ export function setFolderName(startedAt: Date): string {
     .replaceAll(':', '-');
 }
 
-export function partialFolderName(setName: string, random: string): string {
-  return `${setName}${partialMark}${random}`;
+export function partialFolderName(setName: string, randomSuffix: string): string {
+  return `${setName}${partialSeparator}${randomSuffix}`;
 }
 
 /** Returns whether a folder name denotes a partial set, which is being written or was abandoned. */
@@ -48,8 +48,8 @@ export function isSetFolderName(name: string): boolean {
 }
 
 /** Returns the path of a read lock, a folder next to a set that marks the set as being read. */
-export function readLockPathOf(set: string, random: string): string {
-  return `${set}.read-${random}`;
+export function readLockPathOf(set: string, randomSuffix: string): string {
+  return `${set}.read-${randomSuffix}`;
 }
 
 /**
@@ -58,12 +58,12 @@ export function readLockPathOf(set: string, random: string): string {
  * @param set Name of the locked set. Default: any set.
  */
 export function isReadLockName(name: string, set?: string): boolean {
-  const [, of] = /^(.+)\.read-[0-9a-f]{8}$/.exec(name) ?? [];
-  return of !== undefined && (set === undefined || of === set);
+  const [, lockedSetName] = /^(.+)\.read-[0-9a-f]{8}$/.exec(name) ?? [];
+  return lockedSetName !== undefined && (set === undefined || lockedSetName === set);
 }
 
 /** Returns whether a file is named like a configuration file, in which case invalid content is worth reporting. */
-export function isConfigurationName(file: string): boolean {
+export function isConfigurationFileName(file: string): boolean {
   return /^stream_.*\.json$/i.test(file);
 }
 

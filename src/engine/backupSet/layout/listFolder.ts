@@ -2,9 +2,9 @@ import { opendir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { toBackupError, type BackupError } from '../../errors';
 import type { ArchiveFormat } from '../../model';
-import { errorNumber, withFileErrors } from '../../disk/fileError';
+import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
 import { inParallel } from '../../util/inParallel';
-import { archiveNames, backupJsonName, isConfigurationName, manifestName } from './layout';
+import { archiveNames, backupJsonName, isConfigurationFileName, manifestName } from './layout';
 import { ifExists } from '../../disk/readJson';
 
 /** The entries of a folder, classified by name without reading any file. */
@@ -29,15 +29,15 @@ const maxConcurrentFolders = 16;
  * Lists the given subfolders in order. A subfolder that has since been deleted is omitted, and one that is inaccessible
  * is returned with its error. Neither affects the others.
  *
- * @param before Called with each subfolder's path before it is listed. An error that it throws ends the search.
+ * @param beforeListing Called with each subfolder's path before it is listed. An error that it throws ends the search.
  */
 export async function listSubfolders(
   folder: string,
   names: readonly string[],
-  before?: (path: string) => void,
+  beforeListing?: (path: string) => void,
 ): Promise<FolderListingResult[]> {
   const listings = await inParallel(names, maxConcurrentFolders, (name) => {
-    before?.(join(folder, name));
+    beforeListing?.(join(folder, name));
     return listFolderIfExists(join(folder, name));
   });
   return listings.filter((listing) => listing !== undefined);
@@ -49,7 +49,7 @@ export async function listFolderIfExists(path: string): Promise<FolderListingRes
     return await listFolder(path);
   } catch (error) {
     const problem = toBackupError(error);
-    return errorNumber(problem.cause) === 'ENOENT' ? undefined : { path, problem };
+    return systemErrorCodeOf(problem.cause) === 'ENOENT' ? undefined : { path, problem };
   }
 }
 
@@ -88,9 +88,9 @@ export async function listFolder(path: string): Promise<FolderListing> {
  *
  * @throws BackupError `fileAccess`
  */
-export async function configurationNamesIn(folder: string): Promise<string[]> {
+export async function listConfigurationFileNames(folder: string): Promise<string[]> {
   if ((await ifExists(stat(folder))) === undefined) return [];
-  return (await listFolder(folder)).files.filter(isConfigurationName);
+  return (await listFolder(folder)).files.filter(isConfigurationFileName);
 }
 
 /** Returns whether a folder appears to hold one stream's data, complete or not. */

@@ -10,20 +10,20 @@ const maxPartBytes = 116;
  * Separator before a hash. It is escaped in names, so a hashed name cannot collide with an unhashed name or with a
  * Windows short name such as `LONGNA~1`.
  */
-const hashMark = '~';
+const hashSeparator = '~';
 
 /**
  * Characters that must be escaped: those that a file system or Git rejects, invisible ones, and our markers `%` and
  * `~`.
  */
-const unsafeCharacter = /[<>:"/\\|?*%~\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
+const unsafeCharacterPattern = /[<>:"/\\|?*%~\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
 
 /** Pattern for names that need no escaping, used as a fast path. */
-const plain = /^[\w$-]+$/;
-const ascii = /^[\x20-\x7e]*$/;
+const plainNamePattern = /^[\w$-]+$/;
+const printableAsciiPattern = /^[\x20-\x7e]*$/;
 
 /** Windows device names, which are invalid as file names with or without an extension. */
-const device = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9\u00b9\u00b2\u00b3])\s*(\.|$)/i;
+const windowsDevicePattern = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9\u00b9\u00b2\u00b3])\s*(\.|$)/i;
 
 /**
  * Assigns each stream its component ("part") of file and folder names: the stream's name, escaped if necessary (`a:b`
@@ -31,18 +31,18 @@ const device = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9\u00b9\u00b2\u00
  * on a file system that ignores case or Unicode normalization. The same set of streams always gets the same parts.
  */
 export function assignStreamNames(streams: Iterable<string>): Map<string, string> {
-  return assign(streams, escapeStream);
+  return assignFileNameParts(streams, escapeStreamName);
 }
 
 /** Assigns each consumer of one stream a part for file names, by the rules of {@link assignStreamNames}. */
 export function assignConsumerNames(consumers: Iterable<string>): Map<string, string> {
-  return assign(consumers, escapeName);
+  return assignFileNameParts(consumers, escapeName);
 }
 
 /** Returns whether a file name is that of a stream's configuration, as written by this or another tool. */
 export function isStreamFileName(file: string, stream: string): boolean {
   const part = file.slice('stream_'.length, -'.json'.length);
-  return streamFileName(part) === file && matchesName(part, stream, escapeStream);
+  return streamFileName(part) === file && matchesName(part, stream, escapeStreamName);
 }
 
 /** Returns whether `part`, which follows `_consumer_` in a file name, represents the consumer. */
@@ -56,7 +56,8 @@ function matchesName(part: string, name: string, escape: (name: string) => strin
   const escaped = escape(name);
   // Hash only if the part contains a hash, because hashing is the most expensive step.
   return (
-    part === escaped || (part.includes(hashMark) && [8, 64].some((digits) => part === withHash(name, escaped, digits)))
+    part === escaped ||
+    (part.includes(hashSeparator) && [8, 64].some((digits) => part === appendHash(name, escaped, digits)))
   );
 }
 
@@ -66,7 +67,7 @@ function matchesName(part: string, name: string, escape: (name: string) => strin
  */
 export function contextFolderName(context: string): string {
   const escaped = escapeName(context);
-  return Buffer.byteLength(escaped) <= maxPartBytes ? escaped : withHash(context, escaped, 8);
+  return Buffer.byteLength(escaped) <= maxPartBytes ? escaped : appendHash(context, escaped, 8);
 }
 
 /** Returns whether a name is valid on every file system without escaping and has no invisible characters. */
@@ -81,7 +82,7 @@ export function streamFileName(stream: string): string {
 
 /** Returns the file name of a standalone archive, ignoring collisions with other streams. */
 export function archiveFileName(stream: string): string {
-  return `stream_${escapedOrHashed(assignStreamNames([stream]), stream)}.tgz`;
+  return `stream_${assignedPartOf(assignStreamNames([stream]), stream)}.tgz`;
 }
 
 /** Returns the file name of a consumer's configuration, given the stream's part and the consumer's part. */
@@ -94,17 +95,17 @@ export function consumerFileName(stream: string, consumer: string): string {
  * names are escaped, so the first `_consumer_` in a name such as `stream_ORDERS_consumer_NEW.json` is always the
  * separator.
  */
-export function partsOfFileName(file: string): { stream: string; consumer?: string } | undefined {
+export function parseConfigurationFileName(file: string): { stream: string; consumer?: string } | undefined {
   const [, stream, consumer] = /^stream_(.*?)(?:_consumer_(.*))?\.json$/.exec(file) ?? [];
   if (stream === undefined) return undefined;
   return { stream, ...(consumer === undefined ? {} : { consumer }) };
 }
 
 /** Returns the stream name that was escaped to `part`. Undefined if the part ends in a hash or is not a valid escape. */
-export function streamOfPart(part: string): string | undefined {
+export function unescapeStreamName(part: string): string | undefined {
   try {
     const stream = decodeURIComponent(part);
-    return escapeStream(stream) === part ? stream : undefined;
+    return escapeStreamName(stream) === part ? stream : undefined;
   } catch {
     return undefined;
   }
@@ -112,49 +113,52 @@ export function streamOfPart(part: string): string | undefined {
 
 /** Returns the file name of a configuration, ignoring collisions with other streams and consumers. */
 export function configurationFileName(stream: string, consumer?: string): string {
-  const part = escapedOrHashed(assignStreamNames([stream]), stream);
+  const part = assignedPartOf(assignStreamNames([stream]), stream);
   if (consumer === undefined) return streamFileName(part);
-  return consumerFileName(part, escapedOrHashed(assignConsumerNames([consumer]), consumer));
+  return consumerFileName(part, assignedPartOf(assignConsumerNames([consumer]), consumer));
 }
 
-function escapedOrHashed(names: Map<string, string>, name: string): string {
+function assignedPartOf(names: Map<string, string>, name: string): string {
   return names.get(name) ?? name;
 }
 
-function assign(names: Iterable<string>, escape: (name: string) => string): Map<string, string> {
+function assignFileNameParts(names: Iterable<string>, escape: (name: string) => string): Map<string, string> {
   const escaped = [...new Set(names)].sort().map((name) => ({ name, part: escape(name) }));
-  const hashed = repeated(escaped.map(({ part }) => part));
-  if (hashed.size === 0 && escaped.every(({ part }) => Buffer.byteLength(part) <= maxPartBytes)) {
+  const collidingParts = findCollidingParts(escaped.map(({ part }) => part));
+  if (collidingParts.size === 0 && escaped.every(({ part }) => Buffer.byteLength(part) <= maxPartBytes)) {
     return new Map(escaped.map(({ name, part }) => [name, part]));
   }
-  const short = escaped.map(({ name, part }) => {
-    const fits = Buffer.byteLength(part) <= maxPartBytes && !hashed.has(folded(part));
-    return { name, escaped: part, part: fits ? part : withHash(name, part, 8) };
+  const shortHashedParts = escaped.map(({ name, part }) => {
+    const fits = Buffer.byteLength(part) <= maxPartBytes && !collidingParts.has(foldCase(part));
+    return { name, escaped: part, part: fits ? part : appendHash(name, part, 8) };
   });
   // Use the full hash for parts whose short hashes collide.
-  const again = repeated(short.map(({ part }) => part));
+  const stillCollidingParts = findCollidingParts(shortHashedParts.map(({ part }) => part));
   return new Map(
-    short.map(({ name, escaped, part }) => [name, again.has(folded(part)) ? withHash(name, escaped, 64) : part]),
+    shortHashedParts.map(({ name, escaped, part }) => [
+      name,
+      stillCollidingParts.has(foldCase(part)) ? appendHash(name, escaped, 64) : part,
+    ]),
   );
 }
 
 /** Returns the case-folded forms that more than one part shares. */
-function repeated(parts: string[]): Set<string> {
+function findCollidingParts(parts: string[]): Set<string> {
   const seen = new Set<string>();
-  const twice = new Set<string>();
-  for (const form of parts.map(folded)) {
-    if (seen.has(form)) twice.add(form);
+  const duplicates = new Set<string>();
+  for (const form of parts.map(foldCase)) {
+    if (seen.has(form)) duplicates.add(form);
     seen.add(form);
   }
-  return twice;
+  return duplicates;
 }
 
 /**
  * Folds case and Unicode form at least as aggressively as a file system does. Lowercases first, because only that maps
  * `ẞ` to `ß`.
  */
-function folded(part: string): string {
-  if (ascii.test(part)) return part.toLowerCase();
+function foldCase(part: string): string {
+  if (printableAsciiPattern.test(part)) return part.toLowerCase();
   return part.normalize('NFD').toLowerCase().toUpperCase().toLowerCase().normalize('NFD');
 }
 
@@ -163,28 +167,28 @@ function folded(part: string): string {
  * first underscore of `_consumer_` is escaped, even if the separator itself would complete the match. The first
  * `_consumer_` in a file name is then always the separator.
  */
-function escapeStream(name: string): string {
+function escapeStreamName(name: string): string {
   return escapeName(name).replace(/_(?=consumer(_|$))/gi, '%5F');
 }
 
 function escapeName(name: string): string {
   // No other name escapes to a single percent sign.
   if (name === '') return '%';
-  const reserved = device.test(name);
-  if (!reserved && plain.test(name)) return name;
+  const isReserved = windowsDevicePattern.test(name);
+  if (!isReserved && plainNamePattern.test(name)) return name;
   const characters = Array.from(name);
   const last = characters.length - 1;
   return characters
     .map((character, index) => {
-      const atEdge = (index === 0 && /[. ]/.test(character)) || (index === last && /[. ]/.test(character));
-      return unsafeCharacter.test(character) || atEdge || (reserved && index === 0)
-        ? percentEncoded(character)
+      const isUnsafeAtEdge = (index === 0 && /[. ]/.test(character)) || (index === last && /[. ]/.test(character));
+      return unsafeCharacterPattern.test(character) || isUnsafeAtEdge || (isReserved && index === 0)
+        ? percentEncode(character)
         : character;
     })
     .join('');
 }
 
-function percentEncoded(character: string): string {
+function percentEncode(character: string): string {
   const unit = character.charCodeAt(0);
   // A lone surrogate has no UTF-8 encoding.
   if (character.length === 1 && unit >= 0xd800 && unit <= 0xdfff) return `%u${unit.toString(16).toUpperCase()}`;
@@ -192,15 +196,15 @@ function percentEncoded(character: string): string {
 }
 
 /** Truncates the part to fit and appends `digits` hex digits of the original name's SHA-256. */
-function withHash(name: string, part: string, digits: number): string {
+function appendHash(name: string, part: string, digits: number): string {
   // Hash the UTF-16 form, because UTF-8 encodes all lone surrogates identically.
   const hash = createHash('sha256').update(Buffer.from(name, 'utf16le')).digest('hex').slice(0, digits);
-  const maxPrefixBytes = maxPartBytes - hashMark.length - digits;
-  let kept = '';
+  const maxPrefixBytes = maxPartBytes - hashSeparator.length - digits;
+  let prefix = '';
   // Never truncate in the middle of an escape sequence.
   for (const [token] of part.matchAll(/%u[0-9A-F]{4}|(?:%[0-9A-F]{2})+|./gsu)) {
-    if (Buffer.byteLength(kept + token) > maxPrefixBytes) break;
-    kept += token;
+    if (Buffer.byteLength(prefix + token) > maxPrefixBytes) break;
+    prefix += token;
   }
-  return `${kept}${hashMark}${hash}`;
+  return `${prefix}${hashSeparator}${hash}`;
 }

@@ -6,7 +6,7 @@ import { isPartialFolderName, manifestName } from '../layout/layout';
 import { readManifest } from './manifestFile';
 
 /** Number of folder levels from a set to a stream's folder in `data`. */
-const levelsInSet = 2;
+const streamFolderDepth = 2;
 
 /**
  * Checks that a folder is not a backup set or inside one, even through a symbolic link. Completed sets are immutable.
@@ -17,15 +17,15 @@ const levelsInSet = 2;
  */
 export async function assertOutsideSets(folder: string, option = 'directory'): Promise<void> {
   let path = (await ifExists(realpath(folder))) ?? resolve(folder);
-  for (let level = 0; level <= levelsInSet; level += 1, path = dirname(path)) {
-    if (!(await isSet(path))) continue;
+  for (let level = 0; level <= streamFolderDepth; level += 1, path = dirname(path)) {
+    if (!(await isBackupSet(path))) continue;
     const what = `${folder} is part of the backup ${path}, which must not be modified`;
     throw new BackupError('invalidOption', `${what}. Choose a folder outside that backup.`, { option });
   }
 }
 
 /** Returns whether a folder is a set. A damaged manifest counts, but another program's manifest does not. */
-async function isSet(path: string): Promise<boolean> {
+async function isBackupSet(path: string): Promise<boolean> {
   if (isPartialFolderName(basename(path))) return true;
   if ((await ifExists(stat(join(path, manifestName)))) === undefined) return false;
   return await readManifest(path).then(

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { BackupError, isCancelled, toBackupError } from '../../errors';
 import { inParallel } from '../../util/inParallel';
 import { readChunks } from '../../disk/archiveFile';
-import { assertInside } from '../../disk/assertInside';
+import { assertInsideFolder } from '../../disk/assertInsideFolder';
 import { statRegularFile } from '../../disk/readJson';
 import { withFileErrors } from '../../disk/fileError';
 import type { ManifestFile } from './manifest';
 
-export interface CheckOptions {
+export interface CheckFilesOptions {
   /**
    * Selects the files to check. Default: all. Archives are better left to a worker, which verifies them while hashing.
    */
@@ -33,7 +33,7 @@ export interface FileProblem {
 export async function checkFiles(
   set: string,
   manifest: { files: readonly ManifestFile[] },
-  options: CheckOptions = {},
+  options: CheckFilesOptions = {},
 ): Promise<FileProblem[]> {
   const files = manifest.files.filter(options.only ?? (() => true));
   const problems = await inParallel(files, 8, async (file): Promise<FileProblem[]> => {
@@ -51,10 +51,10 @@ export async function checkFiles(
 async function checkFile(
   set: string,
   { path, size, sha256 }: ManifestFile,
-  { signal, onRead }: CheckOptions,
+  { signal, onRead }: CheckFilesOptions,
 ): Promise<void> {
   const file = join(set, path);
-  await assertInside(set, file);
+  await assertInsideFolder(set, file);
   const found = await withFileErrors('read the file', file, () => statRegularFile(file));
   if (found.size !== size) {
     const message = `${file} is ${found.size} bytes long, but the manifest lists ${size}.`;

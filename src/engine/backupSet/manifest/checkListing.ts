@@ -6,7 +6,7 @@ import type { FileProblem } from './checkFiles';
 import { backupJsonName, configFolder, dataFolder, manifestName } from '../layout/layout';
 import { isEmptyFolder, isStreamFolder, listSubfolders, listFolder } from '../layout/listFolder';
 import type { Manifest, ManifestStream } from './manifest';
-import { assignStreamNames, partsOfFileName, streamFileName } from '../layout/names';
+import { assignStreamNames, parseConfigurationFileName, streamFileName } from '../layout/names';
 import { ifExists } from '../../disk/readJson';
 
 /**
@@ -14,14 +14,16 @@ import { ifExists } from '../../disk/readJson';
  * undetected. Required are the configurations of each stream and its consumers, and `backup.json` for streams with
  * data. The archive's name follows from its format.
  */
-export async function unlistedFiles({ streams, files }: Manifest): Promise<BackupError[]> {
+export async function findUnlistedFiles({ streams, files }: Manifest): Promise<BackupError[]> {
   const parts = assignStreamNames(streams.map(({ name }) => name));
   // Yield to the event loop between steps, because each is slow for 10,000 streams.
   await setImmediate();
   const listed = new Set(files.map(({ path }) => path));
   const counts = countConfigurations(files);
   await setImmediate();
-  const texts = streams.flatMap((stream) => missingOf(stream, parts.get(stream.name) ?? stream.name, listed, counts));
+  const texts = streams.flatMap((stream) =>
+    describeUnlistedFiles(stream, parts.get(stream.name) ?? stream.name, listed, counts),
+  );
   return texts.map((text) => new BackupError('archiveMismatch', `${manifestName} ${text}. The manifest was changed.`));
 }
 
@@ -30,24 +32,25 @@ export async function unlistedFiles({ streams, files }: Manifest): Promise<Backu
  *
  * @param part The stream's part of file names.
  */
-function missingOf(
+function describeUnlistedFiles(
   { name, outcome, folder, configurations }: ManifestStream,
   part: string,
   listed: ReadonlySet<string>,
   counts: ReadonlyMap<string, number>,
 ): string[] {
-  const own = `${configFolder}/${streamFileName(part)}`;
+  const streamConfigPath = `${configFolder}/${streamFileName(part)}`;
   const isSaved = outcome === 'backedUp' || outcome === 'configurationOnly';
   const required = [
-    ...(isSaved ? [own] : []),
+    ...(isSaved ? [streamConfigPath] : []),
     ...(folder === undefined ? [] : [`${dataFolder}/${folder}/${backupJsonName}`]),
   ];
   const missing = required.filter((path) => !listed.has(path));
   const count = counts.get(part) ?? 0;
-  const isFull = configurations === undefined || configurations === count || missing.includes(own);
+  const hasExpectedCount =
+    configurations === undefined || configurations === count || missing.includes(streamConfigPath);
   return [
     ...missing.map((path) => `does not list ${path}, which belongs to the backup`),
-    ...(isFull
+    ...(hasExpectedCount
       ? []
       : [
           `lists the wrong number of configuration files for stream ${name} and its consumers: ` +
@@ -61,14 +64,14 @@ function countConfigurations(files: Manifest['files']): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { path } of files) {
     if (!path.startsWith(`${configFolder}/`)) continue;
-    const part = partsOfFileName(path.slice(configFolder.length + 1))?.stream;
+    const part = parseConfigurationFileName(path.slice(configFolder.length + 1))?.stream;
     if (part !== undefined) counts.set(part, (counts.get(part) ?? 0) + 1);
   }
   return counts;
 }
 
 /** Unexpected entries in a folder that should contain only stream folders. */
-export interface Strays {
+export interface StrayEntries {
   /** Nonempty folders that contain no stream backup. Each `path` is absolute. */
   folders: FileProblem[];
   /** Absolute paths of stray files. They are harmless here but prevent the NATS CLI from restoring the account. */
@@ -80,7 +83,7 @@ export interface Strays {
  *
  * @throws BackupError `fileAccess`
  */
-export async function findStrays(folder: string): Promise<Strays> {
+export async function findStrayEntries(folder: string): Promise<StrayEntries> {
   if ((await ifExists(stat(folder))) === undefined) return { folders: [], files: [] };
   const listing = await listFolder(folder);
   const names = [...listing.folders, ...listing.linkedFolders].sort();
@@ -88,7 +91,7 @@ export async function findStrays(folder: string): Promise<Strays> {
     if ('problem' in child) return [child];
     return isStreamFolder(child) || isEmptyFolder(child)
       ? []
-      : [{ path: child.path, problem: strayFolder(child.path) }];
+      : [{ path: child.path, problem: strayFolderError(child.path) }];
   });
   return {
     folders: strays,
@@ -96,10 +99,10 @@ export async function findStrays(folder: string): Promise<Strays> {
   };
 }
 
-function strayFolder(path: string): BackupError {
-  const next = 'Move it elsewhere, because the NATS CLI cannot restore an account from a folder that contains it.';
+function strayFolderError(path: string): BackupError {
+  const remedy = 'Move it elsewhere, because the NATS CLI cannot restore an account from a folder that contains it.';
   return new BackupError(
     'notABackup',
-    `${path} is among the stream folders but does not contain a stream backup. ${next}`,
+    `${path} is among the stream folders but does not contain a stream backup. ${remedy}`,
   );
 }

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { findMisspelling } from '../../config/fields/fieldSpelling';
-import { withoutNull } from '../../config/fields/withoutNull';
+import { withoutNullFields } from '../../config/fields/withoutNullFields';
 import type { ConfigurationKind } from '../../results/configurationResults';
 import { BackupError } from '../../errors';
 import type { JsonObject, JsonValue } from '../../model';
@@ -11,7 +11,7 @@ import { isObject } from '../../util/isObject';
  * Matches paths that could escape their folder: an empty, `.` or `..` segment, a NUL, or a Windows backslash, drive or
  * alternate data stream.
  */
-const unsafePath = /(?:^|\/)\.{0,2}(?:\/|$)|[\\:\0]/;
+const unsafePathPattern = /(?:^|\/)\.{0,2}(?:\/|$)|[\\:\0]/;
 
 /**
  * An untrusted value in a JSON file. Each accessor returns the value if it has the expected type. Otherwise it throws
@@ -49,7 +49,7 @@ export class JsonMember {
   configuration(kind: ConfigurationKind): JsonObject {
     const config = this.object();
     const misspelled = findMisspelling(kind, config);
-    return misspelled === undefined ? withoutNull(config) : this.fail(misspelled.what.replace(/\.$/, ''));
+    return misspelled === undefined ? withoutNullFields(config) : this.fail(misspelled.message.replace(/\.$/, ''));
   }
 
   list<T>(read: (element: JsonMember) => T): T[] {
@@ -57,7 +57,7 @@ export class JsonMember {
   }
 
   /** Reads a potentially long list, yielding to the event loop periodically. */
-  async longList<T>(read: (element: JsonMember) => T): Promise<T[]> {
+  async readLongList<T>(read: (element: JsonMember) => T): Promise<T[]> {
     const list: T[] = [];
     for (const [index, element] of this.elements().entries()) {
       if (index % 500 === 499) await setImmediate();
@@ -71,13 +71,13 @@ export class JsonMember {
   }
 
   /** Returns a valid stream or consumer name. */
-  nameOf(kind: 'stream' | 'consumer'): string {
+  entityName(kind: 'stream' | 'consumer'): string {
     const name = this.text();
-    const wrong = describeInvalidName(kind, name);
-    return wrong === undefined ? name : this.fail(wrong);
+    const nameProblem = describeInvalidName(kind, name);
+    return nameProblem === undefined ? name : this.fail(nameProblem);
   }
 
-  matching(pattern: RegExp): string {
+  textMatching(pattern: RegExp): string {
     const text = this.text();
     return pattern.test(text) ? text : this.fail('has an invalid format');
   }
@@ -97,7 +97,7 @@ export class JsonMember {
 
   /** Parses a decimal string as an unsigned 64-bit integer. */
   sequence(): bigint {
-    const sequence = BigInt(this.matching(/^\d{1,20}$/));
+    const sequence = BigInt(this.textMatching(/^\d{1,20}$/));
     return sequence < 2n ** 64n ? sequence : this.fail('does not fit in 64 bits');
   }
 
@@ -108,7 +108,7 @@ export class JsonMember {
   /** Returns a relative path with forward slashes that cannot escape its folder, even on Windows. */
   path(): string {
     const path = this.text();
-    return unsafePath.test(path) ? this.fail('is not a path inside the backup set') : path;
+    return unsafePathPattern.test(path) ? this.fail('is not a path inside the backup set') : path;
   }
 
   /** Returns a path that has a single segment. */
@@ -121,7 +121,7 @@ export class JsonMember {
    * Throws if two elements read from this list have the same name. Ignores undefined names and yields to the event loop
    * periodically.
    */
-  async distinct<T>(list: readonly T[], nameOf: (element: T) => string | undefined): Promise<void> {
+  async assertDistinct<T>(list: readonly T[], nameOf: (element: T) => string | undefined): Promise<void> {
     const seen = new Set<string>();
     for (const [index, element] of list.entries()) {
       if (index % 5000 === 4999) await setImmediate();
@@ -136,12 +136,15 @@ export class JsonMember {
     return Array.isArray(this.value) ? this.value : this.fail('is not an array');
   }
 
-  private place(): string {
-    const above = this.parent?.place() ?? '';
-    return above === '' ? String(this.key) : `${above}.${this.key}`;
+  private formatLocation(): string {
+    const parentLocation = this.parent?.formatLocation() ?? '';
+    return parentLocation === '' ? String(this.key) : `${parentLocation}.${this.key}`;
   }
 
   private fail(what: string): never {
-    throw new BackupError('archiveDamaged', `${this.file} is damaged: ${this.place() || 'the manifest'} ${what}.`);
+    throw new BackupError(
+      'archiveDamaged',
+      `${this.file} is damaged: ${this.formatLocation() || 'the manifest'} ${what}.`,
+    );
   }
 }

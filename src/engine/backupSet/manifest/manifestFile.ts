@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { JsonObject } from '../../model';
-import { jsonTexts } from '../../util/json/jsonInSlices';
+import { stringifyJsonInSlices } from '../../util/json/jsonInSlices';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { checkManifest } from './checkManifest';
 import { manifestName } from '../layout/layout';
@@ -9,13 +9,13 @@ import { writePrivateFile } from '../../disk/privateFile';
 import { readJsonObject } from '../../disk/readJson';
 
 /** Maximum size of a manifest, enough for about a million files. */
-const maxBytes = 256 * 1024 * 1024;
+const maxManifestBytes = 256 * 1024 * 1024;
 
 /** Writes the manifest into a set's folder. The caller must flush it. */
 export async function writeManifest(folder: string, manifest: Manifest): Promise<void> {
-  const streams = await mapYielding(manifest.streams, plain);
+  const streams = await mapYielding(manifest.streams, serializeManifestStream);
   const content = { kind: manifestKind, version: manifestVersion, ...manifest, streams };
-  await writePrivateFile(join(folder, manifestName), jsonTexts(content, 2));
+  await writePrivateFile(join(folder, manifestName), stringifyJsonInSlices(content, 2));
 }
 
 /**
@@ -26,21 +26,25 @@ export async function writeManifest(folder: string, manifest: Manifest): Promise
  */
 export async function readManifest(folder: string): Promise<Manifest> {
   const path = join(folder, manifestName);
-  return await checkManifest(await readJsonObject(path, maxBytes), path);
+  return await checkManifest(await readJsonObject(path, maxManifestBytes), path);
 }
 
-function plain(stream: ManifestStream): JsonObject {
+function serializeManifestStream(stream: ManifestStream): JsonObject {
   const { missingConsumers, error, ...rest } = stream;
   return {
     ...rest,
     ...(error === undefined ? {} : { error: { ...error } }),
     missingConsumers: missingConsumers.map(({ name, config, position }) => {
       const { delivered, ackFloor, ...counts } = position;
-      return { name, config, position: { delivered: decimals(delivered), ackFloor: decimals(ackFloor), ...counts } };
+      return {
+        name,
+        config,
+        position: { delivered: serializeSequencePair(delivered), ackFloor: serializeSequencePair(ackFloor), ...counts },
+      };
     }),
   };
 }
 
-function decimals({ consumer, stream }: { consumer: bigint; stream: bigint }): JsonObject {
+function serializeSequencePair({ consumer, stream }: { consumer: bigint; stream: bigint }): JsonObject {
   return { consumer: String(consumer), stream: String(stream) };
 }

@@ -4,10 +4,10 @@ import { basename, dirname, join } from 'node:path';
 import { BackupError } from '../../errors';
 import { claimFolder, isAbandoned, ownerFile } from '../../disk/owner';
 import { privateFolderMode, writePrivateFile } from '../../disk/privateFile';
-import { untilAborted } from '../../util/abort';
+import { raceWithAbort } from '../../util/abort';
 import { settledWithin } from '../../util/withTimeout';
 import { isReadLockName, readLockPathOf } from '../layout/layout';
-import { findEnclosingSet } from './knownSource';
+import { findEnclosingSet } from './identifySource';
 
 /**
  * Timeouts for releasing the locks, normally and after cancellation. A hung disk must not block a finished run, but a
@@ -29,8 +29,8 @@ export async function withReadLock<T>(
   body: () => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
-  const acquired = Promise.all([source].flat().map(holdSet));
-  await untilAborted(acquired, signal, 'Reading the backup').catch(() => undefined);
+  const acquired = Promise.all([source].flat().map(acquireReadLock));
+  await raceWithAbort(acquired, signal, 'Reading the backup').catch(() => undefined);
   try {
     return await body();
   } finally {
@@ -40,7 +40,7 @@ export async function withReadLock<T>(
 }
 
 /** Keeps the set that contains `source` from being deleted or renamed until the returned function is called. Never throws. */
-export async function holdSet(source: string): Promise<() => Promise<void>> {
+export async function acquireReadLock(source: string): Promise<() => Promise<void>> {
   return (await createReadLock(source)) ?? (() => Promise.resolve());
 }
 
@@ -49,7 +49,7 @@ export async function holdSet(source: string): Promise<() => Promise<void>> {
  *
  * @throws BackupError `fileAccess`
  */
-export async function assertNotRead(set: string): Promise<void> {
+export async function assertNotReadLocked(set: string): Promise<void> {
   if ((await sweepStaleLocks(set)) === 0) return;
   const text =
     `${set} is being read by an operation in this window or another process. ` +
@@ -60,13 +60,13 @@ export async function assertNotRead(set: string): Promise<void> {
 /** Removes the stale locks of exited processes and returns the number of remaining locks. */
 async function sweepStaleLocks(set: string): Promise<number> {
   const entries = await readdir(dirname(set), { withFileTypes: true }).catch(() => []);
-  let left = 0;
+  let remainingLocks = 0;
   for (const { name } of entries.filter((each) => each.isDirectory() && isReadLockName(each.name, basename(set)))) {
     const lockPath = join(dirname(set), name);
     if (await isAbandoned(lockPath)) await removeReadLock(lockPath);
-    else left += 1;
+    else remainingLocks += 1;
   }
-  return left;
+  return remainingLocks;
 }
 
 /** Removes only a lock's own files, so that an unrelated folder with such a name is kept. Never throws. */

@@ -20,7 +20,7 @@ export async function findAbandonedSets(backupFolder: string): Promise<string[]>
  *
  * @throws BackupError `invalidOption` if the folder is not a partial set or its owner is alive; `fileAccess`.
  */
-export async function removeAbandoned(path: string): Promise<void> {
+export async function removeAbandonedSet(path: string): Promise<void> {
   const found = await withFileErrors('remove the folder', path, () => lstat(path));
   if (!found.isDirectory() || !isPartialFolderName(basename(path))) {
     throw new BackupError(

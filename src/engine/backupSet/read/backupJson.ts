@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { findMisspelling } from '../../config/fields/fieldSpelling';
-import { withoutNull } from '../../config/fields/withoutNull';
+import { withoutNullFields } from '../../config/fields/withoutNullFields';
 import { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
 import { describeInvalidName } from '../../util/existingName';
@@ -12,7 +12,7 @@ import { parseJsonObject, readSmallFile } from '../../disk/readJson';
 import { isObject } from '../../util/isObject';
 
 /** Maximum size of a `backup.json`. The state can list millions of deleted sequences. */
-const maxBytes = 64 * 1024 * 1024;
+const maxBackupJsonBytes = 64 * 1024 * 1024;
 
 /** Content of `backup.json`: the server's response to the snapshot request. */
 export interface BackupJson {
@@ -34,7 +34,7 @@ export function writeBackupJson(
   shouldFlush = true,
 ): WrittenFile {
   const path = join(folder, backupJsonName);
-  const { config, state } = checked(
+  const { config, state } = validateBackupJson(
     typeof response === 'string' ? parseReplyJson(response) : response,
     "The server's reply",
   );
@@ -53,22 +53,23 @@ export function writeBackupJson(
  */
 export async function readBackupJson(folder: string): Promise<BackupJson & { sha256: string }> {
   const path = join(folder, backupJsonName);
-  const bytes = await readSmallFile(path, maxBytes);
-  const { config, state } = checked(await parseJsonObject(bytes, path), path);
-  return { config: withoutNull(config), state, sha256: sha256Of(bytes) };
+  const bytes = await readSmallFile(path, maxBackupJsonBytes);
+  const { config, state } = validateBackupJson(await parseJsonObject(bytes, path), path);
+  return { config: withoutNullFields(config), state, sha256: sha256Of(bytes) };
 }
 
-function checked(value: unknown, what: string): BackupJson {
+function validateBackupJson(value: unknown, sourceLabel: string): BackupJson {
   const { config, state } = (value ?? {}) as { config?: JsonObject; state?: JsonObject };
   if (!isObject(config) || !isObject(state)) {
-    throw new BackupError('archiveDamaged', `${what} is missing the stream's configuration or state.`);
+    throw new BackupError('archiveDamaged', `${sourceLabel} is missing the stream's configuration or state.`);
   }
   const misspelled = findMisspelling('stream', config);
-  if (misspelled !== undefined) throw new BackupError('archiveDamaged', `${what} ${misspelled.what}`);
+  if (misspelled !== undefined) throw new BackupError('archiveDamaged', `${sourceLabel} ${misspelled.message}`);
   if (typeof config['name'] !== 'string' || config['name'] === '') {
-    throw new BackupError('archiveDamaged', `${what} does not contain a stream name.`);
+    throw new BackupError('archiveDamaged', `${sourceLabel} does not contain a stream name.`);
   }
-  const wrong = describeInvalidName('stream', config['name']);
-  if (wrong !== undefined) throw new BackupError('archiveDamaged', `${what} ${wrong}. Do not restore from it.`);
+  const nameProblem = describeInvalidName('stream', config['name']);
+  if (nameProblem !== undefined)
+    throw new BackupError('archiveDamaged', `${sourceLabel} ${nameProblem}. Do not restore from it.`);
   return { config: config as StreamConfig, state };
 }

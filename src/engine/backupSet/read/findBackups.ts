@@ -3,11 +3,11 @@ import { basename, join, relative, resolve } from 'node:path';
 import { toBackupError, type BackupError } from '../../errors';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import { countConfigurations, savedFolders } from './configurationFiles';
-import { archivesInFlatFolder } from './flatFolder';
+import { countConfigurations, listUndoSubfolders } from './configurationFiles';
+import { countFlatFolderArchives } from './flatFolder';
 import {
   catalogFolderName,
-  isConfigurationName,
+  isConfigurationFileName,
   isPartialFolderName,
   isReadLockName,
   manifestName,
@@ -21,10 +21,10 @@ import {
   type FolderListingResult,
   type FolderListing,
 } from '../layout/listFolder';
-import { realPathOf, resolveLinks, type FolderLink } from '../layout/resolveLinks';
+import { realPathOf, resolveFolderLinks, type FolderLink } from '../layout/resolveFolderLinks';
 import { isAbandoned } from '../../disk/owner';
 import { readStreamFolder } from './readStreamFolder';
-import type { SetSummary } from '../manifest/summarize';
+import type { SetSummary } from '../manifest/summarizeManifest';
 import { SetSummaryCache } from './setSummaryCache';
 
 /**
@@ -49,7 +49,7 @@ export type FoundBackup =
   /** A set that is being written, or that was abandoned and may be removed. */
   | { kind: 'partial'; path: string; abandoned: boolean };
 
-export interface FindOptions {
+export interface FindBackupsOptions {
   /** Number of folder levels to search below the root. Default: 3 (a context's folder, a set, and one more). */
   depth?: number;
   /** Called with each folder before it is listed, so that a caller that starts watching it misses no change. */
@@ -61,7 +61,7 @@ export interface FindOptions {
   signal?: AbortSignal;
 }
 
-interface Search extends FindOptions {
+interface SearchState extends FindBackupsOptions {
   /** Links that are still to be followed, each with the number of folder levels to search below it. */
   links: (FolderLink & { depth: number })[];
 }
@@ -87,18 +87,18 @@ export const skippedFolderNames: ReadonlySet<string> = new Set(['.git', 'node_mo
  *
  * @throws BackupError `cancelled`
  */
-export async function* findBackups(root: string, options: FindOptions = {}): AsyncGenerator<FoundBackup, void> {
+export async function* findBackups(root: string, options: FindBackupsOptions = {}): AsyncGenerator<FoundBackup, void> {
   const path = resolve(root);
-  const state: Search = { ...options, links: [] };
-  const reported = new Set<string>();
+  const state: SearchState = { ...options, links: [] };
+  const reportedPaths = new Set<string>();
   async function* searchFrom(start: FolderLink, depth: number): AsyncGenerator<FoundBackup, void> {
     beforeListing(start.path, options);
     const listing = await listFolderIfExists(start.path);
     if (listing === undefined) return;
-    for await (const found of search(listing, await setIn(listing, options), depth, state)) {
+    for await (const found of searchFolder(listing, await tryReadAsSet(listing, options), depth, state)) {
       const realPath = join(start.target, relative(start.path, found.path));
-      if (reported.has(realPath)) continue;
-      reported.add(realPath);
+      if (reportedPaths.has(realPath)) continue;
+      reportedPaths.add(realPath);
       yield found;
     }
   }
@@ -127,11 +127,11 @@ async function hasManifest(folder: string): Promise<boolean> {
  *
  * @param set The result of reading the folder's manifest, if it has one.
  */
-async function* search(
+async function* searchFolder(
   listing: FolderListingResult,
   set: FoundBackup | undefined,
   depth: number,
-  options: Search,
+  options: SearchState,
 ): AsyncGenerator<FoundBackup, void> {
   if ('problem' in listing) {
     yield { kind: 'damaged', ...listing };
@@ -139,76 +139,80 @@ async function* search(
   }
   const { path } = listing;
   if (set !== undefined) yield set;
-  else if (archivesInFlatFolder(listing) > 0) yield flatFolder(listing);
+  else if (countFlatFolderArchives(listing) > 0) yield describeFlatFolder(listing);
   else if (isStreamFolder(listing)) yield { kind: 'streamFolder', path };
-  else if (isUndoFolder(listing)) yield { kind: 'undoFolder', path, saved: savedFolders(listing) };
+  else if (isUndoFolder(listing)) yield { kind: 'undoFolder', path, saved: listUndoSubfolders(listing) };
   else {
-    if (listing.files.some(isConfigurationName))
+    if (listing.files.some(isConfigurationFileName))
       yield { kind: 'configurationFolder', path, ...countConfigurations(listing) };
-    if (depth > 0) yield* searchBelow(listing, depth, options);
+    if (depth > 0) yield* searchSubfolders(listing, depth, options);
   }
 }
 
-function flatFolder(listing: FolderListing): FoundBackup {
-  const [archives, configurations] = [archivesInFlatFolder(listing), countConfigurations(listing).streams];
+function describeFlatFolder(listing: FolderListing): FoundBackup {
+  const [archives, configurations] = [countFlatFolderArchives(listing), countConfigurations(listing).streams];
   return { kind: 'flatFolder', path: listing.path, archives, configurations };
 }
 
 function isUndoFolder(listing: FolderListing): boolean {
-  return basename(listing.path) === undoFolderName && savedFolders(listing).length > 0;
+  return basename(listing.path) === undoFolderName && listUndoSubfolders(listing).length > 0;
 }
 
-async function* searchBelow(listing: FolderListing, depth: number, options: Search): AsyncGenerator<FoundBackup, void> {
+async function* searchSubfolders(
+  listing: FolderListing,
+  depth: number,
+  options: SearchState,
+): AsyncGenerator<FoundBackup, void> {
   const names = listing.folders.filter((name) => !skippedFolderNames.has(name) && !isReadLockName(name));
   for (const name of names.filter(isPartialFolderName)) {
     const path = join(listing.path, name);
     yield { kind: 'partial', path, abandoned: await isAbandoned(path) };
   }
   const others = names.filter((name) => !isPartialFolderName(name));
-  const below = await listSubfolders(listing.path, others, (path) => beforeListing(path, options));
-  const streamFolders = below.filter(isStreamListing);
-  if (await isAccountFolder(below, streamFolders)) {
+  const subfolders = await listSubfolders(listing.path, others, (path) => beforeListing(path, options));
+  const streamFolders = subfolders.filter(isStreamListing);
+  if (await isAccountFolder(subfolders, streamFolders)) {
     yield { kind: 'accountFolder', path: listing.path, streamFolders: streamFolders.length };
     return;
   }
-  for (const link of await resolveLinks(listing)) {
+  for (const link of await resolveFolderLinks(listing)) {
     const name = basename(link.path);
     if (skippedFolderNames.has(name) || isPartialFolderName(name)) continue;
     options.links.push({ ...link, depth: Math.min(depth - 1, maxDepthBelowLink) });
   }
-  const sets = await inParallel(below, maxConcurrentManifests, (child) => setIn(child, options));
-  for (const [index, child] of below.entries()) yield* search(child, sets[index], depth - 1, options);
+  const sets = await inParallel(subfolders, maxConcurrentManifests, (child) => tryReadAsSet(child, options));
+  for (const [index, child] of subfolders.entries()) yield* searchFolder(child, sets[index], depth - 1, options);
 }
 
 /**
  * Returns whether sibling stream folders form an account backup: there is nothing else among them, and each is named
  * for its stream as the NATS CLI does. Otherwise each is a separate backup. Checks only the first few names.
  */
-async function isAccountFolder(below: FolderListingResult[], streamFolders: FolderListing[]): Promise<boolean> {
-  const hasOnlyStreams = below.every(
+async function isAccountFolder(subfolders: FolderListingResult[], streamFolders: FolderListing[]): Promise<boolean> {
+  const hasOnlyStreams = subfolders.every(
     (child) => isStreamListing(child) || (!('problem' in child) && isEmptyFolder(child)),
   );
   if (!hasOnlyStreams || streamFolders.length === 0) return false;
-  const named = await inParallel(streamFolders.slice(0, 8), maxConcurrentFolders, async ({ path }) => {
+  const nameMatches = await inParallel(streamFolders.slice(0, 8), maxConcurrentFolders, async ({ path }) => {
     return (await readStreamFolder(path, basename(path))).name === basename(path);
   });
-  return named.every(Boolean);
+  return nameMatches.every(Boolean);
 }
 
 function isStreamListing(listing: FolderListingResult): listing is FolderListing {
   if ('problem' in listing || listing.hasManifest) return false;
-  return isStreamFolder(listing) && archivesInFlatFolder(listing) === 0;
+  return isStreamFolder(listing) && countFlatFolderArchives(listing) === 0;
 }
 
-function beforeListing(path: string, { visit, signal }: FindOptions): void {
+function beforeListing(path: string, { visit, signal }: FindBackupsOptions): void {
   throwIfAborted(signal, 'The search for backups');
   visit?.(path);
 }
 
 /** Reads a folder as a set. Returns undefined if it has no manifest or another program's manifest. */
-async function setIn(
+async function tryReadAsSet(
   listing: FolderListingResult,
-  { summaries = new SetSummaryCache(), signal }: FindOptions,
+  { summaries = new SetSummaryCache(), signal }: FindBackupsOptions,
 ): Promise<FoundBackup | undefined> {
   if ('problem' in listing || !listing.hasManifest) return undefined;
   throwIfAborted(signal, 'The search for backups');

@@ -2,11 +2,11 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { stat } from 'node:fs/promises';
 import { BackupError, toBackupError } from '../../errors';
 import { withFileErrors } from '../../disk/fileError';
-import { archivesInFlatFolder, readFlatFolder, readStandaloneArchive } from './flatFolder';
-import { kindOfFile } from './kindOfFile';
-import { archiveNames, dataFolder, isConfigurationName, manifestName } from '../layout/layout';
+import { countFlatFolderArchives, readFlatFolder, readStandaloneArchive } from './flatFolder';
+import { describeFileType } from './describeFileType';
+import { archiveNames, dataFolder, isConfigurationFileName, manifestName } from '../layout/layout';
 import { isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
-import { readMagic } from '../../disk/magic';
+import { readCompressionFormat } from '../../disk/compressionFormat';
 import { readManifest } from '../manifest/manifestFile';
 import { readAccountFolder } from './readAccountFolder';
 import { ifExists } from '../../disk/readJson';
@@ -29,11 +29,11 @@ export async function inspectSource(source: string): Promise<BackupSource> {
   const listing = await listFolder(path);
   const set = listing.hasManifest ? await readSet(path) : undefined;
   if (set !== undefined) return set;
-  if (archivesInFlatFolder(listing) > 0) return await readFlatFolder(listing);
-  if (isStreamFolder(listing)) return await streamFolder(path);
-  const around = basename(path) === dataFolder ? await listFolder(dirname(path)) : undefined;
-  const setAround = around?.hasManifest === true ? await readSet(around.path) : undefined;
-  if (setAround !== undefined) return setAround;
+  if (countFlatFolderArchives(listing) > 0) return await readFlatFolder(listing);
+  if (isStreamFolder(listing)) return await inspectStreamFolder(path);
+  const parentListing = basename(path) === dataFolder ? await listFolder(dirname(path)) : undefined;
+  const enclosingSet = parentListing?.hasManifest === true ? await readSet(parentListing.path) : undefined;
+  if (enclosingSet !== undefined) return enclosingSet;
   const streams = await readAccountFolder(path);
   // A damaged stream still counts, so that its problem is reported under its name.
   const isStream = ({ archivePath, config, problem }: SourceStream) =>
@@ -45,7 +45,7 @@ export async function inspectSource(source: string): Promise<BackupSource> {
 }
 
 /** Reads a stream's folder. If it is part of a set, adds the SHA-256 and the omitted consumers from the manifest. */
-async function streamFolder(path: string): Promise<BackupSource> {
+async function inspectStreamFolder(path: string): Promise<BackupSource> {
   const setPath = dirname(dirname(path));
   if (basename(dirname(path)) === dataFolder && (await ifExists(stat(join(setPath, manifestName)))) !== undefined) {
     try {
@@ -70,13 +70,13 @@ async function readStandaloneStream(path: string): Promise<BackupSource> {
 function describeContents({ files, folders, linkedFolders }: FolderListing): string {
   const count = folders.length + linkedFolders.length;
   if (files.length + count === 0) return 'it is empty.';
-  const configurations = files.filter(isConfigurationName);
+  const configurations = files.filter(isConfigurationFileName);
   if (configurations.length > 0) {
     return `it is a configuration backup (${countOf(configurations.length, 'stream_*.json file')}) without any messages.`;
   }
-  const named = [...folders.map((folder) => `${folder}/`), ...files].slice(0, 5).join(', ');
+  const sampleNames = [...folders.map((folder) => `${folder}/`), ...files].slice(0, 5).join(', ');
   return (
-    `it contains ${countOf(files.length, 'file')} and ${countOf(count, 'folder')} (${named}). ` +
+    `it contains ${countOf(files.length, 'file')} and ${countOf(count, 'folder')} (${sampleNames}). ` +
     "Choose a backup set or a stream's folder."
   );
 }
@@ -86,13 +86,13 @@ function describeContents({ files, folders, linkedFolders }: FolderListing): str
  * configuration.
  */
 async function inspectArchiveFile(path: string): Promise<BackupSource> {
-  const inFolder =
+  const isInStreamFolder =
     Object.values(archiveNames).includes(basename(path)) && (await listFolder(dirname(path))).hasBackupJson;
-  if (inFolder || (await readMagic(path)) === undefined) throw await notAFolder(path);
+  if (isInStreamFolder || (await readCompressionFormat(path)) === undefined) throw await notAFolderError(path);
   return { kind: 'flatFolder', path, streams: [await readStandaloneArchive(path)] };
 }
 
-async function notAFolder(path: string): Promise<BackupError> {
-  const next = `Choose its folder, ${dirname(path)}.`;
-  return new BackupError('notABackup', `${path} is ${await kindOfFile(path)}, not a backup folder. ${next}`);
+async function notAFolderError(path: string): Promise<BackupError> {
+  const remedy = `Choose its folder, ${dirname(path)}.`;
+  return new BackupError('notABackup', `${path} is ${await describeFileType(path)}, not a backup folder. ${remedy}`);
 }

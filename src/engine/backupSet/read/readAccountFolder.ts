@@ -13,39 +13,41 @@ const maxConcurrentFolders = 16;
  * Reads the streams in a folder of stream folders, ordered by folder name. An empty folder is included with a problem.
  * Other folders are skipped, as are those whose path `shouldInclude` rejects.
  *
- * @param backup The folder that the user selected. No link may lead outside it.
+ * @param backupRoot The folder that the user selected. No link may lead outside it.
  * @throws BackupError `fileAccess`
  */
 export async function readAccountFolder(
   path: string,
   shouldInclude: (folder: string) => boolean = () => true,
-  backup = path,
+  backupRoot = path,
 ): Promise<SourceStream[]> {
   const { folders, linkedFolders } = await listFolder(path);
   const all = [...folders, ...linkedFolders].sort();
   const names = (await mapYielding(all, (name) => (shouldInclude(join(path, name)) ? [name] : []))).flat();
-  const ofStreams = (await listSubfolders(path, names)).filter(
+  const streamListings = (await listSubfolders(path, names)).filter(
     (listing) => 'problem' in listing || isStreamFolder(listing) || isEmptyFolder(listing),
   );
-  const read = (listing: { path: string }) => readStreamFolder(listing.path, basename(listing.path), backup);
-  return markDuplicateStreams(await inParallel(ofStreams, maxConcurrentFolders, read));
+  const read = (listing: { path: string }) => readStreamFolder(listing.path, basename(listing.path), backupRoot);
+  return markDuplicateStreams(await inParallel(streamListings, maxConcurrentFolders, read));
 }
 
 /** Marks folders or archives that contain the same stream with a problem, because it is ambiguous which one to use. */
 export function markDuplicateStreams(streams: SourceStream[]): SourceStream[] {
-  const first = new Map<string, string>();
-  const last = new Map<string, string>();
+  const firstLocations = new Map<string, string>();
+  const lastLocations = new Map<string, string>();
   for (const stream of streams) {
     if (stream.problem !== undefined) continue;
-    if (!first.has(stream.name)) first.set(stream.name, placeOf(stream));
-    last.set(stream.name, placeOf(stream));
+    if (!firstLocations.has(stream.name)) firstLocations.set(stream.name, streamLocationOf(stream));
+    lastLocations.set(stream.name, streamLocationOf(stream));
   }
   return streams.map((stream) => {
-    const at = placeOf(stream);
-    const other = [first, last].map((places) => places.get(stream.name)).find((place) => place !== at);
+    const location = streamLocationOf(stream);
+    const other = [firstLocations, lastLocations]
+      .map((places) => places.get(stream.name))
+      .find((place) => place !== location);
     if (other === undefined || stream.problem !== undefined) return stream;
-    const message = `Both ${at} and ${other} contain stream ${stream.name}. Choose one of them as the restore source.`;
-    return { ...stream, problem: new BackupError('notABackup', message), problemPath: at };
+    const message = `Both ${location} and ${other} contain stream ${stream.name}. Choose one of them as the restore source.`;
+    return { ...stream, problem: new BackupError('notABackup', message), problemPath: location };
   });
 }
 
@@ -53,7 +55,7 @@ export function markDuplicateStreams(streams: SourceStream[]): SourceStream[] {
  * Returns a stream's location: the archive's path for a standalone archive, since several can share a folder, and
  * otherwise the folder.
  */
-function placeOf({ folder, archivePath }: SourceStream): string {
+function streamLocationOf({ folder, archivePath }: SourceStream): string {
   return archivePath !== undefined && streamNameOfStandaloneArchive(basename(archivePath)) !== undefined
     ? archivePath
     : folder;

@@ -25,17 +25,17 @@ export async function readSet(path: string): Promise<BackupSource | undefined> {
   } catch (error) {
     const problem = toBackupError(error);
     if (problem.code === 'notABackup') return undefined;
-    return { kind: 'set', path, problem, streams: await foldersOf(path) };
+    return { kind: 'set', path, problem, streams: await readDataFolderStreams(path) };
   }
-  return { kind: 'set', path, manifest, streams: await streamsOf(path, manifest) };
+  return { kind: 'set', path, manifest, streams: await readSetStreams(path, manifest) };
 }
 
-async function streamsOf(path: string, manifest: Manifest): Promise<SourceStream[]> {
+async function readSetStreams(path: string, manifest: Manifest): Promise<SourceStream[]> {
   const entries = manifest.streams.filter(({ folder }) => folder !== undefined);
   const listed = await readListedStreams(path, manifest, entries);
-  const known = new Set(listed.map(({ folder }) => folder));
-  const others = await foldersOf(path, (folder) => !known.has(folder));
-  return [...listed, ...others.map(unlisted)];
+  const listedFolders = new Set(listed.map(({ folder }) => folder));
+  const others = await readDataFolderStreams(path, (folder) => !listedFolders.has(folder));
+  return [...listed, ...others.map(markAsUnlisted)];
 }
 
 /** Reads the given streams of a set, in order. A stream that does not match the manifest gets a `problem`. */
@@ -47,10 +47,10 @@ export async function readListedStreams(
   if (entries.length === 0) return [];
   const files = new Map<string, ManifestFile>();
   await mapYielding(manifest.files, (file) => void files.set(file.path, file));
-  return await inParallel(entries, maxConcurrentFolders, (entry) => readListed(path, entry, files));
+  return await inParallel(entries, maxConcurrentFolders, (entry) => readListedStream(path, entry, files));
 }
 
-async function readListed(
+async function readListedStream(
   path: string,
   entry: ManifestStream,
   files: ReadonlyMap<string, ManifestFile>,
@@ -59,21 +59,21 @@ async function readListed(
   const stream = { ...found, name: entry.name, manifestEntry: entry, missingConsumers: entry.missingConsumers };
   const { archivePath } = found;
   if (archivePath === undefined || stream.problem !== undefined) return stream;
-  let at = archivePath;
+  let currentPath = archivePath;
   try {
-    at = join(stream.folder, backupJsonName);
+    currentPath = join(stream.folder, backupJsonName);
     if (found.name !== entry.name) {
       const message = `${stream.folder} contains stream ${found.name}, but the manifest lists ${entry.name}.`;
       throw new BackupError('archiveMismatch', message);
     }
     const listed = (name: string) => files.get(`${dataFolder}/${entry.folder}/${name}`);
     assertBackupJson(stream, listed(backupJsonName));
-    at = archivePath;
+    currentPath = archivePath;
     const archive = listed(basename(archivePath));
     assertArchive(archivePath, stream.archiveBytes, archive);
     return { ...stream, sha256: archive.sha256 };
   } catch (error) {
-    return { ...stream, problem: toBackupError(error), problemPath: at };
+    return { ...stream, problem: toBackupError(error), problemPath: currentPath };
   }
 }
 
@@ -84,9 +84,12 @@ async function readListed(
 function assertBackupJson({ folder, backupJsonSha256 }: SourceStream, file: ManifestFile | undefined): void {
   if (file !== undefined && file.sha256 === backupJsonSha256) return;
   const path = join(folder, backupJsonName);
-  const next =
+  const remedy =
     'To restore with a different configuration, revert the file and specify the configuration when you restore.';
-  throw new BackupError('archiveMismatch', `${path} is not the file that was backed up: its SHA-256 differs. ${next}`);
+  throw new BackupError(
+    'archiveMismatch',
+    `${path} is not the file that was backed up: its SHA-256 differs. ${remedy}`,
+  );
 }
 
 function assertArchive(path: string, size: number, file: ManifestFile | undefined): asserts file is ManifestFile {
@@ -99,13 +102,16 @@ function assertArchive(path: string, size: number, file: ManifestFile | undefine
   }
 }
 
-function unlisted(stream: SourceStream): SourceStream {
+function markAsUnlisted(stream: SourceStream): SourceStream {
   if (stream.problem !== undefined) return stream;
   const message = `${stream.folder} is not in the manifest of its backup set. Restore that folder separately.`;
   return { ...stream, problem: new BackupError('archiveMismatch', message), problemPath: stream.folder };
 }
 
-async function foldersOf(path: string, shouldInclude?: (folder: string) => boolean): Promise<SourceStream[]> {
+async function readDataFolderStreams(
+  path: string,
+  shouldInclude?: (folder: string) => boolean,
+): Promise<SourceStream[]> {
   const { folders, linkedFolders } = await listFolder(path);
   const hasData = [...folders, ...linkedFolders].includes(dataFolder);
   return hasData ? await readAccountFolder(join(path, dataFolder), shouldInclude, path) : [];

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
 import { readBackupJson } from './backupJson';
-import { assertInside } from '../../disk/assertInside';
+import { assertInsideFolder } from '../../disk/assertInsideFolder';
 import { withFileErrors } from '../../disk/fileError';
 import { archiveNames, backupJsonName } from '../layout/layout';
 import { isEmptyFolder, listFolder, type FolderListing } from '../layout/listFolder';
@@ -13,34 +13,38 @@ import type { SourceStream } from './source';
  * stream does not hide the others.
  *
  * @param fallbackName Name to use if `backup.json` does not provide one.
- * @param backup The folder that the user selected. No link may lead outside it.
+ * @param backupRoot The folder that the user selected. No link may lead outside it.
  */
-export async function readStreamFolder(folder: string, fallbackName: string, backup = folder): Promise<SourceStream> {
+export async function readStreamFolder(
+  folder: string,
+  fallbackName: string,
+  backupRoot = folder,
+): Promise<SourceStream> {
   const stream: SourceStream = { name: fallbackName, folder, archiveBytes: 0, missingConsumers: [] };
-  let at = folder;
+  let currentPath = folder;
   try {
     const listing = await listFolder(folder);
     if (listing.hasBackupJson) {
-      at = join(folder, backupJsonName);
-      await assertInside(backup, at);
+      currentPath = join(folder, backupJsonName);
+      await assertInsideFolder(backupRoot, currentPath);
       const { config, state, sha256 } = await readBackupJson(folder);
       Object.assign(stream, { name: config.name, config, state, backupJsonSha256: sha256 });
     }
-    at = folder;
-    const archivePath = onlyArchive(listing);
-    at = archivePath;
-    await assertInside(backup, at);
+    currentPath = folder;
+    const archivePath = requireSingleArchive(listing);
+    currentPath = archivePath;
+    await assertInsideFolder(backupRoot, currentPath);
     const { size } = await withFileErrors('read the archive', archivePath, () => statRegularFile(archivePath));
     Object.assign(stream, { archivePath, archiveBytes: size });
   } catch (error) {
-    Object.assign(stream, { problem: toBackupError(error), problemPath: at });
+    Object.assign(stream, { problem: toBackupError(error), problemPath: currentPath });
   }
   return stream;
 }
 
 /** Returns the path of the folder's archive. Throws unless there is exactly one archive and a `backup.json`. */
-function onlyArchive(listing: FolderListing): string {
-  const [format, another] = listing.archives;
+function requireSingleArchive(listing: FolderListing): string {
+  const [format, secondFormat] = listing.archives;
   if (isEmptyFolder(listing)) {
     const cause = 'The NATS CLI leaves an empty folder when it cannot back up a memory stream';
     throw new BackupError('notABackup', `${listing.path} is empty. ${cause}. Remove the folder.`);
@@ -52,7 +56,7 @@ function onlyArchive(listing: FolderListing): string {
       `${listing.path} does not contain an archive (${expected}). The backup was not completed.`,
     );
   }
-  if (another !== undefined) {
+  if (secondFormat !== undefined) {
     const both = Object.values(archiveNames).join(' and ');
     throw new BackupError(
       'notABackup',
@@ -60,8 +64,8 @@ function onlyArchive(listing: FolderListing): string {
     );
   }
   if (!listing.hasBackupJson) {
-    const next = `Without ${backupJsonName}, the stream's configuration is unknown.`;
-    throw new BackupError('notABackup', `${listing.path} contains an archive but no ${backupJsonName}. ${next}`);
+    const explanation = `Without ${backupJsonName}, the stream's configuration is unknown.`;
+    throw new BackupError('notABackup', `${listing.path} contains an archive but no ${backupJsonName}. ${explanation}`);
   }
   return join(listing.path, archiveNames[format]);
 }

@@ -5,12 +5,12 @@ import { readConfigurationFiles } from './fromFolder';
 import { listFolder } from '../layout/listFolder';
 import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
 import { deduplicateConfigurations } from '../configuration/deduplicateConfigurations';
-import { readConfigurationFile, type ReadConfiguration } from '../configuration/readConfigurationFile';
-import { fileStamp } from '../../disk/fileStamp';
+import { readConfigurationFile, type ConfigurationReadResult } from '../configuration/readConfigurationFile';
+import { readFileFingerprint } from '../../disk/readFileFingerprint';
 import { ifExists } from '../../disk/readJson';
 
 /** The configuration files in one folder. */
-export interface FolderContent {
+export interface FolderConfigurations {
   /** Absolute path of the folder. */
   folder: string;
   /**
@@ -29,7 +29,7 @@ export interface FolderContent {
  * not block the thread.
  */
 export class ConfigurationReader {
-  private known = new Map<string, { stamp: string; read: ReadConfiguration }>();
+  private known = new Map<string, { stamp: string; read: ConfigurationReadResult }>();
 
   /** @param folder Absolute path. The folder does not have to exist. */
   constructor(readonly folder: string) {}
@@ -38,27 +38,27 @@ export class ConfigurationReader {
    * @returns Undefined if the folder does not exist.
    * @throws BackupError `fileAccess` if the folder cannot be listed.
    */
-  async read(): Promise<FolderContent | undefined> {
+  async read(): Promise<FolderConfigurations | undefined> {
     if ((await ifExists(stat(this.folder)))?.isDirectory() !== true) {
       this.known.clear();
       return undefined;
     }
-    const before = this.known;
+    const previousCache = this.known;
     this.known = new Map();
     const read = await readConfigurationFiles(await listFolder(this.folder), {
-      others: true,
-      read: (file) => this.readOne(file, before),
+      includesOtherJson: true,
+      read: (file) => this.readFileCached(file, previousCache),
     });
-    const named = await resolveConsumerStreams(read);
-    const { configurations, problems } = await deduplicateConfigurations(named.found);
+    const resolved = await resolveConsumerStreams(read);
+    const { configurations, problems } = await deduplicateConfigurations(resolved.found);
     const files = new Set(read.map(({ file }) => basename(file)));
-    return { folder: this.folder, configurations, problems: [...named.problems, ...problems], files };
+    return { folder: this.folder, configurations, problems: [...resolved.problems, ...problems], files };
   }
 
-  private async readOne(file: string, before: typeof this.known): Promise<ReadConfiguration> {
+  private async readFileCached(file: string, previousCache: typeof this.known): Promise<ConfigurationReadResult> {
     // Get the stamp before reading, so that a concurrent write is detected on the next read.
-    const stamp = await fileStamp(file);
-    const known = before.get(file);
+    const stamp = await readFileFingerprint(file);
+    const known = previousCache.get(file);
     const read = known?.stamp === stamp ? known.read : await readConfigurationFile(file);
     this.known.set(file, { stamp, read });
     return read;

@@ -7,14 +7,14 @@ import { readBackupJson } from '../read/backupJson';
 import { archiveNames, backupJsonName, streamNameOfStandaloneArchive } from '../layout/layout';
 import { streamFileName } from '../layout/names';
 import type { FolderListing } from '../layout/listFolder';
-import { readMagic } from '../../disk/magic';
-import { problemOf } from '../configuration/readConfigurationFile';
+import { readCompressionFormat } from '../../disk/compressionFormat';
+import { toConfigurationProblem } from '../configuration/readConfigurationFile';
 import { ifExists } from '../../disk/readJson';
 
 /** Collects the configuration in a folder's `backup.json` and lists the archives that may contain more. */
 export async function readDataConfigurations(
   listing: FolderListing,
-  named: readonly FoundConfiguration[],
+  fileConfigurations: readonly FoundConfiguration[],
 ): Promise<CollectedConfigurations> {
   const collected: CollectedConfigurations = { found: [], problems: [], archives: [] };
   const stream = listing.hasBackupJson ? await addBackupJson(listing.path, collected) : undefined;
@@ -23,10 +23,12 @@ export async function readDataConfigurations(
     await addArchive(path, stream ?? basename(listing.path), stream !== undefined, collected);
   }
   for (const name of listing.files) {
-    const guess = streamNameOfStandaloneArchive(name);
-    if (guess === undefined) continue;
-    const hasFile = named.some(({ kind, file }) => kind === 'stream' && basename(file) === streamFileName(guess));
-    if (!hasFile) await addArchive(join(listing.path, name), guess, false, collected);
+    const guessedName = streamNameOfStandaloneArchive(name);
+    if (guessedName === undefined) continue;
+    const hasFile = fileConfigurations.some(
+      ({ kind, file }) => kind === 'stream' && basename(file) === streamFileName(guessedName),
+    );
+    if (!hasFile) await addArchive(join(listing.path, name), guessedName, false, collected);
   }
   return collected;
 }
@@ -47,7 +49,7 @@ export async function addBackupJson(
     found.push({ kind: 'stream', stream: name, config, file, form: 'backupJson' });
     return name;
   } catch (error) {
-    problems.push(problemOf(file, error));
+    problems.push(toConfigurationProblem(file, error));
     return undefined;
   }
 }
@@ -60,9 +62,9 @@ async function addArchive(
 ): Promise<void> {
   try {
     const found = await ifExists(stat(path));
-    if (found === undefined || (await readMagic(path)) === undefined) return;
+    if (found === undefined || (await readCompressionFormat(path)) === undefined) return;
     archives.push({ path, bytes: found.size, stream, configurationKnown });
   } catch (error) {
-    problems.push(problemOf(path, error));
+    problems.push(toConfigurationProblem(path, error));
   }
 }

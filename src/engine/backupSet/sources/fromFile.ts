@@ -3,9 +3,9 @@ import { basename, dirname, join } from 'node:path';
 import { addBackupJson } from './fromData';
 import type { CollectedConfigurations } from '../configuration/collectedConfigurations';
 import { backupJsonName, configFolder, manifestName, streamNameOfStandaloneArchive } from '../layout/layout';
-import { readMagic } from '../../disk/magic';
+import { readCompressionFormat } from '../../disk/compressionFormat';
 import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
-import { problemOf, readConfigurationFile } from '../configuration/readConfigurationFile';
+import { toConfigurationProblem, readConfigurationFile } from '../configuration/readConfigurationFile';
 import { ifExists } from '../../disk/readJson';
 
 /** Reads a single file, which is either a configuration or an archive. */
@@ -16,18 +16,18 @@ export async function readFileConfigurations(path: string): Promise<CollectedCon
     return collected;
   }
   try {
-    if ((await readMagic(path)) === undefined) return { ...collected, ...(await readTextFile(path)) };
+    if ((await readCompressionFormat(path)) === undefined) return { ...collected, ...(await readTextFile(path)) };
     const stream = streamNameOfStandaloneArchive(basename(path)) ?? basename(path);
     const { size: bytes } = await stat(path);
     return { ...collected, archives: [{ path, bytes, stream, configurationKnown: false }] };
   } catch (error) {
-    return { ...collected, problems: [problemOf(path, error)] };
+    return { ...collected, problems: [toConfigurationProblem(path, error)] };
   }
 }
 
 /** Reads a configuration file. For a consumer, the stream is taken from the stream file in the same folder. */
 async function readTextFile(path: string): Promise<Pick<CollectedConfigurations, 'found' | 'problems'>> {
-  const inside = await findEnclosingSet(path);
+  const enclosingSet = await findEnclosingSet(path);
   const stem = basename(path, '.json');
   const candidates = [...stem.matchAll(/_(?=consumer_)/g)].map(({ index }) =>
     join(dirname(path), `${stem.slice(0, index)}.json`),
@@ -36,7 +36,7 @@ async function readTextFile(path: string): Promise<Pick<CollectedConfigurations,
     candidates.map(async (file) => ((await ifExists(stat(file))) === undefined ? [] : [file])),
   );
   const [read, ...others] = await Promise.all(
-    [path, ...existing.flat()].map((file) => readConfigurationFile(file, inside)),
+    [path, ...existing.flat()].map((file) => readConfigurationFile(file, enclosingSet)),
   );
   return await resolveConsumerStreams(read === undefined ? [] : [read], others);
 }

@@ -5,14 +5,14 @@ import { skippedFolderNames } from '../read/findBackups';
 import { mergeCollectedConfigurations, type CollectedConfigurations } from '../configuration/collectedConfigurations';
 import {
   backupJsonName,
-  isConfigurationName,
+  isConfigurationFileName,
   isPartialFolderName,
   manifestName,
   undoFolderName,
 } from '../layout/layout';
 import { listSubfolders, type FolderListing, type FolderListingResult } from '../layout/listFolder';
 import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
-import { readConfigurationFile, type ReadConfiguration } from '../configuration/readConfigurationFile';
+import { readConfigurationFile, type ConfigurationReadResult } from '../configuration/readConfigurationFile';
 import { readSetConfigurations } from './fromSet';
 
 /** Maximum depth to search below the requested folder: a context folder, a backup set, and one more level. */
@@ -27,16 +27,21 @@ const maxConcurrentReads = 16;
  * @throws BackupError `fileAccess` if the top-level folder cannot be listed.
  */
 export async function readFolderConfigurations(listing: FolderListing, depth = 0): Promise<CollectedConfigurations> {
-  const read = await readConfigurationFiles(listing, { others: depth === 0 });
-  const named = await resolveConsumerStreams(read);
-  const own = mergeCollectedConfigurations([named, await readDataConfigurations(listing, named.found)]);
-  if (depth >= maxDepth) return own;
+  const read = await readConfigurationFiles(listing, { includesOtherJson: depth === 0 });
+  const resolved = await resolveConsumerStreams(read);
+  const folderConfigurations = mergeCollectedConfigurations([
+    resolved,
+    await readDataConfigurations(listing, resolved.found),
+  ]);
+  if (depth >= maxDepth) return folderConfigurations;
   const folders = listing.folders.filter(
     (name) => !skippedFolderNames.has(name) && name !== undoFolderName && !isPartialFolderName(name),
   );
   const listings = await listSubfolders(listing.path, folders);
-  const below = await inParallel(listings, maxConcurrentReads, (each) => readSubfolder(each, depth + 1));
-  return mergeCollectedConfigurations([own, ...below]);
+  const subfolderConfigurations = await inParallel(listings, maxConcurrentReads, (each) =>
+    readSubfolder(each, depth + 1),
+  );
+  return mergeCollectedConfigurations([folderConfigurations, ...subfolderConfigurations]);
 }
 
 async function readSubfolder(listing: FolderListingResult, depth: number): Promise<Partial<CollectedConfigurations>> {
@@ -47,8 +52,8 @@ async function readSubfolder(listing: FolderListingResult, depth: number): Promi
 
 export interface ReadFilesOptions {
   /** Whether to also read JSON files that are not named like configuration files. */
-  others: boolean;
-  read?: (file: string) => Promise<ReadConfiguration>;
+  includesOtherJson: boolean;
+  read?: (file: string) => Promise<ConfigurationReadResult>;
 }
 
 /**
@@ -57,11 +62,11 @@ export interface ReadFilesOptions {
  */
 export async function readConfigurationFiles(
   { path, files }: FolderListing,
-  { others, read: readOne = readConfigurationFile }: ReadFilesOptions,
-): Promise<ReadConfiguration[]> {
-  const candidates = files.filter((name) => isConfigurationName(name) || (others && isOtherJson(name)));
+  { includesOtherJson: others, read: readOne = readConfigurationFile }: ReadFilesOptions,
+): Promise<ConfigurationReadResult[]> {
+  const candidates = files.filter((name) => isConfigurationFileName(name) || (others && isOtherJson(name)));
   const read = await inParallel(candidates, maxConcurrentReads, (name) => readOne(join(path, name)));
-  return read.filter((each) => 'parsed' in each || isConfigurationName(basename(each.file)));
+  return read.filter((each) => 'parsed' in each || isConfigurationFileName(basename(each.file)));
 }
 
 function isOtherJson(name: string): boolean {

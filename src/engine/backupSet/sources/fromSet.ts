@@ -4,13 +4,17 @@ import { inParallel } from '../../util/inParallel';
 import { mapYielding } from '../../util/eventLoopYielder';
 import type { ConfigurationArchive, ConfigurationProblem } from '../configuration/configurationSource';
 import type { FoundConfiguration, CollectedConfigurations } from '../configuration/collectedConfigurations';
-import { backupJsonName, configFolder, dataFolder, isConfigurationName, manifestName } from '../layout/layout';
+import { backupJsonName, configFolder, dataFolder, isConfigurationFileName, manifestName } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
 import type { Manifest } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
 import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
 import { consumerFileName, streamFileName } from '../layout/names';
-import { problemOf, readConfigurationFile, type ReadConfiguration } from '../configuration/readConfigurationFile';
+import {
+  toConfigurationProblem,
+  readConfigurationFile,
+  type ConfigurationReadResult,
+} from '../configuration/readConfigurationFile';
 import { readListedStreams, readSet } from '../read/readSet';
 import type { SourceStream } from '../read/source';
 
@@ -23,35 +27,41 @@ export type SetConfigurations = CollectedConfigurations & { context?: string };
  * Collects the configurations in a backup set from its `config` folder. For streams that have no file there, uses their
  * `backup.json`, their archives and the manifest.
  *
- * @param only Name of a folder in `data`. Limits the result to that stream.
+ * @param onlyStreamFolder Name of a folder in `data`. Limits the result to that stream.
  * @returns Undefined if the folder's `manifest.json` belongs to another program.
  * @throws BackupError `fileAccess`
  */
-export async function readSetConfigurations(path: string, only?: string): Promise<SetConfigurations | undefined> {
+export async function readSetConfigurations(
+  path: string,
+  onlyStreamFolder?: string,
+): Promise<SetConfigurations | undefined> {
   const manifest = await tryReadManifest(path);
   if (manifest === undefined) return undefined;
-  const known = manifest instanceof BackupError ? undefined : filterManifest(manifest, only);
-  const read = await readConfig(path, only);
+  const filteredManifest = manifest instanceof BackupError ? undefined : filterManifest(manifest, onlyStreamFolder);
+  const read = await readConfigFolder(path, onlyStreamFolder);
   const { found, problems } = await resolveConsumerStreams(read);
-  const named = new Set(found.flatMap((each) => (each.kind === 'stream' ? [each.stream] : [])));
-  const streams = known === undefined ? await foundStreams(path, only) : await listedStreams(path, known, named);
-  const data = fromData(streams.filter(({ name }) => !named.has(name)));
+  const streamsWithFiles = new Set(found.flatMap((each) => (each.kind === 'stream' ? [each.stream] : [])));
+  const streams =
+    filteredManifest === undefined
+      ? await readStreamsWithoutManifest(path, onlyStreamFolder)
+      : await readStreamsWithoutFiles(path, filteredManifest, streamsWithFiles);
+  const data = collectDataConfigurations(streams.filter(({ name }) => !streamsWithFiles.has(name)));
   const file = join(path, manifestName);
-  const listed = await listedFiles(path, known);
+  const listedHashes = await collectConfigFileHashes(path, filteredManifest);
   return {
     found: [
-      ...(known === undefined ? found : await addModificationWarnings(listed, found, read)),
+      ...(filteredManifest === undefined ? found : await addModificationWarnings(listedHashes, found, read)),
       ...data.found,
-      ...fromManifest(file, known),
+      ...collectOmittedConsumers(file, filteredManifest),
     ],
     problems: [
-      ...(manifest instanceof BackupError ? [problemOf(file, manifest)] : []),
-      ...(await findMissingFiles(listed, read)),
+      ...(manifest instanceof BackupError ? [toConfigurationProblem(file, manifest)] : []),
+      ...(await findMissingFiles(listedHashes, read)),
       ...problems,
       ...data.problems,
     ],
     archives: data.archives,
-    ...(known === undefined ? {} : { context: known.context }),
+    ...(filteredManifest === undefined ? {} : { context: filteredManifest.context }),
   };
 }
 
@@ -65,13 +75,13 @@ async function tryReadManifest(path: string): Promise<Manifest | BackupError | u
   }
 }
 
-function filterManifest(manifest: Manifest, only: string | undefined): Manifest {
-  if (only === undefined) return manifest;
+function filterManifest(manifest: Manifest, onlyStreamFolder: string | undefined): Manifest {
+  if (onlyStreamFolder === undefined) return manifest;
   return {
     ...manifest,
-    streams: manifest.streams.filter(({ folder }) => folder === only),
+    streams: manifest.streams.filter(({ folder }) => folder === onlyStreamFolder),
     files: manifest.files.filter(
-      ({ path }) => path.startsWith(`${dataFolder}/${only}/`) || belongsToStream(only, path),
+      ({ path }) => path.startsWith(`${dataFolder}/${onlyStreamFolder}/`) || belongsToStream(onlyStreamFolder, path),
     ),
   };
 }
@@ -82,69 +92,80 @@ function belongsToStream(part: string, path: string): boolean {
   return name === streamFileName(part) || name.startsWith(consumerFileName(part, '').replace(/\.json$/, ''));
 }
 
-async function readConfig(path: string, only: string | undefined): Promise<ReadConfiguration[]> {
+async function readConfigFolder(
+  path: string,
+  onlyStreamFolder: string | undefined,
+): Promise<ConfigurationReadResult[]> {
   const { folders, linkedFolders } = await listFolder(path);
   if (![...folders, ...linkedFolders].includes(configFolder)) return [];
   const folder = join(path, configFolder);
-  const names = (await listFolder(folder)).files.filter(isConfigurationName);
-  const selected = only === undefined ? names : names.filter((name) => belongsToStream(only, name));
+  const names = (await listFolder(folder)).files.filter(isConfigurationFileName);
+  const selected =
+    onlyStreamFolder === undefined ? names : names.filter((name) => belongsToStream(onlyStreamFolder, name));
   return await inParallel(selected, maxConcurrentReads, (name) => readConfigurationFile(join(folder, name), path));
 }
 
-async function listedStreams(path: string, manifest: Manifest, named: ReadonlySet<string>): Promise<SourceStream[]> {
-  const selected = manifest.streams.filter(({ name, folder }) => folder !== undefined && !named.has(name));
+async function readStreamsWithoutFiles(
+  path: string,
+  manifest: Manifest,
+  streamsWithFiles: ReadonlySet<string>,
+): Promise<SourceStream[]> {
+  const selected = manifest.streams.filter(({ name, folder }) => folder !== undefined && !streamsWithFiles.has(name));
   return await readListedStreams(path, manifest, selected);
 }
 
-async function foundStreams(path: string, only: string | undefined): Promise<SourceStream[]> {
+async function readStreamsWithoutManifest(path: string, onlyStreamFolder: string | undefined): Promise<SourceStream[]> {
   const streams = (await readSet(path))?.streams ?? [];
-  return only === undefined ? streams : streams.filter(({ folder }) => folder === join(path, dataFolder, only));
+  return onlyStreamFolder === undefined
+    ? streams
+    : streams.filter(({ folder }) => folder === join(path, dataFolder, onlyStreamFolder));
 }
 
 /** Returns the manifest's SHA-256 for each file in `config`, keyed by absolute path. */
-async function listedFiles(path: string, manifest: Manifest | undefined): Promise<Map<string, string>> {
-  const listed = new Map<string, string>();
+async function collectConfigFileHashes(path: string, manifest: Manifest | undefined): Promise<Map<string, string>> {
+  const listedHashes = new Map<string, string>();
   await mapYielding(manifest?.files ?? [], (file) => {
-    if (file.path.startsWith(`${configFolder}/`)) listed.set(join(path, file.path), file.sha256);
+    if (file.path.startsWith(`${configFolder}/`)) listedHashes.set(join(path, file.path), file.sha256);
   });
-  return listed;
+  return listedHashes;
 }
 
 /** Adds a warning to each file that was edited or added after the backup. The file is still used as is. */
 async function addModificationWarnings(
-  listed: ReadonlyMap<string, string>,
+  listedHashes: ReadonlyMap<string, string>,
   found: FoundConfiguration[],
-  read: readonly ReadConfiguration[],
+  read: readonly ConfigurationReadResult[],
 ): Promise<FoundConfiguration[]> {
   const currentHashes = new Map(read.map((each) => [each.file, 'sha256' in each ? each.sha256 : '']));
   return await mapYielding(found, (each) => {
     const { file, warnings = [] } = each;
-    const saved = listed.get(file);
-    if (saved === currentHashes.get(file)) return each;
+    const savedHash = listedHashes.get(file);
+    if (savedHash === currentHashes.get(file)) return each;
     const what =
-      saved === undefined ? 'is not listed in the manifest of its backup set' : 'has changed since the backup';
+      savedHash === undefined ? 'is not listed in the manifest of its backup set' : 'has changed since the backup';
     return { ...each, warnings: [...warnings, `${file} ${what}. Its current contents are used.`] };
   });
 }
 
 async function findMissingFiles(
-  listed: ReadonlyMap<string, string>,
-  read: readonly ReadConfiguration[],
+  listedHashes: ReadonlyMap<string, string>,
+  read: readonly ConfigurationReadResult[],
 ): Promise<ConfigurationProblem[]> {
   const existing = new Set(read.map(({ file }) => file));
-  const missing = [...listed.keys()].filter((file) => !existing.has(file));
+  const missing = [...listedHashes.keys()].filter((file) => !existing.has(file));
   return await mapYielding(missing, (file) => {
     const text = `${file} is listed in the manifest of its backup set but does not exist. It was deleted or moved.`;
     return { file, error: new BackupError('fileAccess', text) };
   });
 }
 
-function fromData(streams: readonly SourceStream[]): CollectedConfigurations {
+function collectDataConfigurations(streams: readonly SourceStream[]): CollectedConfigurations {
   const found: FoundConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
   const archives: ConfigurationArchive[] = [];
   for (const { name, folder, config, archivePath, archiveBytes, problem, problemPath } of streams) {
-    if (problem !== undefined) problems.push({ ...problemOf(problemPath ?? folder, problem), stream: name });
+    if (problem !== undefined)
+      problems.push({ ...toConfigurationProblem(problemPath ?? folder, problem), stream: name });
     else if (config !== undefined && archivePath !== undefined) {
       const file = join(folder, backupJsonName);
       found.push({ kind: 'stream', stream: name, config, file, form: 'backupJson' });
@@ -155,7 +176,7 @@ function fromData(streams: readonly SourceStream[]): CollectedConfigurations {
 }
 
 /** Returns the durable consumers that the server omitted from a snapshot. */
-function fromManifest(file: string, manifest: Manifest | undefined): FoundConfiguration[] {
+function collectOmittedConsumers(file: string, manifest: Manifest | undefined): FoundConfiguration[] {
   return (manifest?.streams ?? []).flatMap(({ name, missingConsumers }) =>
     missingConsumers
       .filter(({ config }) => config.durable_name !== undefined && config.durable_name !== '')

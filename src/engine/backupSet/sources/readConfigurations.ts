@@ -33,8 +33,8 @@ export async function readConfigurations(source: string): Promise<ConfigurationS
   if (found.length + problems.length + archives.length === 0) throw noConfigurationError(listing);
   assertOneBackup(path, collected);
   const files = [...found, ...problems].some(({ file }) => basename(file).startsWith('stream_'));
-  const other = isStreamFolder(listing) ? 'streamFolder' : 'accountFolder';
-  return await buildSource(files ? 'configurationFolder' : other, path, collected);
+  const dataFolderKind = isStreamFolder(listing) ? 'streamFolder' : 'accountFolder';
+  return await buildSource(files ? 'configurationFolder' : dataFolderKind, path, collected);
 }
 
 /** Reads a backup set, given its folder, its `config` or `data` folder, or a stream folder inside `data`. */
@@ -56,12 +56,12 @@ async function readSetSource(path: string): Promise<ConfigurationSource | undefi
 
 /**
  * Reads the backup set at `path`. Returns undefined if there is none, or if the set has no configuration for the stream
- * folder `only`.
+ * folder `onlyStreamFolder`.
  */
-async function tryReadSet(path: string, only?: string): Promise<SetConfigurations | undefined> {
+async function tryReadSet(path: string, onlyStreamFolder?: string): Promise<SetConfigurations | undefined> {
   if ((await ifExists(stat(join(path, manifestName)))) === undefined) return undefined;
-  const set = await readSetConfigurations(path, only);
-  return set === undefined || (only !== undefined && set.found.length === 0) ? undefined : set;
+  const set = await readSetConfigurations(path, onlyStreamFolder);
+  return set === undefined || (onlyStreamFolder !== undefined && set.found.length === 0) ? undefined : set;
 }
 
 async function buildSource(
@@ -71,7 +71,7 @@ async function buildSource(
 ): Promise<ConfigurationSource> {
   const { configurations, problems } = await deduplicateConfigurations(collected.found);
   // A tool that wrote a stream's file also wrote files for all its durable consumers.
-  const inFiles = new Set(
+  const streamsWithFiles = new Set(
     collected.found.flatMap(({ form, kind, stream }) => (isStandaloneFile(form) && kind === 'stream' ? [stream] : [])),
   );
   const context = 'context' in collected ? collected.context : undefined;
@@ -80,7 +80,7 @@ async function buildSource(
     path,
     configurations,
     problems: [...collected.problems, ...problems],
-    archives: collected.archives.filter(({ stream }) => !inFiles.has(stream)),
+    archives: collected.archives.filter(({ stream }) => !streamsWithFiles.has(stream)),
     ...(context === undefined ? {} : { context }),
   };
 }
@@ -94,13 +94,13 @@ function assertOneBackup(path: string, { found, archives, sets = [] }: Collected
   const others = files.filter((file) => !sets.some((set) => file.startsWith(set + sep)));
   if (sets.length === 0 || (sets.length === 1 && others.length === 0)) return;
   const newest = sets.map((set) => relative(path, set)).sort((a, b) => (basename(a) < basename(b) ? 1 : -1));
-  const named =
+  const setList =
     newest.length > 3 ? `${newest.slice(0, 3).join(', ')} and ${newest.length - 3} more` : newest.join(', ');
   const what = sets.length === 1 ? 'a backup set' : `${sets.length} backup sets`;
   const othersNote = others.length === 0 ? '' : ' and other configuration files';
   throw new BackupError(
     'notABackup',
-    `${path} contains ${what} (${named})${othersNote}. Choose the one you want to use.`,
+    `${path} contains ${what} (${setList})${othersNote}. Choose the one you want to use.`,
   );
 }
 

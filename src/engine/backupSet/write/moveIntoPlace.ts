@@ -1,8 +1,8 @@
 import { lstat, rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { errorNumber, withFileErrors } from '../../disk/fileError';
+import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
 import { ifExists } from '../../disk/readJson';
-import { renameWhenFree } from '../../disk/renameWhenFree';
+import { renameWithRetry } from '../../disk/renameWithRetry';
 
 /** Error codes of a rename whose target exists: a nonempty folder or, on Windows, anything. */
 const targetExistsCodes = ['ENOTEMPTY', 'EEXIST'];
@@ -20,7 +20,7 @@ export async function moveIntoPlace(folder: string, path: string): Promise<strin
   return await withFileErrors('rename the backup set', path, async () => {
     for (let number = 1; ; number++) {
       const target = number === 1 ? path : `${path}-${number}`;
-      if (await moveIfFree(folder, target)) return target;
+      if (await moveUnlessExists(folder, target)) return target;
     }
   });
 }
@@ -31,7 +31,7 @@ export async function moveIntoPlace(folder: string, path: string): Promise<strin
  * @returns Whether the folder was renamed.
  * @throws BackupError `fileAccess`
  */
-export async function moveIfFree(folder: string, path: string): Promise<boolean> {
+export async function moveUnlessExists(folder: string, path: string): Promise<boolean> {
   return await withFileErrors('rename the backup set', path, async () => {
     // Check first, because a rename would replace an empty folder. If two callers race, one rename still fails with a
     // code in `targetExistsCodes`.
@@ -40,14 +40,14 @@ export async function moveIfFree(folder: string, path: string): Promise<boolean>
 }
 
 /** Removes a folder recursively, then its empty parents up to and including `topmost`. Never throws. */
-export async function removeUpTo(folder: string, topmost: string): Promise<void> {
+export async function removeWithEmptyParents(folder: string, topmost: string): Promise<void> {
   try {
     await rm(folder, { recursive: true, force: true, maxRetries: 3 });
-    for (let above = folder; above !== topmost && above !== dirname(above);) {
-      above = dirname(above);
+    for (let ancestor = folder; ancestor !== topmost && ancestor !== dirname(ancestor);) {
+      ancestor = dirname(ancestor);
       // On Windows, rmdir removes a link to a folder even if that folder is not empty.
-      if ((await lstat(above)).isSymbolicLink()) return;
-      await rmdir(above);
+      if ((await lstat(ancestor)).isSymbolicLink()) return;
+      await rmdir(ancestor);
     }
   } catch {
     // Keep anything that is in use. A partial set without a live owner is offered for removal later.
@@ -56,10 +56,10 @@ export async function removeUpTo(folder: string, topmost: string): Promise<void>
 
 async function tryRename(from: string, to: string): Promise<boolean> {
   try {
-    await renameWhenFree(from, to, maxRenameAttempts);
+    await renameWithRetry(from, to, maxRenameAttempts);
     return true;
   } catch (error) {
-    if (targetExistsCodes.includes(errorNumber(error) ?? '')) return false;
+    if (targetExistsCodes.includes(systemErrorCodeOf(error) ?? '')) return false;
     throw error;
   }
 }

@@ -5,10 +5,10 @@ import { BackupError } from '../../errors';
 import type { ArchiveFormat } from '../../model';
 import { fileError, withFileErrors } from '../../disk/fileError';
 import { archiveNames } from '../layout/layout';
-import { createNew, privateFileMode, writeAllSync, type WrittenFile } from '../../disk/privateFile';
-import { renameWhenFree } from '../../disk/renameWhenFree';
+import { exclusiveCreateFlags, privateFileMode, writeAllSync, type WrittenFile } from '../../disk/privateFile';
+import { renameWithRetry } from '../../disk/renameWithRetry';
 
-const partialEnding = '.partial';
+const partialSuffix = '.partial';
 
 /** A stream's archive that is being written. The caller must call either `finish` or `abort`. */
 export interface ArchiveSink {
@@ -56,9 +56,9 @@ class FileSink implements ArchiveSink {
     private readonly hashes: boolean,
   ) {
     // Use a unique name, because the thread of an abandoned attempt may still be running.
-    this.path = join(folder, `archive-${randomBytes(4).toString('hex')}${partialEnding}`);
+    this.path = join(folder, `archive-${randomBytes(4).toString('hex')}${partialSuffix}`);
     try {
-      this.file = openSync(this.path, createNew, privateFileMode);
+      this.file = openSync(this.path, exclusiveCreateFlags, privateFileMode);
     } catch (error) {
       throw fileError(error, 'create the archive', this.path);
     }
@@ -66,7 +66,7 @@ class FileSink implements ArchiveSink {
 
   write(bytes: Uint8Array): void {
     try {
-      writeAllSync(this.open(), bytes);
+      writeAllSync(this.requireDescriptor(), bytes);
     } catch (error) {
       throw fileError(error, 'write the archive', this.path);
     }
@@ -77,15 +77,18 @@ class FileSink implements ArchiveSink {
   async finish(format: ArchiveFormat, sha256 = this.hash.digest('hex')): Promise<WrittenFile> {
     const name = archiveNames[format];
     await withFileErrors('finish the archive', this.path, async () => {
-      fsyncSync(this.open());
+      fsyncSync(this.requireDescriptor());
       this.close();
-      const taken = Object.values(archiveNames).find((file) => existsSync(join(this.folder, file)));
-      if (taken !== undefined) {
-        throw new BackupError('fileAccess', `${join(this.folder, taken)} already exists and was not overwritten.`);
+      const existingArchive = Object.values(archiveNames).find((file) => existsSync(join(this.folder, file)));
+      if (existingArchive !== undefined) {
+        throw new BackupError(
+          'fileAccess',
+          `${join(this.folder, existingArchive)} already exists and was not overwritten.`,
+        );
       }
-      await renameWhenFree(this.path, join(this.folder, name));
-      const others = readdirSync(this.folder).filter((file) => file.endsWith(partialEnding));
-      for (const file of others) rmSync(join(this.folder, file), { force: true });
+      await renameWithRetry(this.path, join(this.folder, name));
+      const leftoverFiles = readdirSync(this.folder).filter((file) => file.endsWith(partialSuffix));
+      for (const file of leftoverFiles) rmSync(join(this.folder, file), { force: true });
     });
     return { name, size: this.bytes, sha256 };
   }
@@ -99,7 +102,7 @@ class FileSink implements ArchiveSink {
     }
   }
 
-  private open(): number {
+  private requireDescriptor(): number {
     if (this.file === undefined) throw new BackupError('internal', `${this.path} is already closed.`);
     return this.file;
   }

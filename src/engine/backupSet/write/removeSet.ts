@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { ifExists } from '../../disk/readJson';
 import { BackupError } from '../../errors';
 import { manifestName } from '../layout/layout';
-import { removeUpTo } from './moveIntoPlace';
+import { removeWithEmptyParents } from './moveIntoPlace';
 
 /**
  * Removes a backup set, and its context's folder if that becomes empty. Files that another program has locked are left
@@ -16,5 +16,5 @@ export async function removeSet(directory: string): Promise<void> {
   if (manifest?.isFile() !== true) {
     throw new BackupError('invalidOption', `${directory} was not removed because it is not a backup set.`);
   }
-  await removeUpTo(directory, dirname(directory));
+  await removeWithEmptyParents(directory, dirname(directory));
 }

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withFileErrors } from '../../disk/fileError';
-import { retryWhileFileBusy } from '../../disk/renameWhenFree';
+import { retryWhileFileBusy } from '../../disk/renameWithRetry';
 import { archiveNames, backupJsonName } from '../layout/layout';
 
 /**

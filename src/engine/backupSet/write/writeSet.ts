@@ -10,7 +10,7 @@ import { withFileErrors } from '../../disk/fileError';
 import { configFolder, dataFolder, manifestName, partialFolderName, setFolderName } from '../layout/layout';
 import type { Manifest, ManifestFile, ManifestStream } from '../manifest/manifest';
 import { writeManifest } from '../manifest/manifestFile';
-import { moveIntoPlace, removeUpTo } from './moveIntoPlace';
+import { moveIntoPlace, removeWithEmptyParents } from './moveIntoPlace';
 import {
   assignConsumerNames,
   assignStreamNames,
@@ -19,10 +19,10 @@ import {
   streamFileName,
 } from '../layout/names';
 import { claimFolder, ownerFile, type Heartbeat } from '../../disk/owner';
-import { renameWhenFree, retryWhileFileBusy } from '../../disk/renameWhenFree';
+import { renameWithRetry, retryWhileFileBusy } from '../../disk/renameWithRetry';
 import { flush, createPrivateFolder, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
 
-export interface NewSet {
+export interface CreateSetOptions {
   /** Absolute path of the backup location, which is created if necessary. */
   backupFolder: string;
   context: string;
@@ -92,12 +92,12 @@ export interface BackupSetWriter {
  *
  * @throws BackupError `diskFull`, `fileAccess`
  */
-export async function createSet(options: NewSet): Promise<BackupSetWriter> {
+export async function createSet(options: CreateSetOptions): Promise<BackupSetWriter> {
   const parent = join(options.backupFolder, contextFolderName(options.context));
   const finalPath = join(parent, setFolderName(options.startedAt));
   const path = partialFolderName(finalPath, randomBytes(4).toString('hex'));
   const topmostCreated = (await createPrivateFolder(path)) ?? path;
-  const removeAll = () => removeUpTo(path, topmostCreated);
+  const removeAll = () => removeWithEmptyParents(path, topmostCreated);
   try {
     const heartbeat = await claimFolder(path);
     return new SetWriter(path, finalPath, assignStreamNames(options.streams), heartbeat, removeAll);
@@ -130,8 +130,10 @@ class SetWriter implements BackupSetWriter {
 
   async writeConfiguration(stream: string, config: StreamConfig, consumers: ConsumerConfig[]): Promise<void> {
     const folder = this.folderOf(stream);
-    const byName = new Map(consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]));
-    const names = assignConsumerNames(byName.keys());
+    const consumersByName = new Map(
+      consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]),
+    );
+    const names = assignConsumerNames(consumersByName.keys());
     for (const { path } of this.configFiles.get(stream) ?? []) {
       const file = join(this.path, path);
       await withFileErrors('replace the file', file, () => retryWhileFileBusy(() => rm(file)));
@@ -139,7 +141,7 @@ class SetWriter implements BackupSetWriter {
     const files: ManifestFile[] = [];
     this.configFiles.set(stream, files);
     files.push(await this.writeConfigFile(streamFileName(folder), canonicalStreamConfig(config)));
-    for (const [name, consumer] of byName) {
+    for (const [name, consumer] of consumersByName) {
       const file = consumerFileName(folder, names.get(name) ?? name);
       files.push(await this.writeConfigFile(file, canonicalConsumerConfig(consumer)));
     }
@@ -174,14 +176,14 @@ class SetWriter implements BackupSetWriter {
       if (!backedUp.has(stream)) await this.discardStream(stream);
     }
     for (const stream of this.lockedStreams) await this.removeStream(stream);
-    if (this.lockedStreams.size > 0) await this.moveAwayFromLocked();
+    if (this.lockedStreams.size > 0) await this.moveOutOfLockedFolder();
     if (this.dataFiles.size === 0 && this.createdFolders.delete(dataFolder)) await rmdir(join(this.path, dataFolder));
     await writeManifest(this.path, {
       ...content,
       streams: await mapYielding(content.streams, (stream) => {
         const configurations = this.configFiles.get(stream.name)?.length;
-        const counted = { ...stream, ...(configurations === undefined ? {} : { configurations }) };
-        return backedUp.has(stream.name) ? this.withFolder(counted) : counted;
+        const streamWithCount = { ...stream, ...(configurations === undefined ? {} : { configurations }) };
+        return backedUp.has(stream.name) ? this.withFolder(streamWithCount) : streamWithCount;
       }),
       files: [...this.configFiles.values(), ...this.dataFiles.values()].flat(),
     });
@@ -205,7 +207,7 @@ class SetWriter implements BackupSetWriter {
   async discard(): Promise<void> {
     // Stop the heartbeat first, so that an unresponsive disk blocks one request instead of one per file.
     await this.heartbeat.stop();
-    await removeUpTo(this.path, this.path);
+    await removeWithEmptyParents(this.path, this.path);
     await this.removeAll();
   }
 
@@ -223,15 +225,15 @@ class SetWriter implements BackupSetWriter {
    * program cannot be removed or, on Windows, moved with the set. The old folder has no owner and is later offered for
    * removal.
    */
-  private async moveAwayFromLocked(): Promise<void> {
-    const next = partialFolderName(this.finalPath, randomBytes(4).toString('hex'));
-    await withFileErrors('move the backup set', next, async () => {
-      await createPrivateFolder(join(next, dataFolder));
+  private async moveOutOfLockedFolder(): Promise<void> {
+    const newPath = partialFolderName(this.finalPath, randomBytes(4).toString('hex'));
+    await withFileErrors('move the backup set', newPath, async () => {
+      await createPrivateFolder(join(newPath, dataFolder));
       const streams = [...this.dataFiles.keys()].map((stream) => relative(this.path, this.streamPath(stream)));
       const others = [...this.createdFolders].filter((folder) => folder !== dataFolder);
-      for (const name of [...others, ...streams]) await renameWhenFree(join(this.path, name), join(next, name));
+      for (const name of [...others, ...streams]) await renameWithRetry(join(this.path, name), join(newPath, name));
     });
-    this.path = next;
+    this.path = newPath;
   }
 
   private withFolder(stream: Omit<ManifestStream, 'folder'>): ManifestStream {

@@ -7,7 +7,7 @@ import type { FieldUnit } from './fieldTypes';
 import { fieldAt } from './knownFields';
 
 /** The unit and special values of an integer field. */
-interface Meaning {
+interface IntegerMeaning {
   unit: FieldUnit;
   special: Readonly<Record<string, string>>;
 }
@@ -19,7 +19,7 @@ interface Meaning {
  * @returns Undefined if the number needs no explanation or the field is not a quantity.
  */
 export function describeField(kind: ConfigurationKind, path: readonly string[], value: Integer): string | undefined {
-  const meaning = meaningOf(kind, path.join('.'));
+  const meaning = findIntegerMeaning(kind, path.join('.'));
   if (meaning === undefined) return undefined;
   const special = meaning.special[value.toString()];
   return special ?? formatQuantity(BigInt(value), meaning.unit);
@@ -31,7 +31,7 @@ export function describeField(kind: ConfigurationKind, path: readonly string[], 
  * @returns Undefined if the numbers need no explanation or the field is not a quantity.
  */
 export function describeChange(kind: ConfigurationKind, { field, from, to }: ComparedField): string | undefined {
-  const meaning = meaningOf(kind, field);
+  const meaning = findIntegerMeaning(kind, field);
   if (meaning === undefined) return undefined;
   const values = [from, to].map((value) => integersOf(value));
   const isInformative = values.some((integers) => integers.some((value) => describeField(kind, [field], value)));
@@ -41,32 +41,32 @@ export function describeChange(kind: ConfigurationKind, { field, from, to }: Com
     .join(' → ');
 }
 
-function meaningOf(kind: ConfigurationKind, path: string): Meaning | undefined {
+function findIntegerMeaning(kind: ConfigurationKind, path: string): IntegerMeaning | undefined {
   const { unit, special = {} } = fieldAt(kind, path) ?? {};
   return unit && { unit, special };
 }
 
 function formatQuantity(value: bigint, unit: FieldUnit): string | undefined {
-  const grouped = groupDigits(value);
+  const groupedDigits = groupDigits(value);
   switch (unit) {
     case 'nanoseconds':
       return formatDuration(value);
     case 'bytes':
-      return value >= 1024n ? `${formatBytes(Number(value))} (${grouped} bytes)` : undefined;
+      return value >= 1024n ? `${formatBytes(Number(value))} (${groupedDigits} bytes)` : undefined;
     case 'bits per second':
-      return `${grouped} bits per second, ${formatBytes(Number(value) / 8)} per second`;
+      return `${groupedDigits} bits per second, ${formatBytes(Number(value) / 8)} per second`;
     case 'sequence':
-      return value > 999n ? `sequence ${grouped}` : undefined;
+      return value > 999n ? `sequence ${groupedDigits}` : undefined;
     default:
-      return value > 999n ? `${grouped} ${unit}` : undefined;
+      return value > 999n ? `${groupedDigits} ${unit}` : undefined;
   }
 }
 
 /** Formats any value, however small. Omits the exact byte count, because the raw number is shown next to the result. */
-function formatValue(value: bigint, { unit, special }: Meaning): string {
+function formatValue(value: bigint, { unit, special }: IntegerMeaning): string {
   const specialText = special[value.toString()];
   if (specialText !== undefined) return specialText;
-  const grouped = groupDigits(value);
+  const groupedDigits = groupDigits(value);
   switch (unit) {
     case 'nanoseconds':
       return formatDuration(value);
@@ -75,9 +75,9 @@ function formatValue(value: bigint, { unit, special }: Meaning): string {
     case 'bits per second':
       return `${formatBytes(Number(value) / 8)} per second`;
     case 'sequence':
-      return `sequence ${grouped}`;
+      return `sequence ${groupedDigits}`;
     default:
-      return `${grouped} ${value === 1n ? unit.slice(0, -1) : unit}`;
+      return `${groupedDigits} ${value === 1n ? unit.slice(0, -1) : unit}`;
   }
 }
 

@@ -17,24 +17,24 @@ export const unorderedFields: ReadonlySet<string> = new Set(['subjects', 'filter
  * Returns the fields that differ between two configurations, without applying defaults. Nested objects are compared
  * property by property. Arrays are compared as a single value.
  */
-export function differencesOf(from: JsonObject, to: JsonObject, prefix = ''): FieldDifference[] {
+export function diffConfigurations(from: JsonObject, to: JsonObject, prefix = ''): FieldDifference[] {
   const fields = new Set([...Object.keys(from), ...Object.keys(to)]);
   return [...fields].flatMap((name) => {
     const field = `${prefix}${name}`;
     const [a, b] = [from[name], to[name]];
-    if (isObject(a) && isObject(b)) return differencesOf(a, b, `${field}.`);
-    return sameValue(name, a, b) ? [] : [{ field, from: a, to: b }];
+    if (isObject(a) && isObject(b)) return diffConfigurations(a, b, `${field}.`);
+    return isSameValue(name, a, b) ? [] : [{ field, from: a, to: b }];
   });
 }
 
 /** Returns whether two values are equivalent. A number equals a bigint of the same value. */
-export function sameValue(name: string, a: JsonValue | undefined, b: JsonValue | undefined): boolean {
+export function isSameValue(name: string, a: JsonValue | undefined, b: JsonValue | undefined): boolean {
   if (Array.isArray(a) && Array.isArray(b)) {
     if (a.length !== b.length) return false;
-    const [left, right] = unorderedFields.has(name) ? [sorted(a), sorted(b)] : [a, b];
-    return left.every((value, index) => sameValue('', value, right[index]));
+    const [left, right] = unorderedFields.has(name) ? [sortByJson(a), sortByJson(b)] : [a, b];
+    return left.every((value, index) => isSameValue('', value, right[index]));
   }
-  if (isObject(a) && isObject(b)) return differencesOf(a, b).length === 0;
+  if (isObject(a) && isObject(b)) return diffConfigurations(a, b).length === 0;
   if (isInteger(a) && isInteger(b)) return BigInt(a) === BigInt(b);
   return a === b;
 }
@@ -43,6 +43,6 @@ function isInteger(value: JsonValue | undefined): value is number | bigint {
   return typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value));
 }
 
-function sorted(values: JsonValue[]): JsonValue[] {
+function sortByJson(values: JsonValue[]): JsonValue[] {
   return [...values].sort((a, b) => (stringifyJson(a) < stringifyJson(b) ? -1 : 1));
 }

@@ -7,7 +7,7 @@ import { isObject } from '../../util/isObject';
 /** The JSON type that a field requires, regardless of which values the server accepts. */
 type JsonType = 'text' | 'number' | 'flag' | 'texts' | 'numbers' | 'object' | 'objects';
 
-const names: Readonly<Record<JsonType, string>> = {
+const jsonTypeNames: Readonly<Record<JsonType, string>> = {
   text: 'a string',
   number: 'an integer',
   flag: 'true or false',
@@ -27,14 +27,14 @@ export function describeExpectedType(
   value: JsonValue | undefined,
 ): string | undefined {
   const fields = fieldsOf(kind);
-  const known = Object.hasOwn(fields, field) ? fields[field] : undefined;
+  const knownField = Object.hasOwn(fields, field) ? fields[field] : undefined;
   // Go decodes null as the zero value of any type.
-  if (known === undefined || value === undefined || value === null) return undefined;
-  const type = jsonType(known.type);
-  return hasType(type, value) ? undefined : names[type];
+  if (knownField === undefined || value === undefined || value === null) return undefined;
+  const type = toJsonType(knownField.type);
+  return hasType(type, value) ? undefined : jsonTypeNames[type];
 }
 
-function jsonType(type: FieldType): JsonType {
+function toJsonType(type: FieldType): JsonType {
   if (typeof type === 'object') return 'text';
   switch (type) {
     case 'time':

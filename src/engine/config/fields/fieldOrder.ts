@@ -1,16 +1,16 @@
-import { fieldsOf, structFields, type Fields } from './knownFields';
+import { fieldsOf, structFields, type FieldTable } from './knownFields';
 
 /**
  * The known properties of a JSON object in output order. Each value is the field order of that property's nested
  * object.
  */
-export interface Shape {
-  readonly [key: string]: Shape;
+export interface FieldOrder {
+  readonly [key: string]: FieldOrder;
 }
 
-function shapeOf(fields: Fields): Shape {
+function buildFieldOrder(fields: FieldTable): FieldOrder {
   return Object.fromEntries(
-    Object.entries(fields).map(([name, { members }]) => [name, shapeOf(structFields[members ?? ''] ?? {})]),
+    Object.entries(fields).map(([name, { members }]) => [name, buildFieldOrder(structFields[members ?? ''] ?? {})]),
   );
 }
 
@@ -18,10 +18,10 @@ function shapeOf(fields: Fields): Shape {
  * Field order of `StreamConfig` in the newest nats-server. Fields that only older servers have keep their original
  * position.
  */
-export const streamConfigOrder: Shape = shapeOf(fieldsOf('stream'));
+export const streamConfigOrder: FieldOrder = buildFieldOrder(fieldsOf('stream'));
 
 /**
  * Field order of `ConsumerConfig` in the newest nats-server. Fields that only older servers have keep their original
  * position.
  */
-export const consumerConfigOrder: Shape = shapeOf(fieldsOf('consumer'));
+export const consumerConfigOrder: FieldOrder = buildFieldOrder(fieldsOf('consumer'));

@@ -11,7 +11,7 @@ export interface Misspelling {
    * Message text that follows the location: `has "MAX_MSGS", which the server reads as "max_msgs". Use that
    * spelling, and specify the field only once.`
    */
-  what: string;
+  message: string;
 }
 
 /**
@@ -29,15 +29,15 @@ function findMisspelledMember(object: JsonObject, fields: Readonly<Record<string
     const folded = foldName(name);
     const intended = Object.hasOwn(fields, folded) ? folded : (seen.get(folded) ?? name);
     if (intended !== name) {
-      const [written, right] = [JSON.stringify(name), JSON.stringify(intended)];
+      const [written, correct] = [JSON.stringify(name), JSON.stringify(intended)];
       return {
         path: [name],
-        what: `has ${written}, which the server reads as ${right}. Use that spelling, and specify the field only once.`,
+        message: `has ${written}, which the server reads as ${correct}. Use that spelling, and specify the field only once.`,
       };
     }
     seen.set(folded, name);
-    const below = findNestedMisspelling(name, value);
-    if (below !== undefined) return { ...below, path: [name, ...below.path] };
+    const nestedMisspelling = findNestedMisspelling(name, value);
+    if (nestedMisspelling !== undefined) return { ...nestedMisspelling, path: [name, ...nestedMisspelling.path] };
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
 import type { JsonValue } from '../../model';
-import { isAtLeast } from '../../util/serverVersion';
+import { isServerVersionAtLeast } from '../../util/serverVersion';
 import { isObject } from '../../util/isObject';
 
 /** The Go type that the server decodes a field's JSON into. */
@@ -78,7 +78,7 @@ export interface Field extends Omit<DeclaredField, 'default'>, Omit<FieldMeaning
 export function checkFieldType(type: FieldType, value: JsonValue | undefined, version: string): string | undefined {
   if (value === undefined || value === null) return undefined;
   if (typeof type === 'object') return value === type.alias ? undefined : checkEnumValue(type.choice, value, version);
-  const expected = isOfType[type](value) ? undefined : typeNames[type];
+  const expected = typeCheckers[type](value) ? undefined : typeNames[type];
   return expected === undefined ? undefined : `The server cannot parse this value (10025): it must be ${expected}.`;
 }
 
@@ -97,7 +97,7 @@ const typeNames: Record<Exclude<FieldType, object>, string> = {
   objects: 'an array of objects',
 };
 
-const isOfType: Record<Exclude<FieldType, object>, (value: JsonValue) => boolean> = {
+const typeCheckers: Record<Exclude<FieldType, object>, (value: JsonValue) => boolean> = {
   text: isText,
   texts: (value) => Array.isArray(value) && value.every(isText),
   flag: (value) => typeof value === 'boolean',
@@ -106,14 +106,14 @@ const isOfType: Record<Exclude<FieldType, object>, (value: JsonValue) => boolean
   count: (value) => isBetween(value, 0n, 2n ** 64n - 1n),
   duration: (value) => isBetween(value, -(2n ** 63n), 2n ** 63n - 1n),
   durations: (value) => Array.isArray(value) && value.every((each) => isBetween(each, -(2n ** 63n), 2n ** 63n - 1n)),
-  time: (value) => typeof value === 'string' && rfc3339.test(value) && !Number.isNaN(Date.parse(value)),
+  time: (value) => typeof value === 'string' && rfc3339Pattern.test(value) && !Number.isNaN(Date.parse(value)),
   // The server decodes null as an empty string.
   labels: (value) => isObject(value) && Object.values(value).every((each) => typeof each === 'string' || each === null),
   object: isObject,
   objects: (value) => Array.isArray(value) && value.every(isObject),
 };
 
-const rfc3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
+const rfc3339Pattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 
 function isText(value: JsonValue): boolean {
   return typeof value === 'string';
@@ -129,10 +129,10 @@ function checkEnumValue(
   value: JsonValue,
   version: string,
 ): string | undefined {
-  const known = Object.keys(choice).filter((word) => isAtLeast(version, choice[word] ?? 0));
-  if (typeof value === 'string' && known.includes(value)) return undefined;
+  const supportedValues = Object.keys(choice).filter((word) => isServerVersionAtLeast(version, choice[word] ?? 0));
+  if (typeof value === 'string' && supportedValues.includes(value)) return undefined;
   const since = typeof value === 'string' && Object.hasOwn(choice, value) ? choice[value] : undefined;
-  const choices = known.map((word) => `"${word}"`).join(', ');
+  const choices = supportedValues.map((word) => `"${word}"`).join(', ');
   if (since !== undefined) return `This value requires nats-server 2.${since} or later (10025). Use one of ${choices}.`;
   return `The server does not support this value (10025). Use one of ${choices}.`;
 }

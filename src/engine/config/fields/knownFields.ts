@@ -4,25 +4,25 @@ import { declaredFields } from './declaredFields';
 import { fieldMeanings } from './fieldMeanings';
 import type { DeclaredField, Field, FieldMeaning, FieldType } from './fieldTypes';
 
-export type Fields = Readonly<Record<string, Field>>;
+export type FieldTable = Readonly<Record<string, Field>>;
 
 /** All fields of all supported server versions, keyed by Go struct name. */
-export const structFields: Readonly<Record<string, Fields>> = Object.fromEntries(
+export const structFields: Readonly<Record<string, FieldTable>> = Object.fromEntries(
   Object.entries<Readonly<Record<string, DeclaredField>>>(declaredFields).map(([struct, members]) => {
     const meanings: Readonly<Record<string, FieldMeaning>> = fieldMeanings[struct as keyof typeof fieldMeanings] ?? {};
     return [
       struct,
-      Object.fromEntries(Object.entries(members).map(([name, field]) => [name, fieldOf(field, meanings[name])])),
+      Object.fromEntries(Object.entries(members).map(([name, field]) => [name, buildField(field, meanings[name])])),
     ];
   }),
 );
 
-function fieldOf(declared: DeclaredField, meaning: FieldMeaning | undefined): Field {
+function buildField(declared: DeclaredField, meaning: FieldMeaning | undefined): Field {
   const { type } = declared;
   const isDuration = type === 'duration' || type === 'durations';
   return {
     since: 0,
-    default: zeroOf(type),
+    default: zeroValueOf(type),
     ...(isDuration ? { unit: 'nanoseconds' } : {}),
     ...declared,
     ...meaning,
@@ -30,7 +30,7 @@ function fieldOf(declared: DeclaredField, meaning: FieldMeaning | undefined): Fi
 }
 
 /** Returns the Go zero value of a type, which a missing field decodes to. */
-function zeroOf(type: FieldType): JsonValue {
+function zeroValueOf(type: FieldType): JsonValue {
   if (typeof type === 'object') return Object.keys(type.choice)[0] ?? '';
   switch (type) {
     case 'text':
@@ -55,12 +55,12 @@ function zeroOf(type: FieldType): JsonValue {
 }
 
 /** Returns the fields of a configuration in the order in which they are written to files. */
-export function fieldsOf(kind: ConfigurationKind): Fields {
+export function fieldsOf(kind: ConfigurationKind): FieldTable {
   return structFields[kind === 'stream' ? 'StreamConfig' : 'ConsumerConfig'] ?? {};
 }
 
 /** Nested fields of each object or object array field, keyed by that field's name at any depth. */
-export const memberFields: Readonly<Record<string, Fields>> = Object.fromEntries(
+export const memberFields: Readonly<Record<string, FieldTable>> = Object.fromEntries(
   Object.values(structFields)
     .flatMap((fields) => Object.entries(fields))
     .flatMap(([name, { members }]) => (members === undefined ? [] : [[name, structFields[members] ?? {}]])),
@@ -68,7 +68,7 @@ export const memberFields: Readonly<Record<string, Fields>> = Object.fromEntries
 
 /** Returns the field at a dotted path such as `mirror.opt_start_seq`. The path can lead through arrays. */
 export function fieldAt(kind: ConfigurationKind, path: string): Field | undefined {
-  let [fields, field]: [Fields, Field | undefined] = [fieldsOf(kind), undefined];
+  let [fields, field]: [FieldTable, Field | undefined] = [fieldsOf(kind), undefined];
   for (const name of path.split('.')) {
     field = Object.hasOwn(fields, name) ? fields[name] : undefined;
     fields = structFields[field?.members ?? ''] ?? {};

@@ -1,8 +1,8 @@
 import type { ConfigurationKind } from '../../results/configurationResults';
 import type { JsonObject, JsonValue, StreamConfig } from '../../model';
-import { isAtLeast, minorOf } from '../../util/serverVersion';
+import { isServerVersionAtLeast, minorVersionOf } from '../../util/serverVersion';
 import { serversRead } from './declaredFields';
-import { sameValue } from './differences';
+import { isSameValue } from './differences';
 import type { Field } from './fieldTypes';
 import { fieldsOf, memberFields } from './knownFields';
 import { isObject } from '../../util/isObject';
@@ -11,8 +11,8 @@ import { isObject } from '../../util/isObject';
 export const newestKnownVersion: string = serversRead.at(-1) ?? '';
 
 /** Returns whether the server is newer than the versions that the fields and rules were verified against. */
-export function isNewerThanTable(version: string): boolean {
-  return isAtLeast(version, minorOf(newestKnownVersion) + 1);
+export function isNewerThanFieldTable(version: string): boolean {
+  return isServerVersionAtLeast(version, minorVersionOf(newestKnownVersion) + 1);
 }
 
 /**
@@ -36,8 +36,11 @@ export interface UnknownField {
  * that are not in it.
  */
 export function isFieldSupported(field: Field | undefined, version: string): boolean {
-  if (field === undefined) return isNewerThanTable(version);
-  return isAtLeast(version, field.since) && (field.until === undefined || !isAtLeast(version, field.until));
+  if (field === undefined) return isNewerThanFieldTable(version);
+  return (
+    isServerVersionAtLeast(version, field.since) &&
+    (field.until === undefined || !isServerVersionAtLeast(version, field.until))
+  );
 }
 
 /**
@@ -50,7 +53,7 @@ export function splitUnknownFields<T extends JsonObject>(
   version: string,
 ): { config: T; unknown: UnknownField[] } {
   const unknown: UnknownField[] = [];
-  const split = (object: JsonObject, fields: Readonly<Record<string, Field>>, path: string): JsonObject => {
+  const splitObject = (object: JsonObject, fields: Readonly<Record<string, Field>>, path: string): JsonObject => {
     const kept: JsonObject = {};
     for (const [name, value] of Object.entries(object)) {
       const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
@@ -71,13 +74,13 @@ export function splitUnknownFields<T extends JsonObject>(
   const splitMembers = (name: string, value: JsonValue | undefined, path: string): JsonValue | undefined => {
     const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
     if (members === undefined) return value;
-    if (isObject(value)) return split(value, members, `${path}${name}.`);
+    if (isObject(value)) return splitObject(value, members, `${path}${name}.`);
     // Arrays are compared as a single value, so the path has no element index.
     return Array.isArray(value)
-      ? value.map((each) => (isObject(each) ? split(each, members, `${path}${name}.`) : each))
+      ? value.map((each) => (isObject(each) ? splitObject(each, members, `${path}${name}.`) : each))
       : value;
   };
-  return { config: split(config, fieldsOf(kind), '') as T, unknown };
+  return { config: splitObject(config, fieldsOf(kind), '') as T, unknown };
 }
 
 /**
@@ -118,7 +121,7 @@ export function omitPaths<T extends JsonObject>(config: T, paths: readonly strin
  */
 function isUnset(name: string, value: JsonValue, field: Field | undefined): boolean {
   if (value === null || value === false || value === 0 || value === '' || isZeroTime(value)) return true;
-  if (field !== undefined && sameValue(name, value, field.default)) return true;
+  if (field !== undefined && isSameValue(name, value, field.default)) return true;
   if (Array.isArray(value)) return value.length === 0;
   if (!isObject(value)) return false;
   const members = Object.values(value);

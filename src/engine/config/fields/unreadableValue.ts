@@ -30,11 +30,11 @@ function findUnreadableMember(
   for (const [name, value] of Object.entries(object)) {
     const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
     if (field === undefined) continue;
-    const mayBeNew =
+    const mayBeNewEnumValue =
       allowUnknownEnums && typeof field.type === 'object' && typeof value === 'string' && enumValuePattern.test(value);
-    if (!mayBeNew && checkFieldType(field.type, value, newestKnownVersion) !== undefined) return name;
-    const below = findUnreadableNested(name, value, allowUnknownEnums);
-    if (below !== undefined) return `${name}.${below}`;
+    if (!mayBeNewEnumValue && checkFieldType(field.type, value, newestKnownVersion) !== undefined) return name;
+    const nestedPath = findUnreadableNested(name, value, allowUnknownEnums);
+    if (nestedPath !== undefined) return `${name}.${nestedPath}`;
   }
   return undefined;
 }

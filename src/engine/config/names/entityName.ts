@@ -1,4 +1,4 @@
-import { existingNameProblem } from '../../util/existingName';
+import { findExistingNameProblem } from '../../util/existingName';
 
 /** Patterns that a name in a configuration must not contain, in addition to those that no server has ever allowed. */
 const forbiddenPatterns: readonly [RegExp, string][] = [
@@ -12,7 +12,7 @@ const forbiddenPatterns: readonly [RegExp, string][] = [
  * Returns why a stream or consumer name is invalid, as text that follows "because it …". Returns undefined for a valid
  * name.
  */
-export function entityNameProblem(name: string): string | undefined {
+export function findEntityNameProblem(name: string): string | undefined {
   const found = forbiddenPatterns.find(([pattern]) => pattern.test(name));
-  return found === undefined ? existingNameProblem(name) : `contains ${found[1]}`;
+  return found === undefined ? findExistingNameProblem(name) : `contains ${found[1]}`;
 }

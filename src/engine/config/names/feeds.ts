@@ -2,13 +2,13 @@ import type { JsonObject, StreamConfig } from '../../model';
 import { isObject } from '../../util/isObject';
 
 /** Returns a stream's mirror and sources, which supply messages in addition to its subjects. */
-export function feedsOf({ mirror, sources }: JsonObject): JsonObject[] {
+export function mirrorAndSourcesOf({ mirror, sources }: JsonObject): JsonObject[] {
   return [mirror, ...(Array.isArray(sources) ? sources : [])].filter(isObject);
 }
 
 /** Returns the names of the streams in the same account that this stream mirrors or sources. */
-export function originsOf(config: StreamConfig): string[] {
-  return feedsOf(config).flatMap((feed) =>
+export function originStreamNamesOf(config: StreamConfig): string[] {
+  return mirrorAndSourcesOf(config).flatMap((feed) =>
     typeof feed['name'] === 'string' && feed['external'] === undefined ? [feed['name']] : [],
   );
 }
@@ -18,10 +18,10 @@ export function originsOf(config: StreamConfig): string[] {
  * that stream, an inherited value would appear as a difference.
  */
 export function relatedStreamName(
-  of: { kind: 'stream'; config: StreamConfig } | { kind: 'consumer'; stream: string },
+  entity: { kind: 'stream'; config: StreamConfig } | { kind: 'consumer'; stream: string },
 ): string | undefined {
-  if (of.kind === 'consumer') return of.stream;
-  const name = of.config.mirror?.['name'];
+  if (entity.kind === 'consumer') return entity.stream;
+  const name = entity.config.mirror?.['name'];
   return typeof name === 'string' ? name : undefined;
 }
 
@@ -33,7 +33,7 @@ export function sortOriginsFirst<T>(streams: readonly T[], configOf: (stream: T)
   return sortByDependencies(
     streams,
     (stream) => configOf(stream).name,
-    (stream) => originsOf(configOf(stream)),
+    (stream) => originStreamNamesOf(configOf(stream)),
   );
 }
 

@@ -25,22 +25,22 @@ async function findWidestPatterns(
   const groups = new Map<string, (readonly string[])[]>();
   for (const tokens of subjects) {
     await yielder.yieldIfDue();
-    const start = tokens.slice(0, depth).join('.');
-    const group = groups.get(start);
-    if (group === undefined) groups.set(start, [tokens]);
+    const prefix = tokens.slice(0, depth).join('.');
+    const group = groups.get(prefix);
+    if (group === undefined) groups.set(prefix, [tokens]);
     else group.push(tokens);
   }
   const found: string[] = [];
-  for (const [start, group] of groups) {
+  for (const [prefix, group] of groups) {
     await yielder.yieldIfDue();
-    const longer = group.filter((tokens) => tokens.length > depth);
-    if (longer.length < group.length) found.push(start);
-    if (longer.length === 0) continue;
-    const all = `${start}.>`;
+    const longerSubjects = group.filter((tokens) => tokens.length > depth);
+    if (longerSubjects.length < group.length) found.push(prefix);
+    if (longerSubjects.length === 0) continue;
+    const all = `${prefix}.>`;
     // System subjects start with a type token, as in `$KV.bucket.key`, so never use a wildcard directly after it.
-    const isFree = !(depth === 1 && start.startsWith('$')) && !isTaken(all);
-    if (isFree) found.push(all);
-    else for (const subject of await findWidestPatterns(longer, depth + 1, isTaken)) found.push(subject);
+    const canUseWildcard = !(depth === 1 && prefix.startsWith('$')) && !isTaken(all);
+    if (canUseWildcard) found.push(all);
+    else for (const subject of await findWidestPatterns(longerSubjects, depth + 1, isTaken)) found.push(subject);
   }
   return found;
 }

@@ -1,16 +1,16 @@
 import { BackupError } from '../../errors';
 
 /** Prefix of the placeholder subject. The subject is a single token, so only the patterns `*` and `>` overlap it. */
-const prefix = '_JETSTREAM_BACKUP_PAUSED_';
+const pausedSubjectPrefix = '_JETSTREAM_BACKUP_PAUSED_';
 
 /** Returns an unused subject. It replaces the subjects of a stream to stop intake before the stream is deleted. */
 export function createPausedSubject(): string {
-  return `${prefix}${crypto.randomUUID().replaceAll('-', '')}`;
+  return `${pausedSubjectPrefix}${crypto.randomUUID().replaceAll('-', '')}`;
 }
 
 /** Returns whether a replace or delete has swapped the stream's subjects. Such a configuration must never be saved. */
 export function isPaused({ subjects }: { subjects?: string[] }): boolean {
-  return subjects?.some((subject) => subject.startsWith(prefix)) === true;
+  return subjects?.some((subject) => subject.startsWith(pausedSubjectPrefix)) === true;
 }
 
 /** Returns the error for a stream that cannot be backed up, exported or replaced because it {@link isPaused}. */

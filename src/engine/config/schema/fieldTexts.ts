@@ -1,10 +1,10 @@
 import type { declaredFields } from '../fields/declaredFields';
 import * as checks from './checks';
 
-type Declared = typeof declaredFields;
+type DeclaredStructs = typeof declaredFields;
 
 /** Documentation of a field, and the editor validation that applies in addition to its type. */
-export interface FieldText {
+export interface FieldDocumentation {
   /** Description in Markdown. */
   readonly text: string;
   /** Markdown description of the default, if the field table does not provide it. */
@@ -20,33 +20,35 @@ export interface FieldText {
 }
 
 /** Documentation of an enum field and each of its values. The enum's alias, if any, is accepted too. */
-export interface ChoiceText<Words extends string = string> {
+export interface EnumDocumentation<Words extends string = string> {
   readonly text: string;
   readonly words: Readonly<Record<Words, string>>;
 }
 
-type TextOf<Field> = Field extends { type: { choice: infer Choice } }
-  ? ChoiceText<keyof Choice & string>
-  : string | FieldText;
+type DocumentationOf<Field> = Field extends { type: { choice: infer Choice } }
+  ? EnumDocumentation<keyof Choice & string>
+  : string | FieldDocumentation;
 
-const metadata =
+const metadataDescription =
   'Custom key-value pairs of strings, up to 128 KiB in total. Keys that start with `_nats.` are reserved for the server, which recomputes them each time.';
 
 /** Documentation for every field. A missing entry is a compile error. */
 export const fieldTexts: {
-  readonly [Struct in keyof Declared]: { readonly [Name in keyof Declared[Struct]]: TextOf<Declared[Struct][Name]> };
+  readonly [Struct in keyof DeclaredStructs]: {
+    readonly [Name in keyof DeclaredStructs[Struct]]: DocumentationOf<DeclaredStructs[Struct][Name]>;
+  };
 } = {
   StreamConfig: {
     name: {
       text: 'Name of the stream. It cannot be changed: a different name refers to a different stream. Newer servers also reject `/` and `\\` in the name.',
       required: true,
-      check: checks.nameOf('stream'),
+      check: checks.nameKeywords('stream'),
     },
-    description: { text: 'Description of the stream, up to 4 KiB.', check: checks.description },
+    description: { text: 'Description of the stream, up to 4 KiB.', check: checks.descriptionKeywords },
     subjects: {
       text: 'Subjects that the stream stores. Wildcards are allowed. They must not overlap the subjects of another stream in the account. A mirror cannot have subjects.',
       default: "the stream's name, or none if the stream has a mirror or sources",
-      check: checks.subjects,
+      check: checks.subjectListKeywords,
     },
     retention: {
       text: 'Retention policy, which determines when messages are removed. It cannot be changed to or from `workqueue`. Servers before 2.10 reject any change.',
@@ -142,7 +144,7 @@ export const fieldTexts: {
     },
     allow_batched:
       'Allows publishers to send batches of messages that are acknowledged periodically instead of individually.',
-    metadata,
+    metadata: metadataDescription,
   },
   Placement: {
     cluster: { text: 'Name of the cluster.', default: 'the cluster that receives the request' },
@@ -153,7 +155,7 @@ export const fieldTexts: {
     },
   },
   StreamSource: {
-    name: { text: 'The stream to read from.', required: true, check: checks.nameOf('stream') },
+    name: { text: 'The stream to read from.', required: true, check: checks.nameKeywords('stream') },
     opt_start_seq: 'Sequence number of the first message to read. Cannot be combined with `opt_start_time`.',
     opt_start_time: 'Reads messages stored at or after this time.',
     filter_subject: {
@@ -177,11 +179,11 @@ export const fieldTexts: {
     deliver: 'Prefix of the subjects on which messages from the external stream are delivered.',
   },
   StreamConsumerSource: {
-    name: { text: "The consumer's name.", required: true, check: checks.nameOf('consumer') },
+    name: { text: "The consumer's name.", required: true, check: checks.nameKeywords('consumer') },
     deliver_subject: {
       text: 'Subject that the consumer delivers to. Wildcards are not allowed.',
       required: true,
-      check: checks.subject,
+      check: checks.subjectKeywords,
     },
   },
   RePublish: {
@@ -201,14 +203,14 @@ export const fieldTexts: {
   ConsumerConfig: {
     durable_name: {
       text: 'Name of the consumer. Setting it makes the consumer durable, so it is kept while no client is using it.',
-      check: checks.nameOf('consumer'),
+      check: checks.nameKeywords('consumer'),
     },
     name: {
       text: 'Name of the consumer. It must match `durable_name` if both are set.',
       default: '`durable_name`',
-      check: checks.nameOf('consumer'),
+      check: checks.nameKeywords('consumer'),
     },
-    description: { text: 'Description of the consumer, up to 4 KiB.', check: checks.description },
+    description: { text: 'Description of the consumer, up to 4 KiB.', check: checks.descriptionKeywords },
     deliver_policy: {
       text: 'Position in the stream at which the consumer starts. It cannot be changed.',
       words: {
@@ -246,7 +248,7 @@ export const fieldTexts: {
     filter_subjects: {
       text: 'Delivers only messages that match these subjects. The subjects must not overlap.',
       default: 'all subjects',
-      check: checks.subjects,
+      check: checks.subjectListKeywords,
     },
     replay_policy: {
       text: 'Rate at which stored messages are replayed. It cannot be changed.',
@@ -293,7 +295,7 @@ export const fieldTexts: {
     direct: { text: "Reserved for the server's internal consumers, which are never durable.", hidden: true },
     sourcing:
       'Marks a consumer that feeds a mirror or a source of another stream. Servers 2.14.6 and later reject changes to this field.',
-    metadata,
+    metadata: metadataDescription,
     pause_until: 'Pauses delivery until this time.',
     priority_groups: {
       text: 'Names of the priority groups of a pull consumer. Each name has 1 to 16 characters: letters, digits or `/_=-`. Requires `priority_policy`.',

@@ -3,10 +3,10 @@ import { stringifyJson } from '../../util/json/losslessJson';
 import type { Field, FieldType } from '../fields/fieldTypes';
 import { structFields } from '../fields/knownFields';
 import * as checks from './checks';
-import { describeInSchema, sinceServer, unknownField } from './describeInSchema';
-import { fieldTexts, type ChoiceText, type FieldText } from './fieldTexts';
+import { describeInSchema, describeMinServerVersion, unknownFieldWarning } from './describeInSchema';
+import { fieldTexts, type EnumDocumentation, type FieldDocumentation } from './fieldTexts';
 
-const frames = {
+const schemaRoots = {
   stream: {
     struct: 'StreamConfig',
     telling:
@@ -26,7 +26,7 @@ const frames = {
  * Only `npm run fields` and a test call this. Nothing in this folder is bundled.
  */
 export function schemaText(kind: ConfigurationKind): string {
-  const { struct, telling, more } = frames[kind];
+  const { struct, telling: identifyingFields, more: extraKeywords } = schemaRoots[kind];
   return stringifyJson(
     {
       $schema: 'http://json-schema.org/draft-07/schema#',
@@ -37,12 +37,12 @@ export function schemaText(kind: ConfigurationKind): string {
         `extension preserves it and a newer server may support it.`,
       if: {
         type: 'object',
-        anyOf: [{ maxProperties: 1 }, ...telling.split(' ').map((name) => ({ required: [name] }))],
+        anyOf: [{ maxProperties: 1 }, ...identifyingFields.split(' ').map((name) => ({ required: [name] }))],
       },
-      then: { $ref: `#/definitions/${struct}`, ...more },
+      then: { $ref: `#/definitions/${struct}`, ...extraKeywords },
       definitions: {
-        ...Object.fromEntries([...structsIn(struct)].map((each) => [each, schemaOfStruct(each)])),
-        unknownField: { doNotSuggest: true, deprecationMessage: unknownField },
+        ...Object.fromEntries([...collectNestedStructs(struct)].map((each) => [each, buildStructSchema(each)])),
+        unknownField: { doNotSuggest: true, deprecationMessage: unknownFieldWarning },
       },
     },
     2,
@@ -56,7 +56,7 @@ export function schemaText(kind: ConfigurationKind): string {
 export function draftSchemaText(): string {
   const stream = 'stream.schema.json#/definitions';
   const fields = Object.keys(structFields['StreamConfig'] ?? {});
-  const orNull = (name: string) => ({
+  const nullableSchema = (name: string) => ({
     anyOf: [{ $ref: `${stream}/StreamConfig/properties/${name}` }, { type: 'null' }],
   });
   return stringifyJson(
@@ -67,7 +67,7 @@ export function draftSchemaText(): string {
       allowComments: true,
       allowTrailingCommas: true,
       type: 'object',
-      properties: Object.fromEntries(fields.map((name) => [name, orNull(name)])),
+      properties: Object.fromEntries(fields.map((name) => [name, nullableSchema(name)])),
       additionalProperties: { $ref: `${stream}/unknownField` },
     },
     2,
@@ -75,7 +75,7 @@ export function draftSchemaText(): string {
 }
 
 /** Returns the struct and all structs nested in it. */
-function structsIn(struct: string): Set<string> {
+function collectNestedStructs(struct: string): Set<string> {
   const found = new Set([struct]);
   for (const each of found) {
     for (const { members } of Object.values(structFields[each] ?? {})) if (members !== undefined) found.add(members);
@@ -83,8 +83,8 @@ function structsIn(struct: string): Set<string> {
   return found;
 }
 
-function schemaOfStruct(struct: string): object {
-  const texts: Readonly<Record<string, string | FieldText | ChoiceText>> =
+function buildStructSchema(struct: string): object {
+  const texts: Readonly<Record<string, string | FieldDocumentation | EnumDocumentation>> =
     fieldTexts[struct as keyof typeof fieldTexts];
   const fields = Object.entries(structFields[struct] ?? {}).map(([name, field]) => {
     const text = texts?.[name];
@@ -96,30 +96,31 @@ function schemaOfStruct(struct: string): object {
   return {
     type: 'object',
     ...(required.length === 0 ? {} : { required }),
-    properties: Object.fromEntries(fields.map(({ name, field, text }) => [name, schemaOfField(field, text)])),
+    properties: Object.fromEntries(fields.map(({ name, field, text }) => [name, buildFieldSchema(field, text)])),
     additionalProperties: { $ref: '#/definitions/unknownField' },
   };
 }
 
-function schemaOfField(field: Field, text: FieldText | ChoiceText): object {
-  const { type, default: missing, usual = missing } = field;
-  const described = { markdownDescription: describeInSchema(field, text) };
-  if (typeof type === 'object') return { ...choice(type, text as ChoiceText), default: missing, ...described };
-  const { least, most, hidden, check } = text as FieldText;
+function buildFieldSchema(field: Field, text: FieldDocumentation | EnumDocumentation): object {
+  const { type, default: defaultValue, usual = defaultValue } = field;
+  const descriptionKeyword = { markdownDescription: describeInSchema(field, text) };
+  if (typeof type === 'object')
+    return { ...buildEnumSchema(type, text as EnumDocumentation), default: defaultValue, ...descriptionKeyword };
+  const { least: minValue, most: maxValue, hidden, check } = text as FieldDocumentation;
   return {
-    ...plainSchema(type, field),
-    ...(least === undefined ? {} : { anyOf: [{ const: 0 }, { minimum: least }] }),
-    ...(most === undefined ? {} : { maximum: most }),
+    ...buildTypeSchema(type, field),
+    ...(minValue === undefined ? {} : { anyOf: [{ const: 0 }, { minimum: minValue }] }),
+    ...(maxValue === undefined ? {} : { maximum: maxValue }),
     ...check,
     ...(typeof usual === 'number' || typeof usual === 'boolean' ? { default: usual } : {}),
-    ...described,
+    ...descriptionKeyword,
     ...(hidden ? { doNotSuggest: true } : {}),
   };
 }
 
-function choice({ choice: words, alias }: Exclude<FieldType, string>, text: ChoiceText): object {
+function buildEnumSchema({ choice: words, alias }: Exclude<FieldType, string>, text: EnumDocumentation): object {
   const meanings = Object.entries(words).map(([word, since]) =>
-    since === 0 ? text.words[word] : `${text.words[word]} ${sinceServer(since)}`,
+    since === 0 ? text.words[word] : `${text.words[word]} ${describeMinServerVersion(since)}`,
   );
   const first = Object.keys(words)[0];
   return {
@@ -128,7 +129,7 @@ function choice({ choice: words, alias }: Exclude<FieldType, string>, text: Choi
   };
 }
 
-function plainSchema(type: Extract<FieldType, string>, { members, special }: Field): object {
+function buildTypeSchema(type: Extract<FieldType, string>, { members, special }: Field): object {
   const integer = { type: 'integer', minimum: special !== undefined && '-1' in special ? -1 : 0 };
   switch (type) {
     case 'text':
@@ -148,7 +149,7 @@ function plainSchema(type: Extract<FieldType, string>, { members, special }: Fie
     case 'durations':
       return { type: 'array', items: integer };
     case 'time':
-      return { type: 'string', ...checks.time };
+      return { type: 'string', ...checks.timestampKeywords };
     case 'labels':
       return { type: 'object', additionalProperties: { type: 'string' } };
     case 'object':

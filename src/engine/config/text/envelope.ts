@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { JsonObject } from '../../model';
 import { ConfigurationError } from './configurationError';
-import { parseJsonText, type JsonText } from './jsonText';
+import { parseJsonText, type ParsedJsonText } from './jsonText';
 import { isObject } from '../../util/isObject';
 
 /** The contents of an envelope. A consumer envelope also names its stream. */
@@ -18,19 +18,19 @@ export function isEnvelope({ type, configuration }: JsonObject): boolean {
  *
  * @throws ConfigurationError `archiveDamaged`, `notSupported` for a template, `notABackup`
  */
-export function openEnvelope({ value, lineOf }: JsonText, file: string): EnvelopeContents {
+export function openEnvelope({ value, lineOf }: ParsedJsonText, file: string): EnvelopeContents {
   const { type, checksum } = value;
   const bytes = Buffer.from(value['configuration'] as string, 'base64');
-  const found = createHash('sha256').update(bytes).digest('hex');
-  if (typeof checksum !== 'string' || checksum.toLowerCase() !== found) {
+  const actualChecksum = createHash('sha256').update(bytes).digest('hex');
+  if (typeof checksum !== 'string' || checksum.toLowerCase() !== actualChecksum) {
     const what = 'does not match its checksum, so it was modified or is damaged. Use another backup.';
     throw new ConfigurationError('archiveDamaged', file, what, lineOf(['checksum']) ?? lineOf(['configuration']));
   }
-  const inner = parseJsonText(bytes.toString(), `${file} (inside its envelope)`).value;
-  if (type === 'stream') return { kind: 'stream', config: rejectTemplateOwned(inner, file) };
-  if (type === 'consumer') return extractConsumer(inner, file);
+  const payload = parseJsonText(bytes.toString(), `${file} (inside its envelope)`).value;
+  if (type === 'stream') return { kind: 'stream', config: rejectTemplateOwned(payload, file) };
+  if (type === 'consumer') return extractConsumer(payload, file);
   if (type === 'stream_template') {
-    const { name } = inner;
+    const { name } = payload;
     const what =
       `defines the stream template ${JSON.stringify(name ?? '')}, but current servers do not support templates. ` +
       `Create its streams individually.`;
@@ -52,8 +52,8 @@ function rejectTemplateOwned(config: JsonObject, file: string): JsonObject {
   throw new ConfigurationError('notSupported', file, what);
 }
 
-function extractConsumer(inner: JsonObject, file: string): EnvelopeContents {
-  const { stream, config, name } = inner;
+function extractConsumer(payload: JsonObject, file: string): EnvelopeContents {
+  const { stream, config, name } = payload;
   if (typeof stream !== 'string' || !isObject(config)) {
     throw new ConfigurationError(
       'notABackup',
@@ -61,6 +61,6 @@ function extractConsumer(inner: JsonObject, file: string): EnvelopeContents {
       'contains a consumer whose stream name or configuration is missing.',
     );
   }
-  const named = config['durable_name'] ?? config['name'] ?? name;
-  return { kind: 'consumer', stream, config: { ...config, durable_name: named } };
+  const consumerName = config['durable_name'] ?? config['name'] ?? name;
+  return { kind: 'consumer', stream, config: { ...config, durable_name: consumerName } };
 }

@@ -1,10 +1,18 @@
 import { parseTree, type Node } from 'jsonc-parser';
 import type { JsonObject, JsonValue } from '../../model';
 import { parseJson } from '../../util/json/losslessJson';
-import { inFieldOrder } from './canonicalJson';
-import { sameValue, unorderedFields } from '../fields/differences';
-import type { Shape } from '../fields/fieldOrder';
-import { encloseInBrackets, endOf, indentAt, renderJson, detectJsonStyle, textOf, type JsonStyle } from './jsonStyle';
+import { sortByFieldOrder } from './canonicalJson';
+import { isSameValue, unorderedFields } from '../fields/differences';
+import type { FieldOrder } from '../fields/fieldOrder';
+import {
+  encloseInBrackets,
+  endOffsetOf,
+  indentAt,
+  renderJson,
+  detectJsonStyle,
+  nodeTextOf,
+  type JsonStyle,
+} from './jsonStyle';
 import { isObject } from '../../util/isObject';
 
 /**
@@ -18,43 +26,43 @@ export function copyMemberIntoText(
   text: string,
   path: readonly (string | number)[],
   from: JsonObject,
-  order: Shape,
+  order: FieldOrder,
 ): string {
   const root = parseTree(text);
   if (root?.type !== 'object') return text;
-  const edit = new Edit(text, detectJsonStyle(text, root));
-  let [node, value, shape]: [Node, JsonValue, Shape] = [root, from, order];
+  const edit = new JsonTextEdit(text, detectJsonStyle(text, root));
+  let [node, value, shape]: [Node, JsonValue, FieldOrder] = [root, from, order];
   for (const [index, key] of path.entries()) {
-    const member = memberOf(node, key);
+    const member = findMemberNode(node, key);
     const desired = memberValue(value, key);
     if (desired === undefined) return member === undefined ? text : edit.remove(node, member);
     if (member === undefined) return edit.insert(node, String(key), desired, shape);
-    const present = member.type === 'property' ? member.children?.[1] : member;
-    if (present === undefined) return text;
+    const existing = member.type === 'property' ? member.children?.[1] : member;
+    if (existing === undefined) return text;
     // An array's shape describes its elements, so an index does not change the shape.
     shape = typeof key === 'string' ? (shape[key] ?? {}) : shape;
-    const shouldDescend = index + 1 < path.length && isContainerOf(present, desired);
-    if (!shouldDescend) return edit.replace(present, String(key), desired, shape);
-    [node, value] = [present, desired];
+    const shouldDescend = index + 1 < path.length && isMatchingContainer(existing, desired);
+    if (!shouldDescend) return edit.replace(existing, String(key), desired, shape);
+    [node, value] = [existing, desired];
   }
   return text;
 }
 
 /** A single edit to a JSON text. */
-class Edit {
+class JsonTextEdit {
   constructor(
     private readonly text: string,
     private readonly style: JsonStyle,
   ) {}
 
-  replace(node: Node, name: string, value: JsonValue, shape: Shape): string {
+  replace(node: Node, name: string, value: JsonValue, shape: FieldOrder): string {
     const indent = indentAt(this.text, node.offset);
-    const inline = (node.children ?? []).length > 0 && !textOf(this.text, node).includes('\n');
-    const written =
+    const inline = (node.children ?? []).length > 0 && !nodeTextOf(this.text, node).includes('\n');
+    const jsonText =
       Array.isArray(value) && node.type === 'array' && (node.children ?? []).length > 0
-        ? this.list(node, value, shape, unorderedFields.has(name), indent, inline)
-        : renderJson(inFieldOrder(value, shape), indent, this.style, inline);
-    return this.splice(node.offset, endOf(node), written);
+        ? this.renderArray(node, value, shape, unorderedFields.has(name), indent, inline)
+        : renderJson(sortByFieldOrder(value, shape), indent, this.style, inline);
+    return this.splice(node.offset, endOffsetOf(node), jsonText);
   }
 
   remove(parent: Node, member: Node): string {
@@ -62,67 +70,71 @@ class Edit {
     const index = members.indexOf(member);
     const [before, after] = [members[index - 1], members[index + 1]];
     if (after !== undefined) return this.splice(member.offset, after.offset, '');
-    if (before !== undefined) return this.splice(endOf(before), endOf(member), '');
-    return this.splice(parent.offset, endOf(parent), parent.type === 'array' ? '[]' : '{}');
+    if (before !== undefined) return this.splice(endOffsetOf(before), endOffsetOf(member), '');
+    return this.splice(parent.offset, endOffsetOf(parent), parent.type === 'array' ? '[]' : '{}');
   }
 
-  insert(parent: Node, name: string, value: JsonValue, shape: Shape): string {
+  insert(parent: Node, name: string, value: JsonValue, shape: FieldOrder): string {
     const members = parent.children ?? [];
-    const desired = inFieldOrder(value, shape[name] ?? {});
+    const desired = sortByFieldOrder(value, shape[name] ?? {});
     const [first] = members;
     if (first === undefined) {
-      const written = renderJson({ [name]: desired }, indentAt(this.text, parent.offset), this.style, false);
-      return this.splice(parent.offset, endOf(parent), written);
+      const jsonText = renderJson({ [name]: desired }, indentAt(this.text, parent.offset), this.style, false);
+      return this.splice(parent.offset, endOffsetOf(parent), jsonText);
     }
-    const before = members.findLast((each) => comesBefore(nameOf(each), name, shape));
-    const between = this.separator(parent, members, before ?? first);
-    const inline = !between.includes('\n');
-    const indent = /[ \t]*$/.exec(between)?.[0] ?? '';
-    const written = `${JSON.stringify(name)}${this.style.colon}${renderJson(desired, indent, this.style, inline)}`;
-    if (before === undefined) return this.splice(first.offset, first.offset, written + between);
-    return this.splice(endOf(before), endOf(before), between + written);
+    const before = members.findLast((each) => comesBefore(propertyNameOf(each), name, shape));
+    const separatorText = this.detectSeparator(parent, members, before ?? first);
+    const inline = !separatorText.includes('\n');
+    const indent = /[ \t]*$/.exec(separatorText)?.[0] ?? '';
+    const jsonText = `${JSON.stringify(name)}${this.style.colon}${renderJson(desired, indent, this.style, inline)}`;
+    if (before === undefined) return this.splice(first.offset, first.offset, jsonText + separatorText);
+    return this.splice(endOffsetOf(before), endOffsetOf(before), separatorText + jsonText);
   }
 
   /**
    * Returns the separator between the property and a neighbor. If there is no neighbor, infers it from the text after
    * the opening brace.
    */
-  private separator(parent: Node, members: Node[], member: Node): string {
+  private detectSeparator(parent: Node, members: Node[], member: Node): string {
     const index = Math.max(1, members.indexOf(member));
-    const [one, two] = [members[index - 1], members[index]];
-    if (one !== undefined && two !== undefined) return this.text.slice(endOf(one), two.offset);
+    const [leftMember, rightMember] = [members[index - 1], members[index]];
+    if (leftMember !== undefined && rightMember !== undefined)
+      return this.text.slice(endOffsetOf(leftMember), rightMember.offset);
     const inline = !this.text.slice(parent.offset, member.offset).includes('\n');
     return inline ? this.style.comma : `,${this.style.lineEnd}${indentAt(this.text, member.offset)}`;
   }
 
   /** Renders an array. Existing elements keep their original text, and also their position if order does not matter. */
-  private list(
+  private renderArray(
     node: Node,
     values: JsonValue[],
-    shape: Shape,
-    anyOrder: boolean,
+    shape: FieldOrder,
+    isUnordered: boolean,
     indent: string,
     inline: boolean,
   ): string {
-    const present = (node.children ?? []).map((child) => {
-      const written = textOf(this.text, child);
-      return { written, value: parseJson(written) };
+    const existing = (node.children ?? []).map((child) => {
+      const jsonText = nodeTextOf(this.text, child);
+      return { written: jsonText, value: parseJson(jsonText) };
     });
-    const inner = indent + this.style.unit;
-    const inlineElements = inline || present.every(({ written }) => !written.includes('\n'));
+    const innerIndent = indent + this.style.indentUnit;
+    const inlineElements = inline || existing.every(({ written: jsonText }) => !jsonText.includes('\n'));
     const write = (value: JsonValue) =>
-      present.find((each) => sameValue('', each.value, value))?.written ??
-      renderJson(inFieldOrder(value, shape), inner, this.style, inlineElements);
-    const has = (list: JsonValue[], value: JsonValue) => list.some((each) => sameValue('', each, value));
-    const old = present.map(({ value }) => value);
-    const ordered = anyOrder
-      ? [...old.filter((value) => has(values, value)), ...values.filter((value) => !has(old, value))]
+      existing.find((each) => isSameValue('', each.value, value))?.written ??
+      renderJson(sortByFieldOrder(value, shape), innerIndent, this.style, inlineElements);
+    const containsValue = (list: JsonValue[], value: JsonValue) => list.some((each) => isSameValue('', each, value));
+    const old = existing.map(({ value }) => value);
+    const ordered = isUnordered
+      ? [
+          ...old.filter((value) => containsValue(values, value)),
+          ...values.filter((value) => !containsValue(old, value)),
+        ]
       : values;
     return encloseInBrackets(ordered.map(write), true, indent, this.style, inline);
   }
 
-  private splice(begin: number, end: number, written: string): string {
-    return this.text.slice(0, begin) + written + this.text.slice(end);
+  private splice(begin: number, end: number, jsonText: string): string {
+    return this.text.slice(0, begin) + jsonText + this.text.slice(end);
   }
 }
 
@@ -130,20 +142,20 @@ class Edit {
  * Returns whether an existing property sorts before a new one. Known properties come first in their defined order,
  * followed by unknown ones in alphabetical order.
  */
-function comesBefore(present: string, desired: string, shape: Shape): boolean {
+function comesBefore(existing: string, desired: string, shape: FieldOrder): boolean {
   const order = Object.keys(shape);
-  const [a, b] = [order.indexOf(present), order.indexOf(desired)];
-  if (b < 0) return a >= 0 || present < desired;
+  const [a, b] = [order.indexOf(existing), order.indexOf(desired)];
+  if (b < 0) return a >= 0 || existing < desired;
   return a >= 0 && a < b;
 }
 
-function memberOf({ type, children = [] }: Node, key: string | number): Node | undefined {
+function findMemberNode({ type, children = [] }: Node, key: string | number): Node | undefined {
   if (typeof key === 'number') return type === 'array' ? children[key] : undefined;
   // If a name is duplicated, the last occurrence wins.
-  return type === 'object' ? children.findLast((member) => nameOf(member) === key) : undefined;
+  return type === 'object' ? children.findLast((member) => propertyNameOf(member) === key) : undefined;
 }
 
-function nameOf(member: Node): string {
+function propertyNameOf(member: Node): string {
   return String(member.children?.[0]?.value);
 }
 
@@ -152,6 +164,6 @@ function memberValue(value: JsonValue, key: string | number): JsonValue | undefi
   return isObject(value) ? value[key] : undefined;
 }
 
-function isContainerOf({ type }: Node, value: JsonValue): boolean {
+function isMatchingContainer({ type }: Node, value: JsonValue): boolean {
   return (type === 'object' && isObject(value)) || (type === 'array' && Array.isArray(value));
 }

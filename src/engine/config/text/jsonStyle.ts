@@ -7,7 +7,7 @@ import { isObject } from '../../util/isObject';
 export interface JsonStyle {
   lineEnd: string;
   /** Whitespace for one level of indentation. */
-  unit: string;
+  indentUnit: string;
   /** Separator between a name and its value, such as `: `. */
   colon: string;
   /** Separator between elements on the same line, such as `, `. */
@@ -20,24 +20,26 @@ export interface JsonStyle {
 
 /** Detects the formatting of a JSON text. `root` is its parse tree. */
 export function detectJsonStyle(text: string, root: Node): JsonStyle {
-  const nodes = allNodes(root);
+  const nodes = flattenNodes(root);
   const [first] = root.children ?? [];
-  const isOneLine = (node: Node) => !textOf(text, node).includes('\n');
-  const lists = nodes.filter((node) => node.type === 'array' && hasPlainValues(node));
+  const isOneLine = (node: Node) => !nodeTextOf(text, node).includes('\n');
+  const lists = nodes.filter((node) => node.type === 'array' && hasOnlyPrimitives(node));
   const inline = nodes.filter((node) => isContainer(node) && isOneLine(node));
-  const [one, two] = inline.find((node) => (node.children ?? []).length > 1)?.children ?? [];
+  const [firstItem, secondItem] = inline.find((node) => (node.children ?? []).length > 1)?.children ?? [];
   const object = inline.find((node) => node.type === 'object' && (node.children ?? []).length > 0);
   const [name, value] = first?.children ?? [];
-  const colon = name && value ? oneLine(text.slice(endOf(name), value.offset)) : undefined;
-  const compact = colon === ':';
+  const colon = name && value ? singleLine(text.slice(endOffsetOf(name), value.offset)) : undefined;
+  const isCompact = colon === ':';
   return {
     lineEnd: text.includes('\r\n') ? '\r\n' : '\n',
-    unit: (first && !isOneLine(root) ? indentAt(text, first.offset) : '') || '  ',
+    indentUnit: (first && !isOneLine(root) ? indentAt(text, first.offset) : '') || '  ',
     colon: colon ?? ': ',
-    comma: (one && two && oneLine(text.slice(endOf(one), two.offset))) || (compact ? ',' : ', '),
+    comma:
+      (firstItem && secondItem && singleLine(text.slice(endOffsetOf(firstItem), secondItem.offset))) ||
+      (isCompact ? ',' : ', '),
     padding: object?.children?.[0]
       ? text.slice(object.offset + 1, object.children[0].offset)
-      : compact || isOneLine(root)
+      : isCompact || isOneLine(root)
         ? ''
         : ' ',
     inlineLists: lists[0] === undefined ? isOneLine(root) : isOneLine(lists[0]),
@@ -52,39 +54,41 @@ export function detectJsonStyle(text: string, root: Node): JsonStyle {
  */
 export function renderJson(value: JsonValue, indent: string, style: JsonStyle, inline: boolean): string {
   if (!Array.isArray(value) && !isObject(value)) return stringifyJson(value);
-  const oneLine = inline || (Array.isArray(value) && style.inlineLists && value.every(isPlain));
-  const inner = indent + style.unit;
+  const singleLine = inline || (Array.isArray(value) && style.inlineLists && value.every(isPrimitive));
+  const innerIndent = indent + style.indentUnit;
   const items = Array.isArray(value)
-    ? value.map((element) => renderJson(element, inner, style, oneLine))
+    ? value.map((element) => renderJson(element, innerIndent, style, singleLine))
     : Object.entries(value).flatMap(([key, member]) =>
-        member === undefined ? [] : [`${stringifyJson(key)}${style.colon}${renderJson(member, inner, style, oneLine)}`],
+        member === undefined
+          ? []
+          : [`${stringifyJson(key)}${style.colon}${renderJson(member, innerIndent, style, singleLine)}`],
       );
-  return encloseInBrackets(items, Array.isArray(value), indent, style, oneLine);
+  return encloseInBrackets(items, Array.isArray(value), indent, style, singleLine);
 }
 
 /** Joins rendered elements or properties and encloses them in brackets or braces. */
 export function encloseInBrackets(
   items: string[],
-  list: boolean,
+  isArray: boolean,
   indent: string,
   style: JsonStyle,
   inline: boolean,
 ): string {
-  const [open, close] = list ? ['[', ']'] : ['{', '}'];
+  const [open, close] = isArray ? ['[', ']'] : ['{', '}'];
   if (items.length === 0) return open + close;
   if (inline) {
-    const padding = list ? '' : style.padding;
+    const padding = isArray ? '' : style.padding;
     return `${open}${padding}${items.join(style.comma)}${padding}${close}`;
   }
   const begin = style.lineEnd + indent;
-  return `${open}${begin}${style.unit}${items.join(`,${begin}${style.unit}`)}${begin}${close}`;
+  return `${open}${begin}${style.indentUnit}${items.join(`,${begin}${style.indentUnit}`)}${begin}${close}`;
 }
 
-export function textOf(text: string, { offset, length }: Node): string {
+export function nodeTextOf(text: string, { offset, length }: Node): string {
   return text.slice(offset, offset + length);
 }
 
-export function endOf({ offset, length }: Node): number {
+export function endOffsetOf({ offset, length }: Node): number {
   return offset + length;
 }
 
@@ -94,22 +98,22 @@ export function indentAt(text: string, offset: number): string {
   return /^[ \t]*/.exec(text.slice(begin, offset))?.[0] ?? '';
 }
 
-function allNodes(node: Node): Node[] {
-  return [node, ...(node.children ?? []).flatMap(allNodes)];
+function flattenNodes(node: Node): Node[] {
+  return [node, ...(node.children ?? []).flatMap(flattenNodes)];
 }
 
 function isContainer({ type }: Node): boolean {
   return type === 'array' || type === 'object';
 }
 
-function hasPlainValues({ children = [] }: Node): boolean {
+function hasOnlyPrimitives({ children = [] }: Node): boolean {
   return children.length > 0 && !children.some(isContainer);
 }
 
-function isPlain(value: JsonValue): boolean {
+function isPrimitive(value: JsonValue): boolean {
   return !Array.isArray(value) && !isObject(value);
 }
 
-function oneLine(between: string): string | undefined {
+function singleLine(between: string): string | undefined {
   return between.includes('\n') ? undefined : between;
 }

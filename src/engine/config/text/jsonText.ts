@@ -13,7 +13,7 @@ import { ConfigurationError } from './configurationError';
 import { isObject } from '../../util/isObject';
 
 /** A parsed JSON object with the source positions of its properties. */
-export interface JsonText {
+export interface ParsedJsonText {
   value: JsonObject;
   /** Returns the 1-based line number of the value at a path, or undefined if the path does not exist. */
   lineOf: (path: JSONPath) => number | undefined;
@@ -22,7 +22,7 @@ export interface JsonText {
 /** Maximum nesting depth. No configuration is this deep, and the recursive parser could overflow the stack. */
 const maxDepth = 64;
 
-const reasons: Readonly<Record<string, string>> = {
+const parseErrorMessages: Readonly<Record<string, string>> = {
   InvalidSymbol: 'invalid token',
   InvalidNumberFormat: 'invalid number',
   PropertyNameExpected: 'expected a property name in double quotes',
@@ -47,16 +47,16 @@ const reasons: Readonly<Record<string, string>> = {
  * @param file Absolute path, used in error messages.
  * @throws ConfigurationError `notABackup`, `limitExceeded`
  */
-export function parseJsonText(text: string, file: string): JsonText {
+export function parseJsonText(text: string, file: string): ParsedJsonText {
   if (text.trim() === '') throw new ConfigurationError('notABackup', file, 'is empty. Remove it, or export it again.');
   const lineAt = (offset: number) => text.slice(0, offset).split('\n').length;
-  const nul = text.indexOf('\0');
-  if (nul >= 0) {
+  const nulOffset = text.indexOf('\0');
+  if (nulOffset >= 0) {
     throw new ConfigurationError(
       'notABackup',
       file,
       'contains a NUL byte, so it is not a text file. Export it again.',
-      lineAt(nul),
+      lineAt(nulOffset),
     );
   }
   checkDepth(text, file, lineAt);
@@ -65,12 +65,14 @@ export function parseJsonText(text: string, file: string): JsonText {
   const [first] = errors;
   if (first !== undefined || root === undefined) {
     const reason =
-      first === undefined ? 'a value is missing' : (reasons[printParseErrorCode(first.error)] ?? 'syntax error');
+      first === undefined
+        ? 'a value is missing'
+        : (parseErrorMessages[printParseErrorCode(first.error)] ?? 'syntax error');
     const what = `is not valid JSON: ${reason}. Fix it, or export it again.`;
     throw new ConfigurationError('notABackup', file, what, lineAt(first?.offset ?? 0));
   }
   checkNumbers(root, text, file, lineAt);
-  const value = parseDistinct(text, file);
+  const value = parseRejectingDuplicates(text, file);
   if (!isObject(value)) {
     throw new ConfigurationError(
       'notABackup',
@@ -90,20 +92,20 @@ export function parseJsonText(text: string, file: string): JsonText {
 
 function checkDepth(text: string, file: string, lineAt: (offset: number) => number): void {
   let depth = 0;
-  let inText = false;
-  for (let at = 0; at < text.length; at++) {
-    const character = text[at];
-    if (character === '"') inText = !inText;
-    else if (inText && character === '\\') at += 1;
-    else if (!inText && (character === '{' || character === '[')) depth += 1;
-    else if (!inText && (character === '}' || character === ']')) depth -= 1;
+  let isInString = false;
+  for (let position = 0; position < text.length; position++) {
+    const character = text[position];
+    if (character === '"') isInString = !isInString;
+    else if (isInString && character === '\\') position += 1;
+    else if (!isInString && (character === '{' || character === '[')) depth += 1;
+    else if (!isInString && (character === '}' || character === ']')) depth -= 1;
     if (depth <= maxDepth) continue;
     const what = `is not a configuration because it is nested more than ${maxDepth} levels deep.`;
-    throw new ConfigurationError('notABackup', file, what, lineAt(at));
+    throw new ConfigurationError('notABackup', file, what, lineAt(position));
   }
 }
 
-function parseDistinct(text: string, file: string): JsonValue {
+function parseRejectingDuplicates(text: string, file: string): JsonValue {
   try {
     return parseJson(text);
   } catch (error) {
@@ -121,11 +123,11 @@ function checkNumbers(node: Node, text: string, file: string, lineAt: (offset: n
 /** Checks that a number fits the server's signed or unsigned 64-bit integers. */
 function checkNumber(node: Node, text: string, file: string, lineAt: (offset: number) => number): void {
   const digits = text.slice(node.offset, node.offset + node.length);
-  const fits = /^-?\d+$/.test(digits)
+  const isInRange = /^-?\d+$/.test(digits)
     ? BigInt(digits) >= -(2n ** 63n) && BigInt(digits) < 2n ** 64n
     : Math.abs(Number(digits)) < 2 ** 63;
-  if (fits) return;
-  const shown = digits.length > 40 ? `${digits.slice(0, 40)}…` : digits;
-  const what = `contains the number ${shown}, which is outside the server's 64-bit range. Correct it.`;
+  if (isInRange) return;
+  const truncatedDigits = digits.length > 40 ? `${digits.slice(0, 40)}…` : digits;
+  const what = `contains the number ${truncatedDigits}, which is outside the server's 64-bit range. Correct it.`;
   throw new ConfigurationError('limitExceeded', file, what, lineAt(node.offset));
 }

@@ -8,9 +8,9 @@ import { isObject } from '../../util/isObject';
 export function mergeChange<T extends JsonObject>(config: T, change: JsonObject): T {
   const merged = new Map(Object.entries(config));
   for (const [field, value] of Object.entries(change)) {
-    const present = merged.get(field);
+    const currentValue = merged.get(field);
     if (value === null) merged.delete(field);
-    else if (isObject(value)) merged.set(field, mergeChange(isObject(present) ? present : {}, value));
+    else if (isObject(value)) merged.set(field, mergeChange(isObject(currentValue) ? currentValue : {}, value));
     else merged.set(field, value);
   }
   return Object.fromEntries(merged) as T;

@@ -2,13 +2,13 @@ import type { JSONPath } from 'jsonc-parser';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { foldName } from '../../util/json/repeatedName';
 import { ConfigurationError } from './configurationError';
-import { entityNameProblem } from '../names/entityName';
+import { findEntityNameProblem } from '../names/entityName';
 import { isEnvelope, openEnvelope } from './envelope';
 import { findMisspelling } from '../fields/fieldSpelling';
 import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
-import { parseJsonText, type JsonText } from './jsonText';
+import { parseJsonText, type ParsedJsonText } from './jsonText';
 import { describeExpectedType } from '../fields/expectedType';
-import { withoutNull } from '../fields/withoutNull';
+import { withoutNullFields } from '../fields/withoutNullFields';
 import { isObject } from '../../util/isObject';
 
 /** A parsed configuration file. The kind is determined from its contents. */
@@ -43,20 +43,20 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
   if (isEnvelope(value)) {
     const opened = openEnvelope(json, file);
     if (opened.kind === 'stream') return { ...validateStream(opened.config, file), form: 'envelope' };
-    assertName('stream', opened.stream, file);
+    assertValidName('stream', opened.stream, file);
     return { ...validateConsumer(opened.config, file), stream: opened.stream, form: 'envelope' };
   }
   const { config, state, stream_name: stream } = value;
   if (isObject(config)) {
-    const lineInside: LineOf = (path) => lineOf(['config', ...path]);
-    if (isObject(state)) return { ...validateStream(config, file, lineInside), form: 'backupJson' };
+    const lineInConfig: LineLookup = (path) => lineOf(['config', ...path]);
+    if (isObject(state)) return { ...validateStream(config, file, lineInConfig), form: 'backupJson' };
     if (typeof stream === 'string') {
-      assertName('stream', stream, file, lineOf(['stream_name']));
-      return { ...validateConsumer(withConsumerName(config, value), file, lineInside), stream, form: 'backupJson' };
+      assertValidName('stream', stream, file, lineOf(['stream_name']));
+      return { ...validateConsumer(withConsumerName(config, value), file, lineInConfig), stream, form: 'backupJson' };
     }
     assertNoFieldsOutsideConfig(json, file);
   }
-  switch (kindOfConfig(value)) {
+  switch (inferConfigKind(value)) {
     case 'stream':
       return {
         ...validateStream(value, file, lineOf),
@@ -81,7 +81,7 @@ export function checkConfiguration(config: JsonObject, file: string): { name: st
   return validateStream(config, file);
 }
 
-type LineOf = (path: JSONPath) => number | undefined;
+type LineLookup = (path: JSONPath) => number | undefined;
 
 /** Fields that are also common in unrelated JSON. */
 const commonFields = new Set(['name', 'description', 'metadata']);
@@ -90,14 +90,14 @@ const commonFields = new Set(['name', 'description', 'metadata']);
  * Determines the kind from the fields that are unique to streams or consumers. An object with a name and no
  * distinguishing field is a stream, because the server accepts it as one, unless it has fields that belong to neither.
  */
-function kindOfConfig(config: JsonObject): 'stream' | 'consumer' | undefined {
+function inferConfigKind(config: JsonObject): 'stream' | 'consumer' | undefined {
   // Ignore case here. A name in the wrong case is rejected after the kind is known.
   const fields = Object.keys(config).map(foldName);
   const known = (order: object) => fields.filter((field) => Object.hasOwn(order, field) && !commonFields.has(field));
   const [streamFields, consumerFields] = [known(streamConfigOrder), known(consumerConfigOrder)];
-  const onlyStream = streamFields.some((field) => !Object.hasOwn(consumerConfigOrder, field));
-  const onlyConsumer = consumerFields.some((field) => !Object.hasOwn(streamConfigOrder, field));
-  if (onlyConsumer && !onlyStream) return 'consumer';
+  const hasStreamOnlyField = streamFields.some((field) => !Object.hasOwn(consumerConfigOrder, field));
+  const hasConsumerOnlyField = consumerFields.some((field) => !Object.hasOwn(streamConfigOrder, field));
+  if (hasConsumerOnlyField && !hasStreamOnlyField) return 'consumer';
   return streamFields.length > 0 || hasOnlyCommonFields(config) ? 'stream' : undefined;
 }
 
@@ -109,7 +109,9 @@ function hasOnlyCommonFields(config: JsonObject): boolean {
  * Copies the consumer name into the configuration. Older servers report an ephemeral consumer's name only outside it.
  */
 function withConsumerName(config: JsonObject, { name }: JsonObject): JsonObject {
-  const isNamed = [config['durable_name'], config['name']].some((own) => typeof own === 'string' && own !== '');
+  const isNamed = [config['durable_name'], config['name']].some(
+    (configuredName) => typeof configuredName === 'string' && configuredName !== '',
+  );
   return isNamed || name === undefined ? config : { ...config, name };
 }
 
@@ -117,7 +119,7 @@ function withConsumerName(config: JsonObject, { name }: JsonObject): JsonObject 
  * Rejects configuration fields at the same level as `config`, because either they or the contents of `config` would be
  * ignored.
  */
-function assertNoFieldsOutsideConfig({ value, lineOf }: JsonText, file: string): void {
+function assertNoFieldsOutsideConfig({ value, lineOf }: ParsedJsonText, file: string): void {
   const known = { ...streamConfigOrder, ...consumerConfigOrder };
   const strayField = Object.keys(value).find((field) => Object.hasOwn(known, field));
   if (strayField === undefined || typeof value['name'] === 'string') return;
@@ -127,7 +129,7 @@ function assertNoFieldsOutsideConfig({ value, lineOf }: JsonText, file: string):
   throw new ConfigurationError('notABackup', file, what, lineOf([strayField]));
 }
 
-function validateStream(config: JsonObject, file: string, lineOf: LineOf = noLine) {
+function validateStream(config: JsonObject, file: string, lineOf: LineLookup = noLine) {
   checkSpelling('stream', config, file, lineOf);
   const { name } = config;
   const line = lineOf(['name']);
@@ -139,45 +141,50 @@ function validateStream(config: JsonObject, file: string, lineOf: LineOf = noLin
       line ?? lineOf([]),
     );
   }
-  assertName('stream', name, file, line);
+  assertValidName('stream', name, file, line);
   checkTypes('stream', config, file, lineOf);
-  const given = { ...withoutNull(config), name };
-  return { kind: 'stream' as const, name, config: given, ...(line === undefined ? {} : { line }) };
+  const normalizedConfig = { ...withoutNullFields(config), name };
+  return { kind: 'stream' as const, name, config: normalizedConfig, ...(line === undefined ? {} : { line }) };
 }
 
-function validateConsumer(config: JsonObject, file: string, lineOf: LineOf = noLine) {
+function validateConsumer(config: JsonObject, file: string, lineOf: LineLookup = noLine) {
   checkSpelling('consumer', config, file, lineOf);
-  const { durable_name: durable, name: own } = config;
+  const { durable_name: durable, name: configuredName } = config;
   const isDurable = durable !== undefined && durable !== null && durable !== '';
-  const name = isDurable ? durable : own;
+  const name = isDurable ? durable : configuredName;
   const line = lineOf([isDurable ? 'durable_name' : 'name']);
   if (typeof name !== 'string') {
     const what = 'does not specify a consumer name. Add a "durable_name" field.';
     throw new ConfigurationError('notABackup', file, what, line ?? lineOf([]));
   }
-  assertName('consumer', name, file, line);
-  if (own !== undefined && own !== null && own !== '' && own !== name) {
-    const what = `has "name" ${JSON.stringify(own)} and "durable_name" ${JSON.stringify(name)}, which must be the same.`;
+  assertValidName('consumer', name, file, line);
+  if (configuredName !== undefined && configuredName !== null && configuredName !== '' && configuredName !== name) {
+    const what = `has "name" ${JSON.stringify(configuredName)} and "durable_name" ${JSON.stringify(name)}, which must be the same.`;
     throw new ConfigurationError('notABackup', file, what, lineOf(['name']));
   }
   checkTypes('consumer', config, file, lineOf);
-  return { kind: 'consumer' as const, name, config: withoutNull(config), ...(line === undefined ? {} : { line }) };
+  return {
+    kind: 'consumer' as const,
+    name,
+    config: withoutNullFields(config),
+    ...(line === undefined ? {} : { line }),
+  };
 }
 
-function assertName(kind: 'stream' | 'consumer', name: string, file: string, line?: number): void {
-  const problem = entityNameProblem(name);
+function assertValidName(kind: 'stream' | 'consumer', name: string, file: string, line?: number): void {
+  const problem = findEntityNameProblem(name);
   if (problem === undefined) return;
-  const shown = name.length > 300 ? `${name.slice(0, 300)}…` : name;
-  const what = `has the invalid ${kind} name ${JSON.stringify(shown)}: the name ${problem}. Correct it.`;
+  const truncatedName = name.length > 300 ? `${name.slice(0, 300)}…` : name;
+  const what = `has the invalid ${kind} name ${JSON.stringify(truncatedName)}: the name ${problem}. Correct it.`;
   throw new ConfigurationError('notABackup', file, what, line);
 }
 
-function checkSpelling(kind: 'stream' | 'consumer', config: JsonObject, file: string, lineOf: LineOf): void {
+function checkSpelling(kind: 'stream' | 'consumer', config: JsonObject, file: string, lineOf: LineLookup): void {
   const found = findMisspelling(kind, config);
-  if (found !== undefined) throw new ConfigurationError('notABackup', file, found.what, lineOf(found.path));
+  if (found !== undefined) throw new ConfigurationError('notABackup', file, found.message, lineOf(found.path));
 }
 
-function checkTypes(kind: 'stream' | 'consumer', config: JsonObject, file: string, lineOf: LineOf): void {
+function checkTypes(kind: 'stream' | 'consumer', config: JsonObject, file: string, lineOf: LineLookup): void {
   for (const [field, value] of Object.entries(config)) {
     const expected = describeExpectedType(kind, field, value);
     if (expected === undefined) continue;

@@ -1,19 +1,19 @@
 import type { ConfigurationKind, FieldChange, Verdict } from '../../results/configurationResults';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
-import { isAtLeast, minorOf } from '../../util/serverVersion';
-import { accountCreateRules, accountRules, tierNote } from './server/accountRules';
+import { isServerVersionAtLeast, minorVersionOf } from '../../util/serverVersion';
+import { accountCreateRules, accountRules, describeMissingTier } from './server/accountRules';
 import { withoutServerMetadata } from '../text/canonicalJson';
 import { consumerCreateRules, consumerRules, consumerUpdateRules } from './consumers/consumerRules';
-import { differencesOf, type FieldDifference } from '../fields/differences';
+import { diffConfigurations, type FieldDifference } from '../fields/differences';
 import { checkFieldType } from '../fields/fieldTypes';
-import { violation, type RuleContext, type Rule, type Violation } from './server/ruleContext';
+import { createViolation, type RuleContext, type ConfigurationRule, type RuleViolation } from './server/ruleContext';
 import { fieldsOf, memberFields } from '../fields/knownFields';
-import { omittedListsNote } from './omittedLists';
-import { normalForm } from './server/normalForm';
-import { isOneWay } from './server/updateRows';
-import { plainValue } from '../fields/plainValue';
+import { describeOmittedLists } from './omittedLists';
+import { toNormalForm } from './server/normalForm';
+import { isIrreversibleField } from './server/updateRows';
+import { toPlainValue } from '../fields/toPlainValue';
 import {
-  isNewerThanTable,
+  isNewerThanFieldTable,
   newestKnownVersion,
   splitUnknownFields,
   omitPaths,
@@ -32,7 +32,7 @@ export type { RuleContext, ServerValidation } from './server/ruleContext';
  * configuration. An omitted field is treated as set to its default. Returns an empty array if nothing changes.
  */
 export function evaluateStreamUpdate(live: StreamConfig, desired: StreamConfig, server: RuleContext): FieldChange[] {
-  return evaluate('stream', live, desired, server);
+  return evaluateChanges('stream', live, desired, server);
 }
 
 /**
@@ -44,12 +44,12 @@ export function evaluateConsumerUpdate(
   desired: ConsumerConfig,
   server: RuleContext,
 ): FieldChange[] {
-  return evaluate('consumer', live, desired, server);
+  return evaluateChanges('consumer', live, desired, server);
 }
 
 /** Returns the fields that the server rejects or ignores when a stream or consumer is created from `desired`. */
 export function evaluateCreate(kind: ConfigurationKind, desired: JsonObject, server: RuleContext): FieldChange[] {
-  return evaluate(kind, undefined, desired, server).filter(({ verdict }) => verdict !== 'applies');
+  return evaluateChanges(kind, undefined, desired, server).filter(({ verdict }) => verdict !== 'applies');
 }
 
 /**
@@ -65,20 +65,20 @@ export function evaluateRestore(kind: ConfigurationKind, desired: JsonObject, se
  * their default value.
  */
 export function configurationToSend<T extends JsonObject>(kind: ConfigurationKind, desired: T, version: string): T {
-  const given = Object.entries(withoutServerMetadata(desired)).filter(([, value]) => value !== null);
-  return splitUnknownFields(kind, Object.fromEntries(given) as T, version).config;
+  const nonNullEntries = Object.entries(withoutServerMetadata(desired)).filter(([, value]) => value !== null);
+  return splitUnknownFields(kind, Object.fromEntries(nonNullEntries) as T, version).config;
 }
 
 /**
  * Removes all unsupported fields for a cluster that has a member older than 2.12. That member would silently drop them
  * while a newer member might accept them, and a stream replicated on both would go offline.
  */
-export function withoutUnknownInCluster<T extends JsonObject>(
+export function dropFieldsUnknownToCluster<T extends JsonObject>(
   kind: ConfigurationKind,
   toSend: T,
   { version, clustered }: Pick<RuleContext, 'version' | 'clustered'>,
 ): T {
-  if (!clustered || isAtLeast(version, 12)) return toSend;
+  if (!clustered || isServerVersionAtLeast(version, 12)) return toSend;
   const { config, unknown } = splitUnknownFields(kind, toSend, version);
   return omitPaths(
     config,
@@ -90,11 +90,11 @@ export function withoutUnknownInCluster<T extends JsonObject>(
  * Returns whether the server can decode every value. An undecodable value can crash the server: 2.9 to 2.11 crash on
  * `storage: "any"`.
  */
-export function isReadable(kind: ConfigurationKind, desired: JsonObject, version: string): boolean {
+export function isDecodableByServer(kind: ConfigurationKind, desired: JsonObject, version: string): boolean {
   return findTypeErrors(kind, desired, version).length === 0;
 }
 
-function evaluate(
+function evaluateChanges(
   kind: ConfigurationKind,
   live: JsonObject | undefined,
   desired: JsonObject,
@@ -105,40 +105,46 @@ function evaluate(
     configurationToSend(kind, desired, server.version),
     server.version,
   );
-  const known = omitPaths(
+  const supportedConfig = omitPaths(
     config,
     unknown.map(({ field }) => field),
   );
   const isCreate = live === undefined;
-  const before = isCreate ? normalForm(kind, {}) : withDefaults(kind, live, server.version);
-  const wrong = findTypeErrors(kind, known, server.version);
-  const readable = omitPaths(
-    known,
-    wrong.flatMap(({ fields }) => fields),
+  const before = isCreate ? toNormalForm(kind, {}) : withDefaults(kind, live, server.version);
+  const typeErrors = findTypeErrors(kind, supportedConfig, server.version);
+  const decodableConfig = omitPaths(
+    supportedConfig,
+    typeErrors.flatMap(({ fields }) => fields),
   );
   const stored =
-    kind === 'stream' ? predictStoredStream(readable, server, isCreate) : predictStoredConsumer(readable, live, server);
+    kind === 'stream'
+      ? predictStoredStream(decodableConfig, server, isCreate)
+      : predictStoredConsumer(decodableConfig, live, server);
   const requested = [
-    ...changesOf(before, stored, readable, kind, isCreate, server),
-    ...wrong.map(({ fields: [field = ''] }) =>
-      applies({ field, from: valueAt(before, field), to: valueAt(known, field) }),
+    ...computeFieldChanges(before, stored, decodableConfig, kind, isCreate, server),
+    ...typeErrors.map(({ fields: [field = ''] }) =>
+      toAcceptedChange({ field, from: valueAt(before, field), to: valueAt(supportedConfig, field) }),
     ),
-    ...unknown.map((each) => unknownChange(each, before, server)),
+    ...unknown.map((each) => evaluateUnknownField(each, before, server)),
   ];
   // If nothing changes, no request is sent, so no rule can be violated.
   if (requested.length === 0 && !isCreate) return [];
-  const broken = wrong.length > 0 ? wrong : findViolations(kind, isCreate ? undefined : before, stored.checked, server);
+  const violations =
+    typeErrors.length > 0 ? typeErrors : findViolations(kind, isCreate ? undefined : before, stored.checked, server);
   // The rules are certain only for the server versions that they were verified against.
-  const byRule = isNewerThanTable(server.version) ? 'probablyRefused' : 'refused';
-  const byServer = server.answer?.valid === false && server.answer.changing === true ? 'probablyRefused' : 'refused';
-  const marked = markViolations(broken, byRule, requested, before, stored.config);
-  return markViolations(serverViolations(server), byServer, marked, before, stored.config);
+  const ruleVerdict = isNewerThanFieldTable(server.version) ? 'probablyRefused' : 'refused';
+  const serverVerdict =
+    server.answer?.valid === false && server.answer.changing === true ? 'probablyRefused' : 'refused';
+  const marked = markViolations(violations, ruleVerdict, requested, before, stored.config);
+  return markViolations(serverViolations(server), serverVerdict, marked, before, stored.config);
 }
 
 /** Returns the violations that the server reported, with its own error text. */
-function serverViolations({ answer, version }: RuleContext): Violation[] {
+function serverViolations({ answer, version }: RuleContext): RuleViolation[] {
   if (answer?.valid !== false) return [];
-  return answer.fields.map((field) => violation(field, `nats-server ${version}: ${answer.text} (${answer.code}).`));
+  return answer.fields.map((field) =>
+    createViolation(field, `nats-server ${version}: ${answer.text} (${answer.code}).`),
+  );
 }
 
 function withDefaults(kind: ConfigurationKind, live: JsonObject, version: string): JsonObject {
@@ -150,28 +156,32 @@ function findViolations(
   live: JsonObject | undefined,
   desired: JsonObject,
   server: RuleContext,
-): Violation[] {
+): RuleViolation[] {
   const input = { ...(live === undefined ? {} : { live }), desired, server };
-  return rulesOf(kind, live === undefined, server).flatMap((rule) => rule(input) ?? []);
+  return selectRules(kind, live === undefined, server).flatMap((rule) => rule(input) ?? []);
 }
 
 /**
  * Returns the rules to check locally. For streams, these are only the rules that server validation does not cover. For
  * consumers, the remaining rules are included if the server did not validate the configuration.
  */
-function rulesOf(kind: ConfigurationKind, isCreate: boolean, { answer, restores }: RuleContext): readonly Rule[] {
+function selectRules(
+  kind: ConfigurationKind,
+  isCreate: boolean,
+  { answer, restores }: RuleContext,
+): readonly ConfigurationRule[] {
   if (kind === 'stream') {
     const createRules = restores === true ? accountCreateRules : [...streamCreateRules, ...accountCreateRules];
-    const transitions = isCreate ? createRules : streamUpdateRules;
-    return [...streamRules, ...accountRules, ...transitions];
+    const operationRules = isCreate ? createRules : streamUpdateRules;
+    return [...streamRules, ...accountRules, ...operationRules];
   }
-  const transitions = isCreate ? consumerCreateRules : consumerUpdateRules;
-  return answer === undefined ? [...consumerRules, ...transitions] : transitions;
+  const operationRules = isCreate ? consumerCreateRules : consumerUpdateRules;
+  return answer === undefined ? [...consumerRules, ...operationRules] : operationRules;
 }
 
-function findTypeErrors(kind: ConfigurationKind, config: JsonObject, version: string): Violation[] {
-  if (isNewerThanTable(version)) return [];
-  const check = (object: JsonObject, fields: ReturnType<typeof fieldsOf>, path: string): Violation[] =>
+function findTypeErrors(kind: ConfigurationKind, config: JsonObject, version: string): RuleViolation[] {
+  if (isNewerThanFieldTable(version)) return [];
+  const check = (object: JsonObject, fields: ReturnType<typeof fieldsOf>, path: string): RuleViolation[] =>
     Object.entries(object).flatMap(([name, value]) => {
       const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
       if (field === undefined) return [];
@@ -179,13 +189,13 @@ function findTypeErrors(kind: ConfigurationKind, config: JsonObject, version: st
       if (reason !== undefined) return [{ fields: [`${path}${name}`], reason }];
       const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
       if (members === undefined) return [];
-      const within = (Array.isArray(value) ? value : [value]).flatMap((each) =>
+      const nestedViolations = (Array.isArray(value) ? value : [value]).flatMap((each) =>
         check((each ?? {}) as JsonObject, members, `${path}${name}.`),
       );
       // Arrays are compared as a single value, so report the array itself.
       return Array.isArray(value)
-        ? within.map(({ reason: why }) => ({ fields: [`${path}${name}`], reason: why }))
-        : within;
+        ? nestedViolations.map(({ reason: why }) => ({ fields: [`${path}${name}`], reason: why }))
+        : nestedViolations;
     });
   return check(config, fieldsOf(kind), '');
 }
@@ -194,7 +204,7 @@ function findTypeErrors(kind: ConfigurationKind, config: JsonObject, version: st
  * Returns the differences between the current configuration and the one the server would store, plus the requested
  * values that the server would override.
  */
-function changesOf(
+function computeFieldChanges(
   before: JsonObject,
   stored: StoredConfiguration,
   sent: JsonObject,
@@ -203,22 +213,24 @@ function changesOf(
   server: RuleContext,
 ): FieldChange[] {
   const overrides = new Map(stored.overrides.map(({ field, reason }) => [field, reason]));
-  const changes = differencesOf(before, stored.config).map((difference): FieldChange => {
+  const changes = diffConfigurations(before, stored.config).map((difference): FieldChange => {
     const { field, from } = difference;
     const note =
-      noteOf(kind, difference, isCreate, server) ?? (isCreate ? undefined : omittedListsNote(field, from, sent));
+      describeAcceptedChange(kind, difference, isCreate, server) ??
+      (isCreate ? undefined : describeOmittedLists(field, from, sent));
     const reason = overrides.get(field) ?? note;
-    return { ...applies(difference), ...(reason === undefined ? {} : { reason }) };
+    return { ...toAcceptedChange(difference), ...(reason === undefined ? {} : { reason }) };
   });
-  const requested = normalForm(kind, sent);
+  const requested = toNormalForm(kind, sent);
   for (const [field, reason] of overrides) {
     const overridden =
-      Object.hasOwn(sent, field) && differencesOf({ [field]: stored.config[field] }, { [field]: requested[field] });
+      Object.hasOwn(sent, field) &&
+      diffConfigurations({ [field]: stored.config[field] }, { [field]: requested[field] });
     if (!overridden || overridden.length === 0 || changes.some((change) => change.field === field)) continue;
     changes.push({
       field,
-      from: plainValue(before[field]),
-      to: plainValue(requested[field]),
+      from: toPlainValue(before[field]),
+      to: toPlainValue(requested[field]),
       verdict: 'ignored',
       reason,
     });
@@ -227,7 +239,7 @@ function changesOf(
 }
 
 /** Returns a note for the user about a change that the server accepts. */
-function noteOf(
+function describeAcceptedChange(
   kind: ConfigurationKind,
   { field, from, to }: FieldDifference,
   isCreate: boolean,
@@ -236,12 +248,12 @@ function noteOf(
   if (isCreate) return undefined;
   if (kind === 'stream' && field === 'first_seq')
     return 'Sequence numbers are unchanged, because first_seq applies only when a stream is created.';
-  if (isOneWay(kind, field) && to === true) return 'Once enabled, this setting cannot be disabled.';
+  if (isIrreversibleField(kind, field) && to === true) return 'Once enabled, this setting cannot be disabled.';
   if (kind === 'stream' && field === 'mirror')
     return 'The mirror is promoted to a regular stream and stops receiving messages from its origin.';
-  const noteForTier = kind === 'stream' ? tierNote(field, to, server) : undefined;
+  const noteForTier = kind === 'stream' ? describeMissingTier(field, to, server) : undefined;
   if (noteForTier !== undefined) return noteForTier;
-  if (server.clustered && (isInside(field, 'placement') || field === 'num_replicas')) {
+  if (server.clustered && (isWithinField(field, 'placement') || field === 'num_replicas')) {
     return 'The cluster will check whether enough servers have free space and the required tags.';
   }
   if (kind === 'consumer' && field === 'deliver_subject' && from !== '') {
@@ -253,11 +265,11 @@ function noteOf(
   return undefined;
 }
 
-function applies({ field, from, to }: FieldDifference): FieldChange {
-  return { field, from: plainValue(from), to: plainValue(to), verdict: 'applies' };
+function toAcceptedChange({ field, from, to }: FieldDifference): FieldChange {
+  return { field, from: toPlainValue(from), to: toPlainValue(to), verdict: 'applies' };
 }
 
-function unknownChange(
+function evaluateUnknownField(
   { field, value, since, until }: UnknownField,
   before: JsonObject,
   server: RuleContext,
@@ -267,24 +279,24 @@ function unknownChange(
       ? `This field requires server 2.${since} or later`
       : until !== undefined
         ? `This field was removed in server 2.${until}`
-        : `This field is unknown to servers 2.9 through 2.${minorOf(newestKnownVersion)}`;
-  const rejected = isAtLeast(server.version, 12);
+        : `This field is unknown to servers 2.9 through 2.${minorVersionOf(newestKnownVersion)}`;
+  const isRejected = isServerVersionAtLeast(server.version, 12);
   // Only a newer server can have accepted the field. During a rolling upgrade, the leader responds while older servers
   // still host streams.
-  const isMixed = rejected && since !== undefined && server.answer?.valid === true;
+  const isMixedVersionCluster = isRejected && since !== undefined && server.answer?.valid === true;
   // The server's own validation takes precedence over the field table.
-  if (rejected && server.answer !== undefined && !isMixed)
-    return applies({ field, from: valueAt(before, field), to: value });
-  const what = isMixed
+  if (isRejected && server.answer !== undefined && !isMixedVersionCluster)
+    return toAcceptedChange({ field, from: valueAt(before, field), to: value });
+  const what = isMixedVersionCluster
     ? `a replica on nats-server ${server.version} would go offline. Omit the field until the entire cluster is upgraded`
-    : rejected
+    : isRejected
       ? `nats-server ${server.version} rejects it (10025). Remove it`
       : `nats-server ${server.version} silently ignores it`;
   return {
     field,
-    from: plainValue(valueAt(before, field)),
-    to: plainValue(value),
-    verdict: rejected ? 'refused' : 'ignored',
+    from: toPlainValue(valueAt(before, field)),
+    to: toPlainValue(value),
+    verdict: isRejected ? 'refused' : 'ignored',
     reason: `${subject}; ${what}.`,
   };
 }
@@ -293,16 +305,16 @@ function unknownChange(
  * Marks each change that violates a rule as rejected. If a change violates several rules, the first one is reported.
  */
 function markViolations(
-  broken: Violation[],
+  violations: RuleViolation[],
   verdict: 'refused' | 'probablyRefused',
   changes: FieldChange[],
   before: JsonObject,
   after: JsonObject,
 ): FieldChange[] {
   const marked = [...changes];
-  for (const { fields, reason } of broken) {
+  for (const { fields, reason } of violations) {
     const index = fields
-      .map((field) => marked.findIndex((change) => isInside(change.field, field)))
+      .map((field) => marked.findIndex((change) => isWithinField(change.field, field)))
       .find((each) => each >= 0);
     const change = index === undefined ? undefined : marked[index];
     if (index !== undefined && change !== undefined) {
@@ -310,7 +322,7 @@ function markViolations(
       continue;
     }
     const field = fields[0] ?? '';
-    const [from, to] = [plainValue(valueAt(before, field)), plainValue(valueAt(after, field))];
+    const [from, to] = [toPlainValue(valueAt(before, field)), toPlainValue(valueAt(after, field))];
     marked.push({ field, from, to, verdict, reason });
   }
   return marked;
@@ -320,6 +332,6 @@ function isRejection(verdict: Verdict): boolean {
   return verdict === 'refused' || verdict === 'probablyRefused';
 }
 
-function isInside(changed: string, field: string): boolean {
+function isWithinField(changed: string, field: string): boolean {
   return changed === field || changed.startsWith(`${field}.`);
 }

@@ -3,7 +3,7 @@ import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../
 import { parseJson } from '../../util/json/losslessJson';
 import { AccountStreams } from './server/accountStreams';
 import { canonicalConsumerConfig, canonicalStreamConfig, withoutServerMetadata } from '../text/canonicalJson';
-import { differencesOf } from '../fields/differences';
+import { diffConfigurations } from '../fields/differences';
 import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
 import { findMisspelling } from '../fields/fieldSpelling';
 import { newestKnownVersion } from '../fields/serverFields';
@@ -30,15 +30,18 @@ export function formatToMatch(
     kind === 'stream' ? canonicalStreamConfig(config as StreamConfig) : canonicalConsumerConfig(config);
   const file = tryParseConfiguration(kind, text);
   if (file === undefined) return canonical();
-  const own = withoutServerMetadata(config);
+  const userConfig = withoutServerMetadata(config);
   const order = kind === 'stream' ? streamConfigOrder : consumerConfigOrder;
   let formatted = text;
-  for (const { field } of changesBetween(kind, config, file, server)) {
-    for (const path of pathsOf(field, own, file)) formatted = copyMemberIntoText(formatted, path, own, order);
+  for (const { field } of findEffectiveChanges(kind, config, file, server)) {
+    for (const path of findPathsToEdit(field, userConfig, file))
+      formatted = copyMemberIntoText(formatted, path, userConfig, order);
   }
   const result = tryParseConfiguration(kind, formatted);
   // Fall back to the canonical text if the edited text does not match the server's configuration.
-  return result !== undefined && changesBetween(kind, config, result, server).length === 0 ? formatted : canonical();
+  return result !== undefined && findEffectiveChanges(kind, config, result, server).length === 0
+    ? formatted
+    : canonical();
 }
 
 /** The server properties that determine default values. */
@@ -48,16 +51,16 @@ export interface ServerDefaults extends Pick<RuleContext, 'version' | 'clustered
 }
 
 /** The server whose defaults apply if no server is connected. */
-export const newestServer: ServerDefaults = { version: newestKnownVersion, clustered: false };
+export const newestServerDefaults: ServerDefaults = { version: newestKnownVersion, clustered: false };
 
 /**
  * Returns the fields that differ between two configurations after the server's defaults are applied. Plans, file
  * decorations, diffs and checks of server responses all use this comparison. The first configuration is the server's
  * and supplies `from`. The second is the requested one.
  */
-export function changesBetween(
+export function findEffectiveChanges(
   kind: ConfigurationKind,
-  one: JsonObject,
+  current: JsonObject,
   other: JsonObject,
   { version, clustered, account, related }: ServerDefaults,
 ): FieldChange[] {
@@ -70,8 +73,8 @@ export function changesBetween(
   };
   const changes =
     kind === 'stream'
-      ? evaluateStreamUpdate(one as StreamConfig, other as StreamConfig, server)
-      : evaluateConsumerUpdate(one, other, server);
+      ? evaluateStreamUpdate(current as StreamConfig, other as StreamConfig, server)
+      : evaluateConsumerUpdate(current, other, server);
   // A rule violation can be attributed to a field that has not changed.
   return changes.filter(({ from, to }) => JSON.stringify(from) !== JSON.stringify(to));
 }
@@ -95,19 +98,19 @@ type Path = (string | number)[];
  * Returns the paths to edit for a changed field. This is the field itself or, for arrays whose elements match by name,
  * the differing properties of those elements. A name can contain dots, as in metadata.
  */
-function pathsOf(field: string, config: JsonObject, file: JsonObject): Path[] {
+function findPathsToEdit(field: string, config: JsonObject, file: JsonObject): Path[] {
   const path = resolvePath(field, config, file);
   const [a, b] = [valueAt(config, path), valueAt(file, path)];
   if (!Array.isArray(a) || !Array.isArray(b) || a.length !== b.length) return [path];
-  const within = a.map((element, index) => pathsWithin(element, b[index] ?? null));
-  if (within.some((each) => each === undefined)) return [path];
-  return within.flatMap((paths, index) => (paths ?? []).map((each) => [...path, index, ...each]));
+  const elementPaths = a.map((element, index) => diffElementPaths(element, b[index] ?? null));
+  if (elementPaths.some((each) => each === undefined)) return [path];
+  return elementPaths.flatMap((paths, index) => (paths ?? []).map((each) => [...path, index, ...each]));
 }
 
 /** Returns the differing paths in two array elements, or undefined if they are not objects with the same name. */
-function pathsWithin(a: JsonValue, b: JsonValue): Path[] | undefined {
+function diffElementPaths(a: JsonValue, b: JsonValue): Path[] | undefined {
   if (!isObject(a) || !isObject(b) || typeof a['name'] !== 'string' || a['name'] !== b['name']) return undefined;
-  return differencesOf(b, a).map(({ field }) => resolvePath(field, a, b));
+  return diffConfigurations(b, a).map(({ field }) => resolvePath(field, a, b));
 }
 
 function resolvePath(field: string, a: JsonValue | undefined, b: JsonValue | undefined): string[] {

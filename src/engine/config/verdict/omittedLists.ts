@@ -6,11 +6,11 @@ import { valueAt } from '../fields/valueAt';
  * Returns a warning if the new configuration omits an array that the server has, including one inside a source. A tool
  * that does not support a field can drop it when it rewrites a file.
  */
-export function omittedListsNote(field: string, live: JsonValue | undefined, sent: JsonObject): string | undefined {
-  const lost = [...new Set(findOmittedLists(field, live, valueAt(sent, field)))];
-  if (lost.length === 0) return undefined;
+export function describeOmittedLists(field: string, live: JsonValue | undefined, sent: JsonObject): string | undefined {
+  const omittedFields = [...new Set(findOmittedLists(field, live, valueAt(sent, field)))];
+  if (omittedFields.length === 0) return undefined;
   return (
-    `This update removes ${lost.join(', ')}, which the new configuration omits. ` +
+    `This update removes ${omittedFields.join(', ')}, which the new configuration omits. ` +
     `A tool that does not support the field may have dropped it.`
   );
 }
@@ -23,7 +23,7 @@ function findOmittedLists(field: string, live: JsonValue | undefined, sent: Json
   if (sent === undefined || sent === null) return [field];
   const others = Array.isArray(sent) ? sent.filter(isObject) : [];
   return live.filter(isObject).flatMap((each) => {
-    const same = others.find(({ name }) => name !== undefined && name === each['name']);
-    return findOmittedLists(field, each, same);
+    const matchingElement = others.find(({ name }) => name !== undefined && name === each['name']);
+    return findOmittedLists(field, each, matchingElement);
   });
 }

@@ -5,17 +5,17 @@ import { canonicalStreamConfig } from '../../config/text/canonicalJson';
 import type { ArchiveSummary, StreamInfo } from '../../model';
 import type { ComparedArchive, StreamBackupResult } from '../../results/runResults';
 import { formatBytes } from '../../util/formatBytes';
-import { notRestorableField } from '../run/notRestorable';
+import { buildNotRestorableField } from '../run/notRestorable';
 import type { ServerWatch } from '../run/serverWatch';
-import type { ListedStream, StreamBackup } from './backupManifest';
-import { durableConfigs, emptyResult } from './backupStreams';
+import type { ListedStream, StreamBackup } from './buildBackupManifest';
+import { getDurableConsumerConfigs, createEmptyStreamResult } from './backupStreams';
 import { compareWithServer } from './compareWithServer';
 import { completeSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
 import { describeLaggingConsumers, explainMissingMessages } from './completeness';
 import { describeComparison } from './describeComparison';
-import { consumersOffline, withErrors } from './incompleteBackup';
+import { offlineConsumersError, mergeIntoErrorField } from './incompleteBackup';
 
-export interface AcceptContext extends TailContext {
+export interface AcceptSnapshotContext extends TailContext {
   set: BackupSetWriter;
   server: ServerWatch;
   withConsumers: boolean;
@@ -28,7 +28,7 @@ export interface AcceptContext extends TailContext {
  * @throws BackupError if the snapshot must be discarded
  */
 export async function acceptSnapshot(
-  context: AcceptContext,
+  context: AcceptSnapshotContext,
   backup: ListedStream,
   snapshot: Snapshot,
 ): Promise<StreamBackup> {
@@ -41,11 +41,15 @@ export async function acceptSnapshot(
   const tail = await completeSnapshot(context, backup.info, snapshot, live?.state);
   const { summary, files } = tail.rewritten ?? snapshot;
   if (isListingOutdated(backup, snapshot, live)) {
-    await set.writeConfiguration(name, snapshot.config, durableConfigs([...summary.consumers, ...missingConsumers]));
+    await set.writeConfiguration(
+      name,
+      snapshot.config,
+      getDurableConsumerConfigs([...summary.consumers, ...missingConsumers]),
+    );
   }
   for (const file of files) set.addDataFile(name, file);
   const result: StreamBackupResult = {
-    ...emptyResult(name),
+    ...createEmptyStreamResult(name),
     outcome: 'backedUp',
     format: summary.format,
     messages: summary.messages,
@@ -55,12 +59,12 @@ export async function acceptSnapshot(
     chunks: snapshot.chunks,
     verified: true,
     takenAt: snapshot.takenAt.toISOString(),
-    ...(tail.rewritten === undefined ? compared : comparedWithTail(compared, snapshot, summary)),
-    ...notRestorableField(name, summary),
+    ...(tail.rewritten === undefined ? compared : updateComparisonAfterTail(compared, snapshot, summary)),
+    ...buildNotRestorableField(name, summary),
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
-    ...withErrors([consumersOffline(name, offlineConsumers), tail.error]),
+    ...mergeIntoErrorField([offlineConsumersError(name, offlineConsumers), tail.error]),
   };
-  report(context, result, snapshot.seconds);
+  logSnapshotResult(context, result, snapshot.seconds);
   for (const text of describeLaggingConsumers(name, summary, backup.consumers ?? [])) context.log('warning', text);
   return {
     ...backup,
@@ -82,26 +86,30 @@ function isListingOutdated(
   return isRecreated || isUpdated || offlineConsumers.length > 0;
 }
 
-function comparedWithTail(compared: ComparedArchive, snapshot: Snapshot, summary: ArchiveSummary): ComparedArchive {
+function updateComparisonAfterTail(
+  compared: ComparedArchive,
+  snapshot: Snapshot,
+  summary: ArchiveSummary,
+): ComparedArchive {
   if (compared.compared === 'notCompared') return compared;
-  const fewer = compared.announced - summary.messages;
+  const missingCount = compared.announced - summary.messages;
   const differsBecause =
-    fewer > 0
-      ? explainMissingMessages(snapshot.config, fewer)
+    missingCount > 0
+      ? explainMissingMessages(snapshot.config, missingCount)
       : `messages were overwritten during the snapshot, so it was extended to sequence ${summary.lastSeq}`;
   return { ...compared, differsBecause };
 }
 
-function report({ log }: AcceptContext, result: StreamBackupResult, seconds: number): void {
+function logSnapshotResult({ log }: AcceptSnapshotContext, result: StreamBackupResult, seconds: number): void {
   const { name, archiveBytes, chunks, uncompressedBytes, takenAt, missingConsumers: missing } = result;
-  const received =
+  const receivedMessage =
     `Received ${formatBytes(archiveBytes)} of compressed data in ${chunks} ${chunks === 1 ? 'chunk' : 'chunks'} ` +
     `for stream "${name}" in ${seconds.toFixed(1)} s, ${formatBytes(uncompressedBytes)} uncompressed; ` +
     `snapshot taken at ${takenAt}`;
-  log('info', received);
+  log('info', receivedMessage);
   for (const text of [describeComparison(result), result.notRestorable]) if (text !== undefined) log('warning', text);
   if (result.error !== undefined) log('error', result.error.message);
   if (missing.length === 0) return;
-  const where = 'Their configuration and position are in the manifest.';
-  log('warning', `Stream ${name}: these consumers are not in the snapshot: ${missing.join(', ')}. ${where}`);
+  const manifestNote = 'Their configuration and position are in the manifest.';
+  log('warning', `Stream ${name}: these consumers are not in the snapshot: ${missing.join(', ')}. ${manifestNote}`);
 }

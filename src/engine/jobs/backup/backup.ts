@@ -1,4 +1,4 @@
-import { freeBytes } from '../../disk/freeSpace';
+import { readFreeDiskBytes } from '../../disk/freeSpace';
 import { createSet, type BackupSetWriter } from '../../backupSet/write/writeSet';
 import { BackupError, isCancelled, messageOf, toBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
@@ -7,10 +7,10 @@ import type { RunEvent } from '../../progress';
 import type { BackupResult } from '../../results/runResults';
 import { formatBytes } from '../../util/formatBytes';
 import { checkStreamNames } from '../../util/existingName';
-import { endSoonAfterAbort, throwIfAborted, untilAborted } from '../../util/abort';
+import { abandonIfHungAfterAbort, throwIfAborted, raceWithAbort } from '../../util/abort';
 import { BackupScheduler } from './backupScheduler';
-import { backupManifest, type StreamBackup } from './backupManifest';
-import { failedStream, writeConfigurations, selectStreams, type SelectedStreams } from './backupStreams';
+import { buildBackupManifest, type StreamBackup } from './buildBackupManifest';
+import { createFailedStreamResult, writeConfigurations, selectStreams, type SelectedStreams } from './backupStreams';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
@@ -53,11 +53,11 @@ interface BackupRun extends SelectedStreams {
 async function runBackup(request: BackupRequest, emit: Emit, signal: AbortSignal): Promise<BackupResult> {
   checkStreamNames(request.streams);
   const result = request.data
-    ? await withWorkers(request.workerFile, 'backup', (pool) => backUpWith(pool, request, emit, signal))
-    : await backUpWith(undefined, request, emit, signal);
+    ? await withWorkers(request.workerFile, 'backup', (pool) => connectAndBackUp(pool, request, emit, signal))
+    : await connectAndBackUp(undefined, request, emit, signal);
   if (request.safety !== undefined || signal.aborted) return result;
   // The set is complete by now, so a cancellation only skips the comparison.
-  const findings = await untilAborted(compareWithCatalog(request, result, signal), signal, 'The backup').catch(
+  const findings = await raceWithAbort(compareWithCatalog(request, result, signal), signal, 'The backup').catch(
     (error: unknown) => {
       const text = `Could not compare the backup with earlier ones: ${messageOf(error)}`;
       if (!isCancelled(error)) emit({ kind: 'message', level: 'warning', text });
@@ -68,7 +68,7 @@ async function runBackup(request: BackupRequest, emit: Emit, signal: AbortSignal
   return { ...result, ...findings };
 }
 
-async function backUpWith(
+async function connectAndBackUp(
   pool: WorkerPool | undefined,
   request: BackupRequest,
   emit: Emit,
@@ -87,19 +87,19 @@ async function backUpWith(
     if (request.data) await reportPreflight(api, streams, request, emit);
     const run = { ...selected, request, pool, startedAt, server, api, emit, signal };
     const { backupFolder, settings } = request;
-    const created = createSet({ backupFolder, context: settings.context, startedAt, streams: namesOf(run) });
-    const set = await untilAborted(created, signal, 'The backup').catch((error: unknown) => {
-      void created.then((late) => late.discard()).catch(() => undefined);
+    const pendingSet = createSet({ backupFolder, context: settings.context, startedAt, streams: streamNamesOf(run) });
+    const set = await raceWithAbort(pendingSet, signal, 'The backup').catch((error: unknown) => {
+      void pendingSet.then((lateSet) => lateSet.discard()).catch(() => undefined);
       throw error;
     });
-    const result = await endSoonAfterAbort(
-      fillSet(set, run),
+    const result = await abandonIfHungAfterAbort(
+      backUpAndFinishSet(set, run),
       signal,
       () => set.probeDisk(),
       () => {
-        const error = new BackupError('cancelled', unresponsiveDiskMessage(set.path));
+        const error = new BackupError('cancelled', describeUnresponsiveDisk(set.path));
         emit({ kind: 'message', level: 'warning', text: error.message });
-        return allFailed(run, error);
+        return buildAllFailedResult(run, error);
       },
     );
     return unsure ? { ...result, mayLackStreams } : result;
@@ -109,45 +109,48 @@ async function backUpWith(
 }
 
 /** Backs up the streams into the set, then keeps or discards the set as described in {@link backup}. */
-async function fillSet(set: BackupSetWriter, run: BackupRun): Promise<BackupResult> {
+async function backUpAndFinishSet(set: BackupSetWriter, run: BackupRun): Promise<BackupResult> {
   const { unreachable, emit } = run;
   try {
-    const backups = await backUpInto(set, run);
+    const backups = await writeStreamsToSet(set, run);
     reportSnapshotTimes(backups, emit);
     const all = [...backups, ...unreachable.map((result) => ({ result, missingConsumers: [] }))];
-    const directory = await finish(set, run, all);
-    const kept = directory === undefined ? {} : { directory };
-    return { ...kept, streams: all.map((each) => each.result), seconds: secondsOf(run) };
+    const directory = await finishOrDiscardSet(set, run, all);
+    const directoryField = directory === undefined ? {} : { directory };
+    return { ...directoryField, streams: all.map((each) => each.result), seconds: elapsedSecondsOf(run) };
   } catch (thrown) {
     await set.discard();
     const error = toBackupError(thrown);
     if (error.code !== 'diskFull' && error.code !== 'fileAccess') throw error;
     // The set could not be completed and was discarded, so report every stream as failed.
     emit({ kind: 'message', level: 'error', text: error.message });
-    return allFailed(run, error);
+    return buildAllFailedResult(run, error);
   }
 }
 
-function allFailed(run: BackupRun, error: BackupError): BackupResult {
-  return { streams: namesOf(run).map((name) => failedStream(name, error)), seconds: secondsOf(run) };
+function buildAllFailedResult(run: BackupRun, error: BackupError): BackupResult {
+  return {
+    streams: streamNamesOf(run).map((name) => createFailedStreamResult(name, error)),
+    seconds: elapsedSecondsOf(run),
+  };
 }
 
-function namesOf({ streams, unreachable }: BackupRun): string[] {
+function streamNamesOf({ streams, unreachable }: BackupRun): string[] {
   return [...streams.map((stream) => stream.config.name), ...unreachable.map((each) => each.name)];
 }
 
-function secondsOf({ startedAt }: BackupRun): number {
+function elapsedSecondsOf({ startedAt }: BackupRun): number {
   return (Date.now() - startedAt.getTime()) / 1000;
 }
 
-function unresponsiveDiskMessage(folder: string): string {
+function describeUnresponsiveDisk(folder: string): string {
   return (
     `The backup was canceled, but the disk is not responding. When it responds, ${folder} will be removed or its ` +
     'complete streams will be kept. If VS Code exits first, the folder is kept and offered for removal later.'
   );
 }
 
-async function backUpInto(set: BackupSetWriter, run: BackupRun): Promise<StreamBackup[]> {
+async function writeStreamsToSet(set: BackupSetWriter, run: BackupRun): Promise<StreamBackup[]> {
   const { request, pool, server, api, streams, emit, signal } = run;
   const saved = await writeConfigurations(set, api, streams, request.consumers, signal);
   if (pool === undefined) return saved;
@@ -164,9 +167,9 @@ async function reportPreflight(
   request: BackupRequest,
   emit: Emit,
 ): Promise<void> {
-  emit({ kind: 'message', level: 'info', text: `nats-server ${api.rules.version}: ${api.rules.snapshotHoldsBack}` });
+  emit({ kind: 'message', level: 'info', text: `nats-server ${api.rules.version}: ${api.rules.snapshotRestrictions}` });
   const bytes = streams.reduce((sum, stream) => sum + stream.state.bytes, 0);
-  const free = await freeBytes(request.backupFolder).catch((error: unknown) => {
+  const free = await readFreeDiskBytes(request.backupFolder).catch((error: unknown) => {
     emit({ kind: 'message', level: 'warning', text: `Could not determine free disk space: ${messageOf(error)}` });
     return undefined;
   });
@@ -195,7 +198,7 @@ function reportSnapshotTimes(backups: StreamBackup[], emit: Emit): void {
 }
 
 /** Keeps or discards the set as described in {@link backup}. */
-async function finish(
+async function finishOrDiscardSet(
   set: BackupSetWriter,
   { request, api, startedAt, unsure, signal }: BackupRun,
   backups: StreamBackup[],
@@ -207,5 +210,8 @@ async function finish(
     await set.discard();
     return undefined;
   }
-  return await set.finish({ ...backupManifest(api, backups, request, startedAt), ...(unsure && { mayLackStreams }) });
+  return await set.finish({
+    ...buildBackupManifest(api, backups, request, startedAt),
+    ...(unsure && { mayLackStreams }),
+  });
 }

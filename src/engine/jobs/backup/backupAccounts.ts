@@ -15,7 +15,7 @@ export function backupAccounts(
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<BackupResult>, void> {
   return runEvents(async (emit) => {
-    const begin = performance.now();
+    const startTime = performance.now();
     const streams: BackupResult['streams'] = [];
     const accounts: AccountBackup[] = [];
     for (const request of requests) {
@@ -36,7 +36,7 @@ export function backupAccounts(
         if (!isCancelled(thrown)) emit({ kind: 'message', level: 'error', text: error.message });
       }
     }
-    return { streams, accounts, seconds: (performance.now() - begin) / 1000 };
+    return { streams, accounts, seconds: (performance.now() - startTime) / 1000 };
   });
 }
 

@@ -2,7 +2,7 @@ import { maxConcurrentFlushes, type BackupSetWriter } from '../../backupSet/writ
 import { BackupError, isBackupError, toBackupError, type ErrorCode } from '../../errors';
 import type { StreamInfo } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
-import { isImported } from '../../nats/api/importedApi';
+import { isApiImported } from '../../nats/api/importedApi';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { missingExportsError } from '../../nats/stream/missingExports';
 import type { RunEvent, TransferProgress } from '../../progress';
@@ -10,18 +10,18 @@ import type { BackupResult } from '../../results/runResults';
 import { Semaphore } from '../../util/semaphore';
 import { inParallel } from '../../util/inParallel';
 import { EventLoopYielder } from '../../util/eventLoopYielder';
-import { acceptSnapshot, type AcceptContext } from './acceptSnapshot';
-import type { ListedStream, StreamBackup } from './backupManifest';
+import { acceptSnapshot, type AcceptSnapshotContext } from './acceptSnapshot';
+import type { ListedStream, StreamBackup } from './buildBackupManifest';
 import type { Snapshot } from './completeSnapshot';
-import { emptyResult, failedStream } from './backupStreams';
+import { createEmptyStreamResult, createFailedStreamResult } from './backupStreams';
 import { RunMeter } from '../run/runMeter';
 import type { ServerWatch } from '../run/serverWatch';
 import { InFlightLimiter, maxSmallStreamBytes } from '../run/inFlightLimiter';
 import type { BackupTask, BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { maxSmallTransfersPerWorker, type WorkerPool } from '../../transfer/threads/workerPool';
 import type { BackupRequest } from './backupRequest';
-import { withErrors } from './incompleteBackup';
-import { readersFirst } from './readersFirst';
+import { mergeIntoErrorField } from './incompleteBackup';
+import { runInReplicationOrder } from './runInReplicationOrder';
 import { isConsumerUnreachable, isRetryableSnapshotError } from './snapshotErrors';
 import { retry } from '../../util/retry';
 
@@ -33,10 +33,10 @@ const defaultChunkSize = 128 * 1024;
  * Maximum message bytes and consumers (whose state can be large) of a small stream. Many small streams are backed up
  * concurrently, because latency would otherwise dominate.
  */
-const small = { bytes: maxSmallStreamBytes, consumers: 50 };
+const smallStreamLimits = { bytes: maxSmallStreamBytes, consumers: 50 };
 /** Maximum total bytes in flight for small streams. They are buffered in memory until they are written. */
 const maxInFlightBytes = 4 * 1024 * 1024;
-const maxConcurrentTails = 2;
+const maxConcurrentTailReads = 2;
 
 /** Error codes that a snapshot can fail with if its stream is deleted. */
 const deletedStreamErrorCodes = new Set<ErrorCode>([
@@ -52,25 +52,25 @@ const [busyPollIntervalMs, busyTimeoutMs] = [1000, 15 * 60_000];
 
 /**
  * Schedules the data transfers of a backup. Streams run concurrently, largest first except as ordered by
- * {@link readersFirst}. Each is compared with the live server when it finishes.
+ * {@link runInReplicationOrder}. Each is compared with the live server when it finishes.
  */
 export class BackupScheduler {
   private meter = new RunMeter('backup', []);
-  private imported = false;
+  private isApiImported = false;
   /** Whether snapshot data from the exporting account is blocked. Once detected for one stream, this applies to all. */
   private lacksExports = false;
-  private readonly big: Semaphore;
+  private readonly largeStreamSemaphore: Semaphore;
   /** Limit for small streams. It is twice the transfer limit, so that some are compared while others are received. */
-  private readonly small = new Semaphore(2 * maxSmallTransfersPerWorker);
+  private readonly smallStreamSemaphore = new Semaphore(2 * maxSmallTransfersPerWorker);
   private readonly inFlightLimiter = new InFlightLimiter({
     streams: maxSmallTransfersPerWorker,
     bytes: maxInFlightBytes,
   });
   /** Streams whose files are written but not yet flushed. */
-  private readonly unflushed = new Map<string, ListedStream>();
+  private readonly unflushedStreams = new Map<string, ListedStream>();
   /** Yields to the event loop. After cancellation, thousands of streams can finish in a row without any I/O. */
   private readonly yielder = new EventLoopYielder();
-  private readonly context: AcceptContext;
+  private readonly context: AcceptSnapshotContext;
 
   constructor(
     private readonly set: BackupSetWriter,
@@ -81,9 +81,9 @@ export class BackupScheduler {
     private readonly emit: (event: RunEvent<BackupResult>) => void,
     private readonly signal: AbortSignal,
   ) {
-    this.big = new Semaphore(request.parallel);
+    this.largeStreamSemaphore = new Semaphore(request.parallel);
     const { settings, consumers: withConsumers } = request;
-    const log: AcceptContext['log'] = (level, text) => emit({ kind: 'message', level, text });
+    const log: AcceptSnapshotContext['log'] = (level, text) => emit({ kind: 'message', level, text });
     this.context = {
       set,
       server,
@@ -91,7 +91,7 @@ export class BackupScheduler {
       pool,
       settings,
       withConsumers,
-      tails: new Semaphore(maxConcurrentTails),
+      tailReadSemaphore: new Semaphore(maxConcurrentTailReads),
       log,
       signal,
     };
@@ -102,7 +102,7 @@ export class BackupScheduler {
    * through.
    */
   async run(backups: StreamBackup[]): Promise<StreamBackup[]> {
-    const done = new Map<string, StreamBackup>();
+    const finishedBackups = new Map<string, StreamBackup>();
     const readable = backups.filter(
       (backup): backup is ListedStream => backup.info !== undefined && backup.result.outcome === 'configurationOnly',
     );
@@ -110,47 +110,47 @@ export class BackupScheduler {
       'backup',
       readable.map(({ info }) => [info.config.name, info.state.bytes]),
     );
-    this.imported = await isImported(this.api.connection);
+    this.isApiImported = await isApiImported(this.api.connection);
     await this.yielder.yieldIfDue();
-    const bigFirst = readable.toSorted((a, b) => b.info.state.bytes - a.info.state.bytes);
+    const largestFirst = readable.toSorted((a, b) => b.info.state.bytes - a.info.state.bytes);
     const configOf = ({ info }: ListedStream) => info.config;
-    await readersFirst(bigFirst, configOf, async (backup) => {
+    await runInReplicationOrder(largestFirst, configOf, async (backup) => {
       const name = backup.info.config.name;
-      const semaphore = isSmall(backup.info) ? this.small : this.big;
-      done.set(name, await semaphore.run(() => this.backUp(backup)));
+      const semaphore = isSmallStream(backup.info) ? this.smallStreamSemaphore : this.largeStreamSemaphore;
+      finishedBackups.set(name, await semaphore.run(() => this.backUp(backup)));
       this.emit({ kind: 'progress', progress: this.meter.end(name) });
     });
     this.emit({ kind: 'progress', progress: { ...this.meter.current(), phase: 'flush' } });
-    await inParallel([...this.unflushed.values()], maxConcurrentFlushes, async (backup) => {
+    await inParallel([...this.unflushedStreams.values()], maxConcurrentFlushes, async (backup) => {
       const failed = await this.flush(backup);
-      if (failed !== undefined) done.set(backup.info.config.name, failed);
+      if (failed !== undefined) finishedBackups.set(backup.info.config.name, failed);
     });
-    return backups.map((backup) => done.get(backup.result.name) ?? backup);
+    return backups.map((backup) => finishedBackups.get(backup.result.name) ?? backup);
   }
 
   private async backUp(backup: ListedStream): Promise<StreamBackup> {
     const name = backup.info.config.name;
     await this.yielder.yieldIfDue();
     try {
-      if (this.mayRejectSnapshot(backup) && !this.api.clustered) return this.memoryOnly(backup);
+      if (this.mayRejectSnapshot(backup) && !this.api.clustered) return this.skipMemoryStreamData(backup);
       if (this.lacksExports) throw missingExportsError(name, this.request.settings);
       await this.server.waitUntilReachable(`The backup of stream ${name}`);
-      return await this.attemptWithRetry(backup);
+      return await this.snapshotWithRetry(backup);
     } catch (thrown) {
       const error = await this.diagnoseError(backup, toBackupError(thrown));
-      this.lacksExports ||= this.imported && error.code === 'notSupported';
+      this.lacksExports ||= this.isApiImported && error.code === 'notSupported';
       // After cancellation, leave the cleanup to the set. Otherwise an unresponsive disk would be accessed once per
       // stream.
       if (error.code !== 'cancelled') await this.set.discardStream(name);
       if (this.mayRejectSnapshot(backup) && error.serverCode === serverCodes.snapshotFailed)
-        return this.memoryOnly(backup);
-      return this.failed(backup, error);
+        return this.skipMemoryStreamData(backup);
+      return this.reportFailure(backup, error);
     }
   }
 
-  private failed(backup: ListedStream, error: BackupError): StreamBackup {
+  private reportFailure(backup: ListedStream, error: BackupError): StreamBackup {
     if (error.code !== 'cancelled') this.emit({ kind: 'message', level: 'error', text: error.message });
-    return { ...backup, result: failedStream(backup.info.config.name, error) };
+    return { ...backup, result: createFailedStreamResult(backup.info.config.name, error) };
   }
 
   /**
@@ -167,7 +167,7 @@ export class BackupScheduler {
       return undefined;
     } catch (thrown) {
       await this.set.discardStream(name);
-      return this.failed(backup, toBackupError(thrown));
+      return this.reportFailure(backup, toBackupError(thrown));
     }
   }
 
@@ -176,7 +176,7 @@ export class BackupScheduler {
    * leader, which may be newer than the connected server.
    */
   private mayRejectSnapshot({ info }: ListedStream): boolean {
-    return info.config.storage === 'memory' && !this.api.rules.memorySnapshots;
+    return info.config.storage === 'memory' && !this.api.rules.supportsMemorySnapshots;
   }
 
   /**
@@ -193,11 +193,11 @@ export class BackupScheduler {
   }
 
   /** Takes a snapshot and retries it, because the failure of a snapshot of an active stream is usually transient. */
-  private async attemptWithRetry(backup: ListedStream): Promise<StreamBackup> {
+  private async snapshotWithRetry(backup: ListedStream): Promise<StreamBackup> {
     const name = backup.info.config.name;
     const { consumers } = this.request;
     try {
-      return await this.attempt(backup, consumers);
+      return await this.attemptSnapshot(backup, consumers);
     } catch (thrown) {
       const error = await this.diagnoseError(backup, toBackupError(thrown));
       if (this.mayRejectSnapshot(backup) || !isRetryableSnapshotError(error)) throw error;
@@ -205,13 +205,13 @@ export class BackupScheduler {
     }
     await this.set.discardStream(name);
     try {
-      return await this.attempt(backup, consumers);
+      return await this.attemptSnapshot(backup, consumers);
     } catch (error) {
       if (!consumers || !isConsumerUnreachable(toBackupError(error))) throw error;
       this.warn(`A consumer of stream ${name} is not responding. Taking a snapshot without consumers instead.`);
     }
     await this.set.discardStream(name);
-    return await this.attempt(backup, false);
+    return await this.attemptSnapshot(backup, false);
   }
 
   /**
@@ -220,11 +220,11 @@ export class BackupScheduler {
    * @param consumers Whether the snapshot includes consumers. If they were requested but are excluded, they are stored
    * in the manifest.
    */
-  private async attempt(backup: ListedStream, consumers: boolean): Promise<StreamBackup> {
+  private async attemptSnapshot(backup: ListedStream, consumers: boolean): Promise<StreamBackup> {
     const name = backup.info.config.name;
-    const snapshot = await this.retryWhileBusy(name, () => this.transfer(backup.info, consumers));
+    const snapshot = await this.retryWhileBusy(name, () => this.transferSnapshot(backup.info, consumers));
     const accepted = await acceptSnapshot(this.context, backup, snapshot);
-    if (!snapshot.isFlushed) this.unflushed.set(name, backup);
+    if (!snapshot.isFlushed) this.unflushedStreams.set(name, backup);
     return accepted;
   }
 
@@ -233,21 +233,24 @@ export class BackupScheduler {
    * snapshot per stream at a time.
    */
   private async retryWhileBusy<T>(stream: string, transfer: () => Promise<T>): Promise<T> {
-    const since = performance.now();
+    const waitStartTime = performance.now();
     const shouldRetry = (error: unknown, attempts: number) => {
-      const busy = isBackupError(error) && error.serverCode === serverCodes.snapshotFailed && isBusy(error.message);
-      if (!busy || performance.now() - since > busyTimeoutMs) return false;
+      const busy =
+        isBackupError(error) &&
+        error.serverCode === serverCodes.snapshotFailed &&
+        isSnapshotInProgressMessage(error.message);
+      if (!busy || performance.now() - waitStartTime > busyTimeoutMs) return false;
       const text = `The backup of stream ${stream} is waiting for another snapshot of the stream to finish.`;
       if (attempts === 1) this.emit({ kind: 'message', level: 'info', text });
-      const nothing = { bytes: 0, total: 0, archiveBytes: 0, chunks: 0 };
-      this.emit({ kind: 'progress', progress: this.meter.report({ stream, phase: 'wait', ...nothing }) });
+      const emptyProgress = { bytes: 0, total: 0, archiveBytes: 0, chunks: 0 };
+      this.emit({ kind: 'progress', progress: this.meter.report({ stream, phase: 'wait', ...emptyProgress }) });
       return true;
     };
     const abort = { signal: this.signal, what: `The backup of stream ${stream}` };
     return await retry(transfer, { delayMs: busyPollIntervalMs, abort, shouldRetry });
   }
 
-  private async transfer(info: StreamInfo, consumers: boolean): Promise<Snapshot> {
+  private async transferSnapshot(info: StreamInfo, consumers: boolean): Promise<Snapshot> {
     const { settings, checkMessages, chunkSize, windowSize, idleTimeoutMs } = this.request;
     const stream = info.config.name;
     const folder = await this.set.createStreamFolder(stream);
@@ -264,8 +267,8 @@ export class BackupScheduler {
       checkMessages,
       chunkSize: chunkSize ?? defaultChunkSize,
       idleTimeoutMs: idleTimeoutMs ?? defaultIdleTimeoutMs,
-      imported: this.imported,
-      isSmall: isSmall(info),
+      imported: this.isApiImported,
+      isSmall: isSmallStream(info),
       ...(windowSize === undefined ? {} : { windowSize }),
     };
     const progress = (value: TransferProgress) => {
@@ -274,8 +277,10 @@ export class BackupScheduler {
       this.emit({ kind: 'progress', progress: this.meter.report(value) });
     };
     const receive = () => this.pool.run(task, progress, this.signal);
-    const carried = ({ summary }: BackupTaskResult) => summary.archiveBytes;
-    const result = await (isSmall(info) ? this.inFlightLimiter.run(info.state.bytes, receive, carried) : receive());
+    const transferredBytesOf = ({ summary }: BackupTaskResult) => summary.archiveBytes;
+    const result = await (isSmallStream(info)
+      ? this.inFlightLimiter.run(info.state.bytes, receive, transferredBytesOf)
+      : receive());
     const { chunks, summary } = result;
     const { archiveBytes, uncompressedBytes: bytes } = summary;
     // A small stream reports no intermediate progress.
@@ -287,21 +292,21 @@ export class BackupScheduler {
     this.emit({ kind: 'message', level: 'warning', text });
   }
 
-  private memoryOnly(backup: ListedStream): StreamBackup {
+  private skipMemoryStreamData(backup: ListedStream): StreamBackup {
     const name = backup.info.config.name;
     const text =
       `Only the configuration of stream ${name} was saved, because nats-server ${this.api.rules.version} cannot ` +
       'snapshot memory streams. That requires version 2.15 or later.';
     this.warn(text);
-    const errors = withErrors([backup.result.error, { code: 'notSupported', message: text }]);
-    return { ...backup, result: { ...emptyResult(name), ...errors } };
+    const errors = mergeIntoErrorField([backup.result.error, { code: 'notSupported', message: text }]);
+    return { ...backup, result: { ...createEmptyStreamResult(name), ...errors } };
   }
 }
 
-function isSmall({ state }: StreamInfo): boolean {
-  return state.bytes <= small.bytes && state.consumerCount <= small.consumers;
+function isSmallStream({ state }: StreamInfo): boolean {
+  return state.bytes <= smallStreamLimits.bytes && state.consumerCount <= smallStreamLimits.consumers;
 }
 
-function isBusy(text: string): boolean {
+function isSnapshotInProgressMessage(text: string): boolean {
   return text.includes('snapshot in progress');
 }

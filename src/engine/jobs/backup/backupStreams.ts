@@ -6,8 +6,8 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jets
 import type { StreamBackupResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import type { StreamBackup } from './backupManifest';
-import { consumersOffline, withErrors } from './incompleteBackup';
+import type { StreamBackup } from './buildBackupManifest';
+import { offlineConsumersError, mergeIntoErrorField } from './incompleteBackup';
 import { hasNoConsumers } from '../run/hasNoConsumers';
 import { unavailableStreamError } from '../run/streamAvailability';
 
@@ -23,7 +23,7 @@ export interface SelectedStreams {
 export async function selectStreams(api: JetStreamApi, requested: string[] | undefined): Promise<SelectedStreams> {
   if (requested === undefined) {
     const listing = await api.listStreams();
-    const unreachable = listing.missing.map((name) => failedStream(name, unavailableStreamError(name)));
+    const unreachable = listing.missing.map((name) => createFailedStreamResult(name, unavailableStreamError(name)));
     return { streams: listing.streams, unreachable, ...(listing.unsure ? { unsure: true } : {}) };
   }
   const streams: StreamInfo[] = [];
@@ -32,7 +32,7 @@ export async function selectStreams(api: JetStreamApi, requested: string[] | und
     try {
       streams.push(await api.streamInfo(name));
     } catch (error) {
-      unreachable.push(failedStream(name, toBackupError(error)));
+      unreachable.push(createFailedStreamResult(name, toBackupError(error)));
     }
   });
   const byName = (a: string, b: string) => (a < b ? -1 : 1);
@@ -57,20 +57,25 @@ export async function writeConfigurations(
       throwIfAborted(signal, `The backup of stream ${name}`);
       if (isPaused(info.config)) throw pausedStreamError(name);
       const { consumers, missing: offlineConsumers } =
-        withConsumers && !hasNoConsumers(api, info) ? await api.consumerListing(name) : { consumers: [], missing: [] };
-      await set.writeConfiguration(name, info.config, durableConfigs(consumers));
-      const result = { ...emptyResult(name), ...withErrors([consumersOffline(name, offlineConsumers)]) };
+        withConsumers && !hasNoConsumers(api, info)
+          ? await api.readConsumerListing(name)
+          : { consumers: [], missing: [] };
+      await set.writeConfiguration(name, info.config, getDurableConsumerConfigs(consumers));
+      const result = {
+        ...createEmptyStreamResult(name),
+        ...mergeIntoErrorField([offlineConsumersError(name, offlineConsumers)]),
+      };
       return { result, info, consumers, offlineConsumers, missingConsumers: [] };
     } catch (thrown) {
       const error = toBackupError(thrown);
       if (error.code === 'diskFull' || error.code === 'fileAccess') throw error;
-      return { result: failedStream(name, error), info, missingConsumers: [] };
+      return { result: createFailedStreamResult(name, error), info, missingConsumers: [] };
     }
   });
 }
 
 /** Returns the result of a stream before any message has been read. */
-export function emptyResult(name: string): StreamBackupResult {
+export function createEmptyStreamResult(name: string): StreamBackupResult {
   return {
     name,
     outcome: 'configurationOnly',
@@ -84,12 +89,12 @@ export function emptyResult(name: string): StreamBackupResult {
   };
 }
 
-export function failedStream(name: string, error: BackupError): StreamBackupResult {
+export function createFailedStreamResult(name: string, error: BackupError): StreamBackupResult {
   const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
-  return { ...emptyResult(name), outcome, error: toPlainError(error) };
+  return { ...createEmptyStreamResult(name), outcome, error: toPlainError(error) };
 }
 
 /** Returns the configurations of the durable consumers. Ephemeral consumers belong to their clients and get no file. */
-export function durableConfigs(consumers: readonly ConsumerSnapshot[]): ConsumerConfig[] {
+export function getDurableConsumerConfigs(consumers: readonly ConsumerSnapshot[]): ConsumerConfig[] {
   return consumers.map((consumer) => consumer.config).filter((config) => config.durable_name !== undefined);
 }

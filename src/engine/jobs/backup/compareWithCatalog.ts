@@ -4,7 +4,7 @@ import { recordObservations } from '../../catalog/recordObservations';
 import type { BackupResult, FoundReset } from '../../results/runResults';
 import type { BackupRequest } from './backupRequest';
 
-type Findings = Pick<BackupResult, 'resets' | 'missingStreams'>;
+type CatalogFindings = Pick<BackupResult, 'resets' | 'missingStreams'>;
 
 /**
  * Compares a finished backup with the earlier ones in its location. Returns newly detected resets and the streams that
@@ -16,13 +16,13 @@ export async function compareWithCatalog(
   request: BackupRequest,
   result: BackupResult,
   signal: AbortSignal,
-): Promise<Findings> {
+): Promise<CatalogFindings> {
   const { backupFolder, settings } = request;
   let catalog = await readCatalog(backupFolder, settings.context, { signal });
   const isAccountListed = request.streams === undefined && result.mayLackStreams === undefined;
-  const missingStreams = isAccountListed ? await findMissing(catalog, result) : [];
+  const missingStreams = isAccountListed ? await findMissingStreams(catalog, result) : [];
   const time = Date.now();
-  if (missingStreams.length > 0 && result.streams.every(({ name }) => !hasEarlierPoint(catalog, name, result))) {
+  if (missingStreams.length > 0 && result.streams.every(({ name }) => !hasEarlierRestorePoint(catalog, name, result))) {
     // Losing every stream is a reset. An empty account leaves no set that could show it.
     const observations = missingStreams.map((stream) => ({ stream, time, isConfirmed: false }));
     await recordObservations([backupFolder], settings.context, observations);
@@ -39,18 +39,20 @@ export async function compareWithCatalog(
 }
 
 /** Returns the streams that were backed up since the previous account backup and were not deleted with this product. */
-async function findMissing(catalog: Catalog, { directory, streams }: BackupResult): Promise<string[]> {
-  const present = new Set(streams.map(({ name }) => name));
-  const earlier = directory === undefined ? catalog : await catalog.without(new Set([directory]));
-  const since = earlier.lastAccountBackup('configuration')?.started ?? 0;
-  const missing = [...earlier.histories].filter(([stream, { points, baseline }]) => {
+async function findMissingStreams(catalog: Catalog, { directory, streams }: BackupResult): Promise<string[]> {
+  const presentStreams = new Set(streams.map(({ name }) => name));
+  const earlierCatalog = directory === undefined ? catalog : await catalog.withoutSets(new Set([directory]));
+  const previousBackupTime = earlierCatalog.findLastAccountBackup('configuration')?.started ?? 0;
+  const missing = [...earlierCatalog.histories].filter(([stream, { points, baseline }]) => {
     const isKnownDeleted = baseline?.lastSeq === '0' && baseline.messages === 0;
     const last = points.findLast(({ set }) => set.safety === undefined);
-    return !present.has(stream) && !isKnownDeleted && last !== undefined && last.set.started >= since;
+    return (
+      !presentStreams.has(stream) && !isKnownDeleted && last !== undefined && last.set.started >= previousBackupTime
+    );
   });
   return missing.map(([stream]) => stream).sort();
 }
 
-function hasEarlierPoint({ histories }: Catalog, stream: string, { directory }: BackupResult): boolean {
+function hasEarlierRestorePoint({ histories }: Catalog, stream: string, { directory }: BackupResult): boolean {
   return histories.get(stream)?.points.some(({ set }) => set.directory !== directory) === true;
 }

@@ -6,13 +6,13 @@ import type { ComparedArchive } from '../../results/runResults';
 import type { BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { hasLostLastSequence, countRemovedMessages } from '../run/announcedState';
 import type { ServerWatch } from '../run/serverWatch';
-import type { ListedStream } from './backupManifest';
+import type { ListedStream } from './buildBackupManifest';
 import { checkCompleteness, explainMissingMessages } from './completeness';
 import { findOmittedConsumers, type OmittedConsumers } from './omittedConsumers';
 import { groupDigits } from '../../util/groupDigits';
 
 /** Result of comparing a snapshot with the live stream. */
-interface Comparison extends OmittedConsumers {
+interface SnapshotComparison extends OmittedConsumers {
   compared: ComparedArchive;
   /** The live stream. Absent if it was deleted or the server did not respond. */
   live?: StreamInfo;
@@ -30,28 +30,28 @@ export async function compareWithServer(
   backup: ListedStream,
   withConsumers: boolean,
   { summary, config, state }: BackupTaskResult,
-): Promise<Comparison> {
+): Promise<SnapshotComparison> {
   const { name } = backup.info.config;
   const announced = toStreamState(state);
-  const unanswered: string[] = [];
+  const requestErrors: string[] = [];
   const query = <T>(sendRequest: () => Promise<T>) =>
-    server.requestWithRetry(sendRequest).catch((error: unknown) => void unanswered.push(messageOf(error)));
+    server.requestWithRetry(sendRequest).catch((error: unknown) => void requestErrors.push(messageOf(error)));
 
   const after = await query(async () => ({ stream: await api.findStream(name) }));
   const live = after?.stream;
   if (after !== undefined) checkCompleteness(name, summary, announced, live?.state);
 
-  const isGone = after !== undefined && live === undefined;
+  const isStreamDeleted = after !== undefined && live === undefined;
   const omitted =
-    isGone || !withConsumers
+    isStreamDeleted || !withConsumers
       ? { missingConsumers: [], offlineConsumers: [] }
-      : await findOmittedConsumers(backup, summary, live, () => query(() => api.consumerListing(name)));
+      : await findOmittedConsumers(backup, summary, live, () => query(() => api.readConsumerListing(name)));
   const found = { ...omitted, ...(live && { live }) };
 
-  const [because] = unanswered;
+  const [firstRequestError] = requestErrors;
   const statistics = { announced: announced.messages };
-  if (because !== undefined) {
-    return { ...found, compared: { ...statistics, compared: 'notCompared', notComparedBecause: because } };
+  if (firstRequestError !== undefined) {
+    return { ...found, compared: { ...statistics, compared: 'notCompared', notComparedBecause: firstRequestError } };
   }
   const differsBecause = explainDifference(config, summary, announced);
   if (differsBecause === undefined) return { ...found, compared: { ...statistics, compared: 'equal' } };
@@ -63,17 +63,21 @@ export async function compareWithServer(
  * continues from the same sequence.
  */
 function explainDifference(config: StreamConfig, summary: ArchiveSummary, announced: StreamState): string | undefined {
-  const more = summary.messages + (summary.uncounted ?? 0) - announced.messages;
-  if (more < 0) return explainMissingMessages(config, -more);
+  const extraCount = summary.messages + (summary.uncounted ?? 0) - announced.messages;
+  if (extraCount < 0) return explainMissingMessages(config, -extraCount);
   if (hasLostLastSequence(summary, announced)) {
     return `the server saved ${summary.lastSeq} as the last sequence, but the stream was at ${announced.lastSeq}`;
   }
-  const back = countRemovedMessages(summary, announced);
+  const reappearedCount = countRemovedMessages(summary, announced);
   const causes = [
-    ...(more > back
-      ? [`${groupDigits(more - back)} more ${more - back === 1 ? 'was' : 'were'} published during the snapshot`]
+    ...(extraCount > reappearedCount
+      ? [
+          `${groupDigits(extraCount - reappearedCount)} more ${extraCount - reappearedCount === 1 ? 'was' : 'were'} published during the snapshot`,
+        ]
       : []),
-    ...(back > 0 ? [`${groupDigits(back)} had been removed, but the server did not record which`] : []),
+    ...(reappearedCount > 0
+      ? [`${groupDigits(reappearedCount)} had been removed, but the server did not record which`]
+      : []),
   ];
   return causes.length === 0 ? undefined : causes.join(', and ');
 }

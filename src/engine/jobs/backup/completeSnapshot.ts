@@ -21,7 +21,7 @@ const minTimeLimitMs = 60_000;
  */
 const replyOverheadBytes = 32 * 1024;
 
-const cannotExtendV1: PlainError = {
+const cannotExtendV1Error: PlainError = {
   code: 'changedMeanwhile',
   message: 'Adding them requires nats-server 2.15 or later. Back up the stream again when it is less busy.',
 };
@@ -37,7 +37,7 @@ export interface TailContext {
   pool: WorkerPool;
   settings: ConnectionSettings;
   /** Limit on concurrent tail reads, because each one queues many requests on the server. */
-  tails: Semaphore;
+  tailReadSemaphore: Semaphore;
   log: (level: 'info' | 'warning' | 'error', text: string) => void;
   signal: AbortSignal;
 }
@@ -55,22 +55,23 @@ export async function completeSnapshot(
   snapshot: Snapshot,
   after: StreamState | undefined,
 ): Promise<TailTaskResult> {
-  const subjects = countSubjectsAtRisk(snapshot, after, context.api.rules);
-  if (subjects === 0) return {};
+  const subjectsAtRisk = countSubjectsAtRisk(snapshot, after, context.api.rules);
+  if (subjectsAtRisk === 0) return {};
   const { config, summary } = snapshot;
-  const obstacle = summary.format === 'v1' ? cannotExtendV1 : leafLinkRisk(context.api, info, config);
-  const result = obstacle === undefined ? await runTailTask(context, info, snapshot) : { error: obstacle };
+  const blockingError =
+    summary.format === 'v1' ? cannotExtendV1Error : findLeafNodePayloadError(context.api, info, config);
+  const result = blockingError === undefined ? await runTailTask(context, info, snapshot) : { error: blockingError };
   if (result.error === undefined) return result;
   if (wereExpiredOrConsumed(snapshot, after)) return {};
   const message =
-    `Up to ${countOf(subjects, 'subject')} of stream ${config.name} may be missing or outdated in the backup. ` +
+    `Up to ${countOf(subjectsAtRisk, 'subject')} of stream ${config.name} may be missing or outdated in the backup. ` +
     `Messages may have been overwritten during the snapshot, and their replacements could not be added. ` +
     result.error.message;
   return { error: { ...result.error, message } };
 }
 
 async function runTailTask(
-  { pool, settings, tails, log, signal }: TailContext,
+  { pool, settings, tailReadSemaphore: tails, log, signal }: TailContext,
   { created }: StreamInfo,
   { config, state, summary, folder, seconds }: Snapshot,
 ): Promise<TailTaskResult> {
@@ -94,7 +95,11 @@ async function runTailTask(
  * Returns an error if reading a message could close a leaf node connection for all its clients. That happens if a reply
  * exceeds `max_payload`, and base64 makes a message a third larger.
  */
-function leafLinkRisk(api: JetStreamApi, { cluster }: StreamInfo, config: StreamConfig): PlainError | undefined {
+function findLeafNodePayloadError(
+  api: JetStreamApi,
+  { cluster }: StreamInfo,
+  config: StreamConfig,
+): PlainError | undefined {
   const { clusterName, maxPayload } = api.server;
   if (api.isHandledLocally && (!cluster?.name || cluster.name === clusterName)) return undefined;
   const safeSize = Math.max(1, Math.floor((Math.max(maxPayload / 2, maxPayload - replyOverheadBytes) * 3) / 4));

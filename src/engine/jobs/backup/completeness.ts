@@ -18,15 +18,21 @@ export function checkCompleteness(
   announced: StreamState,
   after: StreamState | undefined,
 ): void {
-  const bounds = messageBounds(summary.format, announced, after);
+  const bounds = computeMessageCountBounds(summary.format, announced, after);
   if (summary.messages < bounds.least) {
-    throw mismatch(stream, `it contains ${countOf(summary.messages, 'message')} instead of at least ${bounds.least}`);
+    throw archiveMismatchError(
+      stream,
+      `it contains ${countOf(summary.messages, 'message')} instead of at least ${bounds.least}`,
+    );
   }
   if (summary.exact && summary.messages > bounds.most) {
-    throw mismatch(stream, `it contains ${countOf(summary.messages, 'message')} instead of at most ${bounds.most}`);
+    throw archiveMismatchError(
+      stream,
+      `it contains ${countOf(summary.messages, 'message')} instead of at most ${bounds.most}`,
+    );
   }
-  if (bounds.least > 0 && summary.lastSeq < announced.lastSeq && noneLost(announced, after)) {
-    throw mismatch(stream, `it ends at sequence ${summary.lastSeq} instead of ${announced.lastSeq}`);
+  if (bounds.least > 0 && summary.lastSeq < announced.lastSeq && hasLostNoMessages(announced, after)) {
+    throw archiveMismatchError(stream, `it ends at sequence ${summary.lastSeq} instead of ${announced.lastSeq}`);
   }
 }
 
@@ -35,13 +41,13 @@ export function checkCompleteness(
  * snapshot may be missing: the announced count, plus those published since, minus the current count. If the stream was
  * deleted or recreated, that number is unknown and the count must match exactly.
  */
-function messageBounds(
+function computeMessageCountBounds(
   format: ArchiveFormat,
   announced: StreamState,
   after: StreamState | undefined,
 ): { least: number; most: number } {
-  const sameStream = after !== undefined && after.lastSeq >= announced.lastSeq;
-  if (!sameStream) return { least: announced.messages, most: announced.messages };
+  const isSameStream = after !== undefined && after.lastSeq >= announced.lastSeq;
+  if (!isSameStream) return { least: announced.messages, most: announced.messages };
   const published = Number(after.lastSeq - announced.lastSeq);
   const removed = announced.messages + published - after.messages;
   const gained = format === 'v1' ? Math.max(0, published) : 0;
@@ -49,19 +55,19 @@ function messageBounds(
 }
 
 /** Stream configuration fields that make the server remove messages if their value is above 0. */
-const limits = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
+const removalLimitFields = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
 
 /** Lists the possible causes of messages being removed during a snapshot, based on the stream's configuration. */
-export function explainMissingMessages(config: StreamConfig, fewer: number): string {
-  const limited = limits.filter((field) => Number(config[field] ?? 0) > 0);
+export function explainMissingMessages(config: StreamConfig, missingCount: number): string {
+  const activeLimits = removalLimitFields.filter((field) => Number(config[field] ?? 0) > 0);
   const causes = [
     ...(config.retention === 'workqueue' || config.retention === 'interest' ? ['acknowledgments'] : []),
-    ...(limited.length > 0 ? [`its limits (${limited.join(', ')})`] : []),
+    ...(activeLimits.length > 0 ? [`its limits (${activeLimits.join(', ')})`] : []),
     ...(config['allow_msg_ttl'] === true ? ['message TTLs'] : []),
     'a purge or deletion',
   ];
   return (
-    `${groupDigits(fewer)} ${fewer === 1 ? 'was' : 'were'} removed during the snapshot by ` +
+    `${groupDigits(missingCount)} ${missingCount === 1 ? 'was' : 'were'} removed during the snapshot by ` +
     causes.join(', ').replace(/, ([^,]*)$/, ' or $1')
   );
 }
@@ -90,13 +96,13 @@ export function describeLaggingConsumers(
   });
 }
 
-function noneLost(announced: StreamState, after: StreamState | undefined): boolean {
+function hasLostNoMessages(announced: StreamState, after: StreamState | undefined): boolean {
   return after !== undefined && after.messages >= announced.messages && after.firstSeq === announced.firstSeq;
 }
 
-function mismatch(stream: string, what: string): BackupError {
+function archiveMismatchError(stream: string, detail: string): BackupError {
   return new BackupError(
     'archiveMismatch',
-    `Stream ${stream}: the snapshot does not match the state that the server reported: ${what}. Back it up again.`,
+    `Stream ${stream}: the snapshot does not match the state that the server reported: ${detail}. Back it up again.`,
   );
 }

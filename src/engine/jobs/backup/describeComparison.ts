@@ -18,6 +18,6 @@ export function describeComparison(stream: ComparedStream): string | undefined {
   }
   // Extra messages were published during the snapshot and need no warning.
   if (messages >= announced) return undefined;
-  const held = `${groupDigits(messages)} of ${countOf(announced, 'message')}`;
-  return `Stream ${name}: the backup contains ${held} that existed when it began: ${differsBecause}.`;
+  const messageCountText = `${groupDigits(messages)} of ${countOf(announced, 'message')}`;
+  return `Stream ${name}: the backup contains ${messageCountText} that existed when it began: ${differsBecause}.`;
 }

@@ -2,24 +2,24 @@ import type { BackupResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { joinNames } from '../../util/joinNames';
 
-const maxNamed = 5;
+const maxListedStreams = 5;
 
 /** Returns the warnings about the resets and missing streams that a backup found. */
 export function describeLosses({
   resets = [],
   missingStreams = [],
 }: Pick<BackupResult, 'resets' | 'missingStreams'>): string[] {
-  const reset = new Set(resets.map(({ stream }) => stream));
-  const missing = missingStreams.filter((stream) => !reset.has(stream));
-  const warnings = resets.slice(0, maxNamed).map(({ stream, reason, messages, directory }) => {
+  const resetStreams = new Set(resets.map(({ stream }) => stream));
+  const missing = missingStreams.filter((stream) => !resetStreams.has(stream));
+  const warnings = resets.slice(0, maxListedStreams).map(({ stream, reason, messages, directory }) => {
     return `Stream ${stream} was reset: ${reason}. Its last backup before the reset has ${countOf(messages, 'message')}: ${directory}.`;
   });
-  if (resets.length > maxNamed) warnings.push(`In total, ${countOf(resets.length, 'stream')} were reset.`);
+  if (resets.length > maxListedStreams) warnings.push(`In total, ${countOf(resets.length, 'stream')} were reset.`);
   if (resets.length > 0)
     warnings.push('The backups from before a reset are kept until you restore the data or accept the reset.');
   if (missing.length > 0) {
-    const more = missing.length > maxNamed ? [`${missing.length - maxNamed} more`] : [];
-    const names = joinNames([...missing.slice(0, maxNamed), ...more]);
+    const more = missing.length > maxListedStreams ? [`${missing.length - maxListedStreams} more`] : [];
+    const names = joinNames([...missing.slice(0, maxListedStreams), ...more]);
     warnings.push(`Missing from the account since the previous backup: ${names}. The last backup of each is kept.`);
   }
   return warnings;

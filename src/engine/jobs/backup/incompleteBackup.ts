@@ -4,7 +4,7 @@ import { joinNames } from '../../util/joinNames';
 /**
  * Returns the error for a backup that lacks consumers because they did not respond, or undefined if the list is empty.
  */
-export function consumersOffline(stream: string, consumers: readonly string[]): PlainError | undefined {
+export function offlineConsumersError(stream: string, consumers: readonly string[]): PlainError | undefined {
   if (consumers.length === 0) return undefined;
   const [noun, pronoun] = consumers.length === 1 ? ['consumer', 'it'] : ['consumers', 'them'];
   const message =
@@ -14,7 +14,7 @@ export function consumersOffline(stream: string, consumers: readonly string[]): 
 }
 
 /** Combines the reasons why a kept backup is incomplete into the `error` of its result, which has the first one's code. */
-export function withErrors(errors: readonly (PlainError | undefined)[]): { error?: PlainError } {
+export function mergeIntoErrorField(errors: readonly (PlainError | undefined)[]): { error?: PlainError } {
   const found = errors.filter((error) => error !== undefined);
   const [first] = found;
   return first === undefined ? {} : { error: { ...first, message: found.map(({ message }) => message).join(' ') } };

@@ -6,7 +6,7 @@ import type {
   SequencePair,
   StreamInfo,
 } from '../../model';
-import type { ListedStream } from './backupManifest';
+import type { ListedStream } from './buildBackupManifest';
 
 /** Consumers of a stream that are missing from its archive. */
 export interface OmittedConsumers {
@@ -20,26 +20,26 @@ export interface OmittedConsumers {
  * Finds the consumers that a snapshot omitted, except those that have since been deleted.
  *
  * @param live The stream after the snapshot, if the server responded.
- * @param list Lists the consumers. Returns undefined if the server does not respond.
+ * @param listConsumers Lists the consumers. Returns undefined if the server does not respond.
  */
 export async function findOmittedConsumers(
   { consumers: before = [], offlineConsumers: offlineBefore = [] }: ListedStream,
   summary: ArchiveSummary,
   live: StreamInfo | undefined,
-  list: () => Promise<ConsumerListing | undefined>,
+  listConsumers: () => Promise<ConsumerListing | undefined>,
 ): Promise<OmittedConsumers> {
   const saved = new Set(summary.consumers.map(({ name }) => name));
   const known = new Set(before.map(({ name }) => name));
-  const mayLackAny =
+  const mayLackConsumers =
     [...known, ...offlineBefore].some((name) => !saved.has(name)) || (live?.state.consumerCount ?? 0) > saved.size;
-  if (!mayLackAny) return { missingConsumers: [], offlineConsumers: [] };
+  if (!mayLackConsumers) return { missingConsumers: [], offlineConsumers: [] };
 
   // Without a response, use the earlier listing. Saving a deleted consumer is better than losing an existing one.
-  const after = (await list()) ?? { consumers: before, missing: offlineBefore };
+  const after = (await listConsumers()) ?? { consumers: before, missing: offlineBefore };
   const offline = new Set(after.missing);
   const missingConsumers = [...after.consumers, ...before.filter(({ name }) => offline.has(name))]
     .filter(({ name, config }) => !saved.has(name) && (known.has(name) || config.durable_name !== undefined))
-    .map(({ name, config, position }) => ({ name, config, position: limitTo(summary.lastSeq, position) }));
+    .map(({ name, config, position }) => ({ name, config, position: clampPosition(summary.lastSeq, position) }));
   return { missingConsumers, offlineConsumers: after.missing.filter((name) => !saved.has(name) && !known.has(name)) };
 }
 
@@ -47,10 +47,10 @@ export async function findOmittedConsumers(
  * Clamps a position to the archive's last sequence. A position read after the snapshot may be beyond it, which would
  * make the consumer skip new messages after a restore.
  */
-function limitTo(lastSeq: bigint, position: ConsumerPosition): ConsumerPosition {
-  const limit = (pair: SequencePair): SequencePair => ({
+function clampPosition(lastSeq: bigint, position: ConsumerPosition): ConsumerPosition {
+  const clampPair = (pair: SequencePair): SequencePair => ({
     ...pair,
     stream: pair.stream < lastSeq ? pair.stream : lastSeq,
   });
-  return { ...position, delivered: limit(position.delivered), ackFloor: limit(position.ackFloor) };
+  return { ...position, delivered: clampPair(position.delivered), ackFloor: clampPair(position.ackFloor) };
 }

@@ -2,7 +2,7 @@ import type { StreamConfig, StreamState } from '../../model';
 import { numberOf, toStreamState } from '../../nats/api/replies';
 import type { ServerRules } from '../../nats/api/serverRules';
 import type { BackupTaskResult } from '../../transfer/threads/transferTasks';
-import { nanosecondsOf } from '../../util/serverTime';
+import { parseTimeToNanoseconds } from '../../util/serverTime';
 
 type TakenSnapshot = Pick<BackupTaskResult, 'config' | 'state' | 'summary'>;
 
@@ -19,18 +19,19 @@ export function countSubjectsAtRisk(
 ): number {
   if (after !== undefined && after.lastSeq <= summary.lastSeq) return 0;
   const announced = toStreamState(state);
-  const fewer = announced.messages - summary.messages - (summary.uncounted ?? 0);
+  const missingCount = announced.messages - summary.messages - (summary.uncounted ?? 0);
   const hasRollups = config['allow_rollup_hdrs'] === true;
-  const upperBound = (omitted: number): number =>
+  const capAtSubjectCount = (omitted: number): number =>
     Math.max(0, Math.min(omitted, numberOf(state['num_subjects']) || omitted));
-  if (summary.format === 'v2') return hasRollups || limitOverwrites(config) ? upperBound(fewer) : 0;
+  if (summary.format === 'v2')
+    return hasRollups || hasOverwritingSubjectLimit(config) ? capAtSubjectCount(missingCount) : 0;
   // A V1 archive keeps the records that a limit replaces, and it includes some newer messages, which hide omitted ones.
   if (!hasRollups) return 0;
-  if (snapshotSuspendsLimits) return upperBound(fewer + Number(summary.lastSeq - announced.lastSeq));
-  return config['max_age'] || config['allow_msg_ttl'] === true ? 0 : upperBound(fewer);
+  if (snapshotSuspendsLimits) return capAtSubjectCount(missingCount + Number(summary.lastSeq - announced.lastSeq));
+  return config['max_age'] || config['allow_msg_ttl'] === true ? 0 : capAtSubjectCount(missingCount);
 }
 
-function limitOverwrites(config: StreamConfig): boolean {
+function hasOverwritingSubjectLimit(config: StreamConfig): boolean {
   return Number(config['max_msgs_per_subject'] ?? 0) > 0 && config['discard_new_per_subject'] !== true;
 }
 
@@ -48,5 +49,5 @@ export function wereExpiredOrConsumed(
   const hasGaps = summary.lastSeq - summary.firstSeq + 1n > summary.messages;
   if (maxAge <= 0n || hasGaps || after === undefined) return false;
   // The time of the last message stands in for the server's clock.
-  return nanosecondsOf(announced.firstTime) + maxAge <= nanosecondsOf(after.lastTime);
+  return parseTimeToNanoseconds(announced.firstTime) + maxAge <= parseTimeToNanoseconds(after.lastTime);
 }

@@ -1,5 +1,5 @@
-import { changesBetween } from '../../config/verdict/formatToMatch';
-import { withoutUnknownInCluster } from '../../config/verdict/evaluateConfiguration';
+import { findEffectiveChanges } from '../../config/verdict/formatToMatch';
+import { dropFieldsUnknownToCluster } from '../../config/verdict/evaluateConfiguration';
 import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
 import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '../../results/configurationResults';
 import { isPaused } from '../../config/names/pausedSubject';
@@ -12,18 +12,18 @@ import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import { ServerWatch } from '../run/serverWatch';
 import type { ApplyRequest, ConfigurationPlan, PlannedConfiguration } from './plan/plan';
-import { CountMeter } from '../run/countMeter';
+import { StreamCountMeter } from '../run/streamCountMeter';
 import { findPrerequisites, reservationDelta, type OutgoingConfiguration } from './plan/sendingOrder';
 import { assertSameServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { ServerLock } from '../run/serverLock';
-import { assertStillAsPlanned, nameOf } from './plan/stillAsPlanned';
+import { assertStillAsPlanned, formatItemLabel } from './plan/stillAsPlanned';
 
 /**
  * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is ever
  * deleted, and the current configuration of everything to be updated is saved first.
  *
- * @throws BackupError if the run cannot start (for example `readOnlyContext`, or `changedMeanwhile` if the settings
+ * @throws BackupError if the run cannot start (for example `readOnlyContextError`, or `changedMeanwhile` if the settings
  * point to a different server than the plan), or if the current configuration cannot be saved.
  */
 export function applyConfiguration(
@@ -44,7 +44,7 @@ export async function applyPlan(
   assertWritable(request.settings);
   const applied = new Map<PlannedConfiguration, AppliedChange>();
   const failed: FailedChange[] = [];
-  const wanted = plan.items.filter(({ change }) => change.action === 'create' || change.action === 'update');
+  const toApply = plan.items.filter(({ change }) => change.action === 'create' || change.action === 'update');
   const fail = ({ change }: PlannedConfiguration, error: BackupError) => {
     const { kind, stream, consumer, action } = change;
     failed.push({ kind, stream, ...(consumer === undefined ? {} : { consumer }), action, error: toPlainError(error) });
@@ -53,47 +53,53 @@ export async function applyPlan(
   for (const item of plan.items) {
     if (item.change.action === 'refused') fail(item, rejectionError(item));
   }
-  let saved: string | undefined;
-  if (wanted.length > 0) {
+  let savedFolder: string | undefined;
+  if (toApply.length > 0) {
     const watch = await ServerWatch.connect(request, signal, { changes: true });
     try {
       const api = await JetStreamApi.open(watch.connection);
       await assertSameServer(plan, api);
-      const updates = wanted.filter(({ change }) => change.action === 'update');
+      const updates = toApply.filter(({ change }) => change.action === 'update');
       const undo = collectUndoConfigurations(updates);
-      if (undo.streams.length > 0) saved = await saveConfigurations(request.undoFolder, undo);
-      const meter = new CountMeter('apply', wanted.length, (progress) => emit({ kind: 'progress', progress }));
+      if (undo.streams.length > 0) savedFolder = await saveConfigurations(request.undoFolder, undo);
+      const meter = new StreamCountMeter('apply', toApply.length, (progress) => emit({ kind: 'progress', progress }));
       const applyItem = async (item: PlannedConfiguration) => {
         try {
-          throwIfAborted(signal, `Applying ${nameOf(item)}`);
-          applied.set(item, await applyOne(api, item, request));
+          throwIfAborted(signal, `Applying ${formatItemLabel(item)}`);
+          applied.set(item, await applyConfigurationItem(api, item, request));
         } catch (error) {
           fail(item, toBackupError(error));
         }
-        meter.step();
+        meter.recordStreamDone();
       };
       const apply = (kind: string) =>
         applyInDependencyOrder(
-          wanted.filter((item) => item.change.kind === kind),
+          toApply.filter((item) => item.change.kind === kind),
           applyItem,
         );
-      const creates = wanted.some(({ change }) => change.kind === 'stream' && change.action === 'create');
+      const createsStreams = toApply.some(({ change }) => change.kind === 'stream' && change.action === 'create');
       // If the run is canceled while it waits for the lock, still do the work, so that each stream is reported as not
       // sent.
       const withServerLock = (work: () => Promise<void>) =>
         new ServerLock(api, emit, signal)
           .runExclusive('Creating streams', () => undefined, work)
           .catch((error: unknown) => (isCancelled(error) ? work() : Promise.reject(toBackupError(error))));
-      if (creates) await withServerLock(() => apply('stream'));
+      if (createsStreams) await withServerLock(() => apply('stream'));
       else await apply('stream');
       await apply('consumer');
     } finally {
       await watch.close();
     }
   }
-  const plain = plan.items.map(({ change }) => change);
-  const inOrder = wanted.flatMap((item) => applied.get(item) ?? []);
-  return { plan: plain, problems: plan.problems, applied: inOrder, failed, ...(saved === undefined ? {} : { saved }) };
+  const plannedChanges = plan.items.map(({ change }) => change);
+  const appliedInOrder = toApply.flatMap((item) => applied.get(item) ?? []);
+  return {
+    plan: plannedChanges,
+    problems: plan.problems,
+    applied: appliedInOrder,
+    failed,
+    ...(savedFolder === undefined ? {} : { saved: savedFolder }),
+  };
 }
 
 /**
@@ -107,30 +113,38 @@ async function applyInDependencyOrder(
   const sent = items.map(({ change: { stream, consumer }, ...configs }): OutgoingConfiguration => {
     return { ...configs, stream, ...(consumer === undefined ? {} : { consumer }) };
   });
-  const awaited = await findPrerequisites(sent);
+  const prerequisites = await findPrerequisites(sent);
   const completions: Promise<void>[] = [];
   let capacityReleased: Promise<unknown> = Promise.resolve();
   // An item waits only for earlier items, which have already been started.
   await inParallel(items, maxConcurrentApiRequests, (item, index) => {
-    const more = sent[index] === undefined ? 0n : reservationDelta(sent[index]);
-    const before: Promise<unknown>[] = (awaited[index] ?? []).flatMap((other) => completions[other] ?? []);
-    const end = Promise.all(more > 0n ? [...before, capacityReleased] : before).then(() => applyItem(item));
-    if (more < 0n) capacityReleased = Promise.all([capacityReleased, end]);
-    return (completions[index] = end);
+    const reservationChange = sent[index] === undefined ? 0n : reservationDelta(sent[index]);
+    const prerequisiteCompletions: Promise<unknown>[] = (prerequisites[index] ?? []).flatMap(
+      (other) => completions[other] ?? [],
+    );
+    const completion = Promise.all(
+      reservationChange > 0n ? [...prerequisiteCompletions, capacityReleased] : prerequisiteCompletions,
+    ).then(() => applyItem(item));
+    if (reservationChange < 0n) capacityReleased = Promise.all([capacityReleased, completion]);
+    return (completions[index] = completion);
   });
 }
 
-async function applyOne(api: JetStreamApi, item: PlannedConfiguration, request: ApplyRequest): Promise<AppliedChange> {
+async function applyConfigurationItem(
+  api: JetStreamApi,
+  item: PlannedConfiguration,
+  request: ApplyRequest,
+): Promise<AppliedChange> {
   const { change, live, server } = item;
   const { kind, stream, consumer, action } = change;
   await assertStillAsPlanned(api, item, request);
-  const wanted = withoutUnknownInCluster(kind, item.wanted, server);
+  const toApply = dropFieldsUnknownToCluster(kind, item.wanted, server);
   let returned: JsonObject;
   if (kind === 'stream') {
-    const config = wanted as StreamConfig;
+    const config = toApply as StreamConfig;
     returned = (live === undefined ? await api.createStream(config) : await api.updateStream(config)).config;
   } else {
-    const config = wanted as ConsumerConfig;
+    const config = toApply as ConsumerConfig;
     const info =
       live === undefined ? await api.createConsumer(stream, config) : await api.updateConsumer(stream, config);
     returned = info.config;
@@ -149,10 +163,10 @@ async function applyOne(api: JetStreamApi, item: PlannedConfiguration, request: 
  * reported.
  */
 function responseDifferences(
-  { change, wanted, server }: PlannedConfiguration,
+  { change, wanted: toApply, server }: PlannedConfiguration,
   returned: JsonObject,
 ): AppliedChange['differences'] {
-  return changesBetween(change.kind, returned, wanted, server).map(({ field, from, to }) => ({
+  return findEffectiveChanges(change.kind, returned, toApply, server).map(({ field, from, to }) => ({
     field,
     sent: to,
     returned: from,
@@ -168,7 +182,7 @@ function rejectionError(item: PlannedConfiguration): BackupError {
     .join(' ');
   return new BackupError(
     'notSupported',
-    `${nameOf(item)} was not sent, because the server would reject it. ${reasons}`,
+    `${formatItemLabel(item)} was not sent, because the server would reject it. ${reasons}`,
   );
 }
 

@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { ConfigurationFiles, updateConfigurationFile } from '../../backupSet/configuration/configurationFolder';
-import { renameFiles } from '../../backupSet/configuration/renameFiles';
+import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
 import {
   findOrphanedConfigurations,
   removeConfirmedOrphans,
@@ -21,8 +21,8 @@ import { inParallel } from '../../util/inParallel';
 import { throwIfAborted } from '../../util/abort';
 import { selectStreams } from '../backup/backupStreams';
 import { ServerWatch } from '../run/serverWatch';
-import { CountMeter } from '../run/countMeter';
-import { confirmGone } from './confirmGone';
+import { StreamCountMeter } from '../run/streamCountMeter';
+import { confirmOrphans } from './confirmOrphans';
 import { readConsumers, type LiveStream } from './read/readConsumers';
 import { runEvents } from '../run/runEvents';
 import { unavailableConsumerError } from '../run/streamAvailability';
@@ -45,17 +45,17 @@ const maxConcurrentWrites = 8;
 /**
  * Writes the configuration of streams and durable consumers to a folder. Only changed files are written.
  *
- * @throws BackupError `invalidOption` if the folder is inside a backup set; also if the run cannot start, or if the
+ * @throws BackupError `invalidOptionError` if the folder is inside a backup set; also if the run cannot start, or if the
  * disk is full or not writable.
  */
 export function backupConfiguration(
   request: BackupConfigurationRequest,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<BackupConfigurationResult>, void> {
-  return runEvents((emit) => run(request, emit, signal));
+  return runEvents((emit) => runConfigurationBackup(request, emit, signal));
 }
 
-async function run(
+async function runConfigurationBackup(
   request: BackupConfigurationRequest,
   emit: (event: RunEvent<BackupConfigurationResult>) => void,
   signal: AbortSignal,
@@ -81,15 +81,15 @@ async function run(
       ...unreachable.filter(mayExist).map(({ name }) => name),
     ];
     const names = new Set([...(await api.streamNames()), ...listed]);
-    const meter = new CountMeter('read', streams.length, (progress) => emit({ kind: 'progress', progress }));
-    const live = await readConsumers(api, streams, signal, () => meter.step());
+    const meter = new StreamCountMeter('read', streams.length, (progress) => emit({ kind: 'progress', progress }));
+    const live = await readConsumers(api, streams, signal, () => meter.recordStreamDone());
     const files = new ConfigurationFiles(names);
     const replaced = new ReplacedFiles(directory, join(dirname(directory), undoFolderName));
-    const consumers = consumersOf(live);
-    const renamed = await renameFiles(directory, files.names, consumers);
+    const consumers = collectConsumerNames(live);
+    const renamed = await renameConfigurationFiles(directory, files.fileNameParts, consumers);
     await inParallel(live, maxConcurrentWrites, async (stream) => {
       throwIfAborted(signal, 'The configuration backup');
-      await writeStream(directory, files, replaced, stream, result);
+      await writeStreamFiles(directory, files, replaced, stream, result);
     });
     const moved = result.unchanged.filter((name) => renamed.has(name));
     result.written.push(...moved);
@@ -116,7 +116,7 @@ function mayExist({ error }: StreamBackupResult): boolean {
 }
 
 /** Returns the durable consumer names by stream, only for streams whose consumer list is complete. */
-function consumersOf(live: readonly LiveStream[]): Map<string, ReadonlySet<string>> {
+function collectConsumerNames(live: readonly LiveStream[]): Map<string, ReadonlySet<string>> {
   const read = live.filter(({ error, unsure }) => error === undefined && unsure === undefined);
   return new Map(
     read.map(({ info, consumers, missing }) => [
@@ -138,23 +138,23 @@ async function handleOrphanedFiles(
   result: BackupConfigurationResult,
   signal: AbortSignal,
 ): Promise<void> {
-  const only = streams === undefined ? undefined : new Set(streams);
-  let gone = await findOrphanedConfigurations(directory, live, only);
+  const selectedStreams = streams === undefined ? undefined : new Set(streams);
+  let orphans = await findOrphanedConfigurations(directory, live, selectedStreams);
   let toRemove = typeof removeGone === 'object' ? removeGone : [];
   if (removeGone === true) {
-    const { confirmed, existing, failed } = await confirmGone(api, gone);
+    const { confirmed, existing, failed } = await confirmOrphans(api, orphans);
     throwIfAborted(signal, 'The configuration backup');
     toRemove = confirmed;
-    gone = gone.filter((file) => !existing.has(file));
+    orphans = orphans.filter((file) => !existing.has(file));
     result.failed = result.failed.concat(failed);
   }
-  const keep = (name: string, text: string) => replaced.keep(name, text);
-  result.removed = await removeConfirmedOrphans(directory, gone, toRemove, keep);
+  const saveOriginal = (name: string, text: string) => replaced.saveOriginal(name, text);
+  result.removed = await removeConfirmedOrphans(directory, orphans, toRemove, saveOriginal);
   const removed = new Set(result.removed);
-  result.gone = gone.filter(({ name }) => !removed.has(name)).map(({ name, sha256 }) => ({ name, sha256 }));
+  result.gone = orphans.filter(({ name }) => !removed.has(name)).map(({ name, sha256 }) => ({ name, sha256 }));
 }
 
-async function writeStream(
+async function writeStreamFiles(
   directory: string,
   files: ConfigurationFiles,
   replaced: ReplacedFiles,
@@ -170,9 +170,9 @@ async function writeStream(
   for (const consumer of missing)
     result.failed.push({ stream, consumer, error: toPlainError(unavailableConsumerError(stream, consumer)) });
   const configs = consumers.map((consumer) => consumer.config);
-  for (const file of files.of(info.config, configs)) {
+  for (const file of files.generateFiles(info.config, configs)) {
     try {
-      const written = await updateConfigurationFile(directory, file, (name, text) => replaced.keep(name, text));
+      const written = await updateConfigurationFile(directory, file, (name, text) => replaced.saveOriginal(name, text));
       (written ? result.written : result.unchanged).push(file.name);
     } catch (thrown) {
       if (!isBackupError(thrown) || thrown.code !== 'notABackup') throw toBackupError(thrown);

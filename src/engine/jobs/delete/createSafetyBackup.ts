@@ -1,6 +1,6 @@
 import { isPartial } from '../../backupSet/manifest/isPartial';
 import { removeSet } from '../../backupSet/write/removeSet';
-import type { Observation } from '../../catalog/historyLog';
+import type { StreamObservation } from '../../catalog/historyLog';
 import { recordObservations } from '../../catalog/recordObservations';
 import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
@@ -9,10 +9,10 @@ import { backup } from '../backup/backup';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { unusableSafetyBackupError } from './rollback';
-import type { Target } from './withApi';
+import type { ServerTarget } from './withApi';
 
 /** Options for the safety backup that precedes a deletion. */
-export interface SafetyBackupRequest extends Target, Pick<RestoreRequest, 'parallel' | 'workerFile'> {
+export interface SafetyBackupRequest extends ServerTarget, Pick<RestoreRequest, 'parallel' | 'workerFile'> {
   /** Absolute path of the folder that receives the safety backup. */
   safetyFolder: string;
   /**
@@ -23,9 +23,9 @@ export interface SafetyBackupRequest extends Target, Pick<RestoreRequest, 'paral
 }
 
 /** Records the state of streams that an operation changed in the catalog of every known location. Never throws. */
-export async function recordChanges(
+export async function recordStreamChanges(
   request: Omit<SafetyBackupRequest, 'server'>,
-  observations: Observation[],
+  observations: StreamObservation[],
 ): Promise<void> {
   const { safetyFolder, otherLocations = [], settings } = request;
   await recordObservations([safetyFolder, ...otherLocations], settings.context, observations);

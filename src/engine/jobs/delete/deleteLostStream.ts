@@ -9,13 +9,13 @@ import {
   type LossEvidence,
   type StreamAvailability,
 } from '../restore/plan/streamAvailability';
-import { DeletionUnknown } from './deletionErrors';
+import { DeletionUnknownError } from './deletionErrors';
 
 /**
  * The justification for deleting a stream without a safety backup. By default the cluster must report the stream as
  * lost.
  */
-export interface LossBasis {
+export interface LossJustification {
   /** Evidence of the loss that the plan found after waiting for an election, and that the user accepted. */
   lossEvidence?: LossEvidence;
   /** Whether the user agreed to treat the stream as lost if it still has no leader after the wait. */
@@ -36,11 +36,11 @@ export async function deleteLostStream(
   api: JetStreamApi,
   stream: string,
   signal: AbortSignal,
-  basis: LossBasis = {},
+  justification: LossJustification = {},
 ): Promise<void> {
-  const found = await recheckAvailability(api, stream, basis, signal);
-  if (found.kind === 'deleted') return;
-  assertLost(stream, found, basis);
+  const availability = await recheckAvailability(api, stream, justification, signal);
+  if (availability.kind === 'deleted') return;
+  assertLost(stream, availability, justification);
   throwIfAborted(signal, `Deleting stream ${stream}`);
   void api.deleteStream(stream).catch(() => undefined);
   await retryRequest(api.connection, `Deleting stream ${stream}`, new AbortController().signal, async () => {
@@ -48,7 +48,7 @@ export async function deleteLostStream(
     throw new BackupError('timeout', `The cluster still lists stream ${stream} after the request to delete it.`);
   }).catch((thrown: unknown) => {
     const { code, message } = toBackupError(thrown);
-    throw new DeletionUnknown(code, `Stream ${stream} may have been deleted. ${message}`, { cause: thrown });
+    throw new DeletionUnknownError(code, `Stream ${stream} may have been deleted. ${message}`, { cause: thrown });
   });
 }
 
@@ -59,28 +59,28 @@ export async function deleteLostStream(
 async function recheckAvailability(
   api: JetStreamApi,
   stream: string,
-  { lossEvidence }: LossBasis,
+  { lossEvidence }: LossJustification,
   signal: AbortSignal,
 ): Promise<StreamAvailability> {
-  const found = lossEvidence === undefined ? undefined : await readAvailability(api, stream);
-  return found?.kind === 'peersOffline' ? found : await awaitStreamLeader(api, stream, signal);
+  const availability = lossEvidence === undefined ? undefined : await readAvailability(api, stream);
+  return availability?.kind === 'peersOffline' ? availability : await awaitStreamLeader(api, stream, signal);
 }
 
 function assertLost(
   stream: string,
-  found: Exclude<StreamAvailability, { kind: 'deleted' }>,
-  { lossEvidence, isAssumedLost }: LossBasis,
+  availability: Exclude<StreamAvailability, { kind: 'deleted' }>,
+  { lossEvidence, isAssumedLost }: LossJustification,
 ): void {
-  if (found.kind === 'keptOffline') throw keptOfflineError(stream, found.reason);
-  if (found.kind === 'available') {
+  if (availability.kind === 'keptOffline') throw keptOfflineError(stream, availability.reason);
+  if (availability.kind === 'available') {
     throw new BackupError(
       'changedMeanwhile',
       `Stream ${stream} is available again and was not deleted. Check it first.`,
     );
   }
-  if (found.kind === 'peersOffline' || found.kind === lossEvidence) return;
-  if (found.kind !== 'unlisted' && (lossEvidence === 'noQuorum' || isAssumedLost === true)) return;
-  if (lossEvidence === undefined) throw notKnownLostError(stream, found);
+  if (availability.kind === 'peersOffline' || availability.kind === lossEvidence) return;
+  if (availability.kind !== 'unlisted' && (lossEvidence === 'noQuorum' || isAssumedLost === true)) return;
+  if (lossEvidence === undefined) throw notKnownLostError(stream, availability);
   const text = `Stream ${stream} was not deleted, because one of its servers may have returned since the plan was created. Plan the restore again.`;
   throw new BackupError('changedMeanwhile', text);
 }

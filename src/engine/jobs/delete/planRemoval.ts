@@ -1,6 +1,6 @@
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { inParallel } from '../../util/inParallel';
-import { knownServer, type KnownServer } from '../run/knownServer';
+import { identifyServer, type KnownServer } from '../run/knownServer';
 import { planIntakeWarnings } from './intake/intakeWarnings';
 import { findOperationWarnings } from '../operations/record/operationWarnings';
 import type { RemoveRequest } from './removeFromStreams';
@@ -20,7 +20,7 @@ export async function planRemoval(
   request: Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'safetyFolder'>,
 ): Promise<RemovalPlan> {
   const { streams, removal, backUpFirst, safetyFolder } = request;
-  const unfinished = await findOperationWarnings(safetyFolder, api.connection.settings.context);
+  const operationWarnings = await findOperationWarnings(safetyFolder, api.connection.settings.context);
   // A stream that cannot be read fails separately when the plan runs, without stopping the others.
   const found = await inParallel(streams, maxConcurrentApiRequests, (name) =>
     api.streamInfo(name).catch(() => undefined),
@@ -28,8 +28,8 @@ export async function planRemoval(
   const live = found.filter((info) => info !== undefined);
   const pausesIntake = removal.kind === 'stream' && backUpFirst;
   const warnings = await inParallel(live, maxConcurrentApiRequests, async ({ config }): Promise<[string, string[]]> => {
-    const intake = pausesIntake ? await planIntakeWarnings(api, config, 'delete') : [];
-    return [config.name, [...(unfinished.get(config.name) ?? []), ...intake]];
+    const intakeWarnings = pausesIntake ? await planIntakeWarnings(api, config, 'delete') : [];
+    return [config.name, [...(operationWarnings.get(config.name) ?? []), ...intakeWarnings]];
   });
-  return { server: knownServer(api, live), warnings: new Map(warnings) };
+  return { server: identifyServer(api, live), warnings: new Map(warnings) };
 }

@@ -2,19 +2,19 @@ import { toPlainError, type ErrorCode } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { RemovedFrom, RemoveResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/abort';
-import { assertSameStream, knownServer } from '../run/knownServer';
+import { assertSameStream, identifyServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
-import { afterFirstWrite, deleteStream, withDeleteLock } from './deleteUnchanged';
-import { DeletionUnknown } from './deletionErrors';
-import { removeWithin, type RemovalWithin } from './removeWithin';
+import { withoutStreamIdentity, deleteStream, withDeleteLock } from './deleteStreamIfUnchanged';
+import { DeletionUnknownError } from './deletionErrors';
+import { removeWithinStream, type InStreamRemoval } from './removeWithinStream';
 import { SafeDeletion } from './safeDeletion';
-import { recordChanges, type SafetyBackupRequest } from './createSafetyBackup';
+import { recordStreamChanges, type SafetyBackupRequest } from './createSafetyBackup';
 import { withApi } from './withApi';
-import { confirmedChange } from '../../catalog/recordObservations';
+import { createChangeObservations } from '../../catalog/recordObservations';
 import type { StreamInfo } from '../../model';
 
 /** The data to delete: an entire stream, its messages, a single message, or a consumer. */
-export type Removal = { kind: 'stream' } | RemovalWithin;
+export type Removal = { kind: 'stream' } | InStreamRemoval;
 
 export interface RemoveRequest extends SafetyBackupRequest {
   streams: string[];
@@ -36,28 +36,35 @@ export function removeFromStreams(
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<RemoveResult>, void> {
   return runEvents(async (emit) => {
-    const begin = performance.now();
+    const startTime = performance.now();
     const streams: RemovedFrom[] = [];
     let target = request;
     for (const name of request.streams) {
-      const result = await removeOne(target, name, emit, signal);
+      const result = await removeFromStream(target, name, emit, signal);
       streams.push(result);
-      if (request.removal.kind === 'stream' && result.outcome === 'removed') target = afterFirstWrite(target, name);
+      if (request.removal.kind === 'stream' && result.outcome === 'removed')
+        target = withoutStreamIdentity(target, name);
     }
-    return { streams, seconds: (performance.now() - begin) / 1000 };
+    return { streams, seconds: (performance.now() - startTime) / 1000 };
   });
 }
 
-async function removeOne(request: RemoveRequest, name: string, emit: Emit, signal: AbortSignal): Promise<RemovedFrom> {
+async function removeFromStream(
+  request: RemoveRequest,
+  name: string,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<RemovedFrom> {
   const { removal, backUpFirst } = request;
   let saved: { savedIn?: string } = {};
   let deletion: SafeDeletion | undefined;
-  const recordDeletion = (original: StreamInfo | undefined) => recordChanges(request, confirmedChange(name, original));
+  const recordDeletion = (original: StreamInfo | undefined) =>
+    recordStreamChanges(request, createChangeObservations(name, original));
   try {
     throwIfAborted(signal, `Deleting from stream ${name}`);
     if (removal.kind !== 'stream') {
       const onSaved = (savedIn: string) => (saved = { savedIn });
-      const removed = await removeWithin({ ...request, removal }, name, onSaved, emit, signal);
+      const removed = await removeWithinStream({ ...request, removal }, name, onSaved, emit, signal);
       return { name, outcome: 'removed', ...removed, ...saved };
     }
     if (!backUpFirst) {
@@ -71,20 +78,21 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
       return { name, outcome: 'removed' };
     }
     const server =
-      request.server ?? (await withApi(request, signal, async (api) => knownServer(api, [await api.streamInfo(name)])));
+      request.server ??
+      (await withApi(request, signal, async (api) => identifyServer(api, [await api.streamInfo(name)])));
     deletion = new SafeDeletion({ ...request, server }, name, undefined, emit, signal);
     await deletion.backUpAndDelete();
     await deletion.end();
     await recordDeletion(deletion.original);
     return { name, outcome: 'removed', ...deletion.report };
   } catch (thrown) {
-    const isKnown = !(thrown instanceof DeletionUnknown);
+    const isOutcomeKnown = !(thrown instanceof DeletionUnknownError);
     const plainError = toPlainError(thrown);
-    const error = isKnown
+    const error = isOutcomeKnown
       ? { ...plainError, message: `${plainError.message} ${describeNothingDeleted(name, plainError.code)}` }
       : plainError;
     emit({ kind: 'message', level: 'error', text: error.message });
-    const outcome = !isKnown ? 'unknown' : error.code === 'cancelled' ? 'cancelled' : 'failed';
+    const outcome = !isOutcomeKnown ? 'unknown' : error.code === 'cancelled' ? 'cancelled' : 'failed';
     return { name, outcome, error, ...saved, ...deletion?.report };
   }
 }
@@ -94,6 +102,6 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
  */
 function describeNothingDeleted(stream: string, code: ErrorCode): string {
   if (code === 'streamNotFound') return 'Nothing was deleted.';
-  const next = code === 'notSupported' ? ' If you do not need the data, delete it without a backup.' : '';
-  return `Nothing was deleted from ${stream}.${next}`;
+  const advice = code === 'notSupported' ? ' If you do not need the data, delete it without a backup.' : '';
+  return `Nothing was deleted from ${stream}.${advice}`;
 }

@@ -20,12 +20,12 @@ const transientCodes = new Set<ErrorCode>([
 /**
  * Runs an essential operation, and retries it while the server is temporarily unavailable.
  *
- * @param what Description of the operation, phrased so that "as soon as the server responds" completes the sentence.
+ * @param description Description of the operation, phrased so that "as soon as the server responds" completes the sentence.
  * @throws BackupError from the last attempt.
  */
 export async function retryWhileUnavailable<T>(
   { serverAwayMs = defaultRestartTimeoutMs }: Pick<RestoreRequest, 'serverAwayMs'>,
-  what: string,
+  description: string,
   emit: (event: RunEvent<never>) => void,
   work: () => Promise<T>,
 ): Promise<T> {
@@ -36,7 +36,11 @@ export async function retryWhileUnavailable<T>(
     const isTransient = transientCodes.has(error.code) || error.serverCode === serverCodes.noMetaLeader;
     if (!isTransient || now - (firstFailureAt ?? now) > serverAwayMs) return false;
     if (firstFailureAt === undefined) {
-      emit({ kind: 'message', level: 'warning', text: `${what} as soon as the server responds. ${error.message}` });
+      emit({
+        kind: 'message',
+        level: 'warning',
+        text: `${description} as soon as the server responds. ${error.message}`,
+      });
     }
     firstFailureAt ??= now;
     return true;

@@ -5,10 +5,10 @@ import { uploadStreams } from '../restore/upload/uploadStreams';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
-import type { Target } from './withApi';
+import type { ServerTarget } from './withApi';
 
 /** Connection and upload options for a rollback. */
-type RollbackRequest = Target & Pick<RestoreRequest, 'parallel' | 'workerFile'>;
+type RollbackRequest = ServerTarget & Pick<RestoreRequest, 'parallel' | 'workerFile'>;
 
 type Emit = (event: RunEvent<never>) => void;
 
@@ -31,8 +31,8 @@ export async function assertRollbackPossible(
     throw unusableSafetyBackupError(stream, 'would fail to restore', planned.error.message);
 }
 
-export function unusableSafetyBackupError(stream: string, reason: string, because = ''): BackupError {
-  const text = `Stream ${stream} is unchanged, because its safety backup ${reason}. ${because}`;
+export function unusableSafetyBackupError(stream: string, reason: string, details = ''): BackupError {
+  const text = `Stream ${stream} is unchanged, because its safety backup ${reason}. ${details}`;
   return new BackupError('notSupported', text.trimEnd());
 }
 

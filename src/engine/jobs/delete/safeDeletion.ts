@@ -6,9 +6,9 @@ import type { RunEvent } from '../../progress';
 import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
 import { throwIfAborted } from '../../util/abort';
 import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';
-import { afterFirstWrite, deleteUnchanged, withDeleteLock } from './deleteUnchanged';
-import { DeletionPending, DeletionUnknown } from './deletionErrors';
-import { deleteLostStream, type LossBasis } from './deleteLostStream';
+import { withoutStreamIdentity, deleteStreamIfUnchanged, withDeleteLock } from './deleteStreamIfUnchanged';
+import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
+import { deleteLostStream, type LossJustification } from './deleteLostStream';
 import { IntakePause, resumeIntake } from './intake/intakePause';
 import type { OriginalStream, Replacement } from '../operations/record/operationRecord';
 import { RecordedOperation } from '../operations/record/recordedOperation';
@@ -65,7 +65,7 @@ export class SafeDeletion {
         return set;
       });
       this.original = before.info;
-      if (await this.step('delete', () => this.deleteBackedUp(before, savedIn))) return;
+      if (await this.step('delete', () => this.deleteBackedUpStream(before, savedIn))) return;
       // Remove the outdated backup, because a busy stream would otherwise leave several behind.
       await removeSet(savedIn).catch(() => undefined);
       delete this.report.savedIn;
@@ -75,15 +75,15 @@ export class SafeDeletion {
   }
 
   /** Deletes a stream whose servers are lost. It cannot be backed up. */
-  async deleteLost(basis: LossBasis): Promise<void> {
+  async deleteWithoutBackup(justification: LossJustification): Promise<void> {
     const { request, stream, emit, signal } = this;
     await this.step('delete', () =>
       withDeleteLock(request, stream, emit, signal, async (api) => {
-        await this.begin();
+        await this.beginRecord();
         try {
-          await deleteLostStream(api, stream, signal, basis);
+          await deleteLostStream(api, stream, signal, justification);
         } catch (thrown) {
-          await (thrown instanceof DeletionUnknown ? this.interrupt() : this.end());
+          await (thrown instanceof DeletionUnknownError ? this.interrupt() : this.end());
           throw thrown;
         }
         await this.operation?.markDeleted();
@@ -114,7 +114,7 @@ export class SafeDeletion {
     await this.operation?.interrupt();
   }
 
-  private async begin(original?: OriginalStream): Promise<void> {
+  private async beginRecord(original?: OriginalStream): Promise<void> {
     const { stream, replacement } = this;
     const { safetyFolder, settings, server } = this.request;
     this.operation = await RecordedOperation.begin(safetyFolder, {
@@ -124,16 +124,16 @@ export class SafeDeletion {
     });
   }
 
-  private async deleteBackedUp(before: StreamFingerprint, savedIn: string): Promise<boolean> {
+  private async deleteBackedUpStream(before: StreamFingerprint, savedIn: string): Promise<boolean> {
     const { created, config } = before.info;
     const pause = new IntakePause(config);
-    await this.begin({ created, config, savedIn, pausedSubject: pause.subject });
+    await this.beginRecord({ created, config, savedIn, pausedSubject: pause.subject });
     let isDeleted: boolean;
     try {
-      isDeleted = await deleteUnchanged(this.request, before, pause, this.emit, this.signal);
+      isDeleted = await deleteStreamIfUnchanged(this.request, before, pause, this.emit, this.signal);
     } catch (thrown) {
       // A server that has been unreachable for a minute cannot restore the subjects either.
-      const isUnreachable = thrown instanceof DeletionUnknown && !(thrown instanceof DeletionPending);
+      const isUnreachable = thrown instanceof DeletionUnknownError && !(thrown instanceof DeletionPendingError);
       await (isUnreachable ? this.interrupt() : this.rollBack(pause, toBackupError(thrown)));
       throw thrown;
     }
@@ -153,14 +153,14 @@ export class SafeDeletion {
    * @param failure The error that prevented the deletion.
    */
   private async rollBack(pause: IntakePause, failure?: BackupError): Promise<void> {
-    const isDeletePending = failure instanceof DeletionPending;
+    const isDeletePending = failure instanceof DeletionPendingError;
     if (pause.state === 'open') return await (isDeletePending ? this.interrupt() : this.end());
     const { stream } = this;
-    const target = afterFirstWrite(this.request, stream);
+    const target = withoutStreamIdentity(this.request, stream);
     const neverAborted = new AbortController().signal;
-    const { server, ...anyServer } = target;
+    const { server, ...uncheckedTarget } = target;
     const resume = () =>
-      withApi(anyServer, neverAborted, async (api) => {
+      withApi(uncheckedTarget, neverAborted, async (api) => {
         // If the unique subject is present, it identifies the server. Its absence is meaningful only on the planned
         // server, so verify the server in that case.
         if (await resumeIntake(api, pause.original, pause.subject)) return true;

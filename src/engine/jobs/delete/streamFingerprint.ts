@@ -12,7 +12,7 @@ export interface StreamFingerprint {
 
 /** @throws BackupError `streamNotFound`, or the error of a request */
 export async function readFingerprint(api: JetStreamApi, stream: string): Promise<StreamFingerprint> {
-  const { consumers, missing } = await api.consumerListing(stream);
+  const { consumers, missing } = await api.readConsumerListing(stream);
   const durable = consumers.flatMap(({ config }) => (config.durable_name === undefined ? [] : stringifyJson(config)));
   // Read last, so that a message that arrives while the consumers are listed is noticed.
   const info = await api.streamInfo(stream);

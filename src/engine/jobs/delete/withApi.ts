@@ -4,7 +4,7 @@ import { assertSameServer, type KnownServer } from '../run/knownServer';
 import { ServerWatch } from '../run/serverWatch';
 
 /** The server that an operation works on. */
-export interface Target extends Pick<RestoreRequest, 'settings' | 'serverAwayMs'> {
+export interface ServerTarget extends Pick<RestoreRequest, 'settings' | 'serverAwayMs'> {
   /** The server that the operation was planned for. Every new connection is checked against it. */
   server?: KnownServer;
 }
@@ -15,7 +15,7 @@ export interface Target extends Pick<RestoreRequest, 'settings' | 'serverAwayMs'
  * @throws BackupError `changedMeanwhile`, without running `work`, if the connection does not reach the planned server.
  */
 export async function withApi<T>(
-  target: Target,
+  target: ServerTarget,
   signal: AbortSignal,
   work: (api: JetStreamApi) => Promise<T>,
 ): Promise<T> {

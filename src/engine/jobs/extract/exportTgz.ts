@@ -13,7 +13,7 @@ import { extractStreams } from './extractStreams';
  * directory of a stopped server, the server loads the stream at startup. The file can also be restored and verified
  * like any other backup.
  *
- * @throws BackupError `invalidOption` if the target is inside a backup set; `notABackup`, `fileAccess`. Errors of
+ * @throws BackupError `invalidOptionError` if the target is inside a backup set; `notABackup`, `fileAccess`. Errors of
  * individual streams are reported in their results.
  */
 export function exportTgz(
@@ -21,12 +21,12 @@ export function exportTgz(
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<ExportTgzResult>, void> {
   return runEvents(async (emit) => {
-    const begin = performance.now();
+    const startTime = performance.now();
     await assertOutsideSets(request.target, 'target');
     await createPrivateFolder(request.target);
     const pathOf = ({ name }: { name: string }) => join(request.target, archiveFileName(name));
     const streams = await extractStreams(request, { as: 'tgz', pathOf }, emit, signal);
     const files = streams.flatMap(({ path }) => path ?? []);
-    return { files, streams, seconds: (performance.now() - begin) / 1000 };
+    return { files, streams, seconds: (performance.now() - startTime) / 1000 };
   });
 }

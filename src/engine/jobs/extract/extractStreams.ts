@@ -2,11 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { lstat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { withReadLock } from '../../backupSet/manifest/readLocks';
-import { removeUpTo } from '../../backupSet/write/moveIntoPlace';
+import { removeWithEmptyParents } from '../../backupSet/write/moveIntoPlace';
 import { withFileErrors } from '../../disk/fileError';
 import { flush } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
-import { renameWhenFree } from '../../disk/renameWhenFree';
+import { renameWithRetry } from '../../disk/renameWithRetry';
 import { BackupError, isCancelled, toBackupError, toPlainError, type PlainError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
 import type { RunProgress } from '../../progress';
@@ -15,9 +15,9 @@ import type { StoreOwner } from '../../serverStore/findStore';
 import type { ExtractTask } from '../../transfer/threads/transferTasks';
 import { withWorkers, WorkerPool } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/inParallel';
-import { assertSpelling } from '../configuration/plan/overrides';
+import { assertFieldSpelling } from '../configuration/plan/overrides';
 import { chooseStreams } from '../restore/plan/restorePlan';
-import { verifySources, type Verified } from '../restore/plan/verifySources';
+import { verifySources, type SourceVerification } from '../restore/plan/verifySources';
 import { RunMeter } from '../run/runMeter';
 import type { ExtractRequest } from './extractRequest';
 import { buildStoredForm } from './storedForm';
@@ -28,7 +28,7 @@ export type ExtractEvent =
 
 /** The destination of the extracted streams. */
 export interface ExtractionTarget {
-  as: ExtractTask['as'];
+  as: ExtractTask['outputFormat'];
   owner?: StoreOwner;
   /** The topmost folder to remove if an extraction fails and leaves it empty. */
   topmost?: string;
@@ -73,14 +73,14 @@ async function verifyAndExtract(
   emit: (event: ExtractEvent) => void,
   signal: AbortSignal,
 ): Promise<ExtractedStream[]> {
-  assertSpelling('config', request.config);
+  assertFieldSpelling('config', request.config);
   const { chosen, absent, warnings } = await chooseStreams(request);
   const results = absent.map(({ name, error }) => toFailedResult(name, error));
   const forwardProgress = (event: { kind: string; progress?: RunProgress }) => {
     if (event.progress !== undefined) emit({ kind: 'progress', progress: event.progress });
   };
   const overrides = request.config === undefined ? {} : { config: request.config };
-  let verified: Verified[];
+  let verified: SourceVerification[];
   try {
     verified = await withWorkers(request.workerFile, 'verify', (pool) =>
       verifySources(chosen, { ...request, overrides }, pool, forwardProgress, signal),
@@ -94,7 +94,7 @@ async function verifyAndExtract(
     const name = 'error' in each ? each.name : each.source.name;
     try {
       if ('error' in each) throw each.error;
-      extractions.push(await prepare(each, request, destination, warnings));
+      extractions.push(await prepareExtraction(each, request, destination, warnings));
     } catch (error) {
       results.push(toFailedResult(name, toPlainError(error)));
     }
@@ -109,8 +109,8 @@ async function verifyAndExtract(
   return results.sort((a, b) => (order.get(a.name) ?? order.size) - (order.get(b.name) ?? order.size));
 }
 
-async function prepare(
-  { source, found }: Extract<Verified, { found: unknown }>,
+async function prepareExtraction(
+  { source, found }: Extract<SourceVerification, { found: unknown }>,
   request: ExtractRequest,
   destination: ExtractionTarget,
   sourceWarnings: string[],
@@ -120,19 +120,19 @@ async function prepare(
   const { index, ahead } = summary;
   const { config } = form;
   const path = await destination.pathOf(config, summary);
-  await assertAbsent(path);
+  await assertPathAbsent(path);
   const task: ExtractTask = {
     ...{
       kind: 'extract',
       archivePath: source.archivePath,
       stream: config.name,
-      form,
+      streamChanges: form,
       sha256,
       identity,
       indexVersion,
     },
     changes: { ...(index === undefined ? {} : { index }), ...(ahead === undefined ? {} : { ahead }) },
-    as: destination.as,
+    outputFormat: destination.as,
     path,
     ...(destination.owner === undefined ? {} : { owner: destination.owner }),
   };
@@ -169,25 +169,25 @@ class Extractor {
     const { path } = task;
     // The server removes or ignores entries whose names start with a dot.
     const tempPath = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
-    const report = (progress: RunProgress) => this.emit({ kind: 'progress', progress });
+    const reportProgress = (progress: RunProgress) => this.emit({ kind: 'progress', progress });
     try {
-      const onProgress = (progress: Parameters<RunMeter['report']>[0]) => report(this.meter.report(progress));
+      const onProgress = (progress: Parameters<RunMeter['report']>[0]) => reportProgress(this.meter.report(progress));
       await this.pool.run({ ...task, path: tempPath }, onProgress, this.signal);
       await this.destination.assertStillFree?.();
-      await assertAbsent(path);
-      await withFileErrors('move the extracted stream into place', path, () => renameWhenFree(tempPath, path));
+      await assertPathAbsent(path);
+      await withFileErrors('move the extracted stream into place', path, () => renameWithRetry(tempPath, path));
       await flush(dirname(path), 'folder').catch(() => undefined);
       return { name, outcome: 'extracted', path, warnings };
     } catch (error) {
-      await removeUpTo(tempPath, this.destination.topmost ?? tempPath);
+      await removeWithEmptyParents(tempPath, this.destination.topmost ?? tempPath);
       return toFailedResult(name, toPlainError(toBackupError(error)));
     } finally {
-      report(this.meter.end(name));
+      reportProgress(this.meter.end(name));
     }
   }
 }
 
-async function assertAbsent(path: string): Promise<void> {
+async function assertPathAbsent(path: string): Promise<void> {
   if ((await withFileErrors('check the destination', path, () => ifExists(lstat(path)))) === undefined) return;
   throw new BackupError(
     'fileAccess',

@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { AccountStreams } from '../../config/verdict/server/accountStreams';
-import { freeBytes } from '../../disk/freeSpace';
+import { readFreeDiskBytes } from '../../disk/freeSpace';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
 import { minServerVersionForIndex } from '../../nats/api/serverRules';
 import type { RunEvent } from '../../progress';
 import type { ExtractToStoreResult } from '../../results/runResults';
-import { assertStopped } from '../../serverStore/assertStopped';
+import { assertServerStopped } from '../../serverStore/assertServerStopped';
 import { findStore, type StoreOwner } from '../../serverStore/findStore';
 import { readAccount } from '../../serverStore/readAccount';
 import { formatBytes } from '../../util/formatBytes';
-import { checkAge } from '../restore/checks/checkAge';
+import { checkMaxAge } from '../restore/checks/checkMaxAge';
 import { checkSubjects } from '../restore/checks/checkSubjects';
 import { runEvents } from '../run/runEvents';
 import type { ExtractToStoreRequest } from './extractRequest';
@@ -20,7 +20,7 @@ import { extractStreams, type ExtractEvent } from './extractStreams';
  * Extracts streams of a backup into the data directory of a stopped server, which loads them at startup. Each stream is
  * extracted atomically.
  *
- * @throws BackupError `invalidOption`, `notSupported` or `confirmationRequired` if the directory cannot be used;
+ * @throws BackupError `invalidOptionError`, `notSupported` or `confirmationRequired` if the directory cannot be used;
  * `notABackup`, `fileAccess`. Errors of individual streams are reported in their results.
  */
 export function extractToStore(
@@ -35,11 +35,11 @@ async function extract(
   emit: (event: ExtractEvent) => void,
   signal: AbortSignal,
 ): Promise<ExtractToStoreResult> {
-  const begin = performance.now();
+  const startTime = performance.now();
   const store = await findStore(request.storeDirectory);
   const owner = findRequiredOwner(store.path, store.owner);
   const account = await readAccount(store, request.account);
-  const assertStillFree = () => assertStopped(store.path, request.confirm);
+  const assertStillFree = () => assertServerStopped(store.path, request.confirm);
   await assertStillFree();
   const { indexVersion, encrypted } = account;
   const detectedVersion = indexVersion === undefined ? undefined : minServerVersionForIndex(indexVersion);
@@ -57,25 +57,25 @@ async function extract(
     emit({ kind: 'message', level: 'info', text });
   }
   const streams = new AccountStreams(account.streams);
-  let free = await freeBytes(store.path);
+  let free = await readFreeDiskBytes(store.path);
   const pathOf = (config: StreamConfig, { uncompressedBytes, messages, lastTime = '' }: ArchiveSummary) => {
     checkSubjects(config, streams);
-    if (messages > 0) checkAge(config, { lastTime }, new Date());
+    if (messages > 0) checkMaxAge(config, { lastTime }, new Date());
     if (uncompressedBytes > free) throw createDiskFullError(config.name, uncompressedBytes, free, store.path);
     free -= uncompressedBytes;
     streams.set(config);
     return join(account.folder, config.name);
   };
-  const isNew = !store.accounts.includes(request.account);
+  const isNewAccount = !store.accounts.includes(request.account);
   const destination = {
     ...{ as: 'folder' as const, pathOf, assertStillFree },
     ...(owner === undefined ? {} : { owner }),
-    ...(isNew ? { topmost: join(store.path, request.account) } : {}),
+    ...(isNewAccount ? { topmost: join(store.path, request.account) } : {}),
   };
   const versionedRequest = { ...request, ...(serverVersion === undefined ? {} : { serverVersion }) };
   const extracted = await extractStreams(versionedRequest, destination, emit, signal);
   const directories = extracted.flatMap(({ path }) => path ?? []);
-  return { directories, streams: extracted, seconds: (performance.now() - begin) / 1000 };
+  return { directories, streams: extracted, seconds: (performance.now() - startTime) / 1000 };
 }
 
 /**

@@ -1,16 +1,16 @@
 import { dropUnsupportedFields, omitPaths } from '../../config/fields/serverFields';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
-import { newestServer } from '../../config/verdict/formatToMatch';
+import { newestServerDefaults } from '../../config/verdict/formatToMatch';
 import { BackupError } from '../../errors';
-import type { AddedConsumer, StreamChanges } from '../../archive/v1/renamedTar';
+import type { AddedConsumer, StreamChanges } from '../../archive/v1/tarRewriter';
 import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../model';
 import { minServerVersionForIndex, serverRules } from '../../nats/api/serverRules';
 import { withOverrides } from '../configuration/plan/overrides';
-import { checkArchive, checkIndex } from '../restore/checks/archiveChecks';
-import { removalWarnings } from '../restore/checks/limitRemovals';
+import { checkArchive, checkIndexSupport } from '../restore/checks/archiveChecks';
+import { describeLimitRemovals } from '../restore/checks/limitRemovals';
 import { resumeAfterSequence } from '../restore/upload/recreateConsumers';
 import type { ReadableSource } from '../restore/plan/restorePlan';
-import { describeOddMessages } from '../verify/compareArchive';
+import { describeMalformedMessages } from '../verify/compareArchive';
 import type { ExtractRequest } from './extractRequest';
 import { countOf } from '../../util/countOf';
 
@@ -39,28 +39,33 @@ export function buildStoredForm(
   summary: ArchiveSummary,
   { config: changes, serverVersion }: Pick<ExtractRequest, 'config' | 'serverVersion'>,
 ): StoredForm {
-  const saved = summary.config ?? source.config;
-  const notSupported = (text: string) => new BackupError('notSupported', `Stream ${saved.name}: ${text}`);
-  if (summary.format === 'v2') throw notSupported(v2NotExtractableReason);
-  if (/[/\\]/.test(saved.name))
-    throw notSupported('a server cannot load a stream from disk if its name contains a slash. Restore it instead.');
-  const rules = serverRules(serverVersion ?? newestServer.version);
-  const requested = withOverrides(saved, changes === undefined ? {} : { config: changes });
+  const savedConfig = summary.config ?? source.config;
+  const notSupportedError = (text: string) => new BackupError('notSupported', `Stream ${savedConfig.name}: ${text}`);
+  if (summary.format === 'v2') throw notSupportedError(v2NotExtractableReason);
+  if (/[/\\]/.test(savedConfig.name))
+    throw notSupportedError(
+      'a server cannot load a stream from disk if its name contains a slash. Restore it instead.',
+    );
+  const rules = serverRules(serverVersion ?? newestServerDefaults.version);
+  const requested = withOverrides(savedConfig, changes === undefined ? {} : { config: changes });
   checkArchive(requested, summary, rules);
   const warnings: string[] = [];
   const { replicas, config: singleReplica } = withOneReplica(requested);
   if (replicas > 1)
     warnings.push(`it had ${countOf(replicas, 'replica')} and now has one, as a standalone server requires.`);
-  const { config: known, dropped } = dropUnsupportedFields(withoutServerMetadata(singleReplica), rules.version);
+  const { config: supportedConfig, dropped } = dropUnsupportedFields(
+    withoutServerMetadata(singleReplica),
+    rules.version,
+  );
   if (dropped.length > 0)
     warnings.push(`settings that nats-server ${rules.version} does not support were removed: ${dropped.join(', ')}.`);
   // The server's own metadata records the version that the dropped fields require, which would make an older server
   // skip the stream.
-  const config = dropped.length > 0 ? known : singleReplica;
-  const oldest = serverVersion === undefined ? oldestServerFor(summary) : undefined;
-  if (oldest !== undefined) {
+  const config = dropped.length > 0 ? supportedConfig : singleReplica;
+  const minServerVersion = serverVersion === undefined ? findMinServerVersion(summary) : undefined;
+  if (minServerVersion !== undefined) {
     warnings.push(
-      `load it with nats-server ${oldest} or later. Older versions cannot determine which messages were removed.`,
+      `load it with nats-server ${minServerVersion} or later. Older versions cannot determine which messages were removed.`,
     );
   }
   const added = source.missingConsumers.map((consumer) => toAddedConsumer(consumer, summary.lastSeq));
@@ -68,9 +73,9 @@ export function buildStoredForm(
     const names = added.map(({ name, after }) => `${name} from sequence ${after.stream + 1n}`).join(', ');
     warnings.push(`consumers that are missing from the archive are recreated with file storage: ${names}.`);
   }
-  if (summary.oddMessages !== undefined) warnings.push(`the archive ${describeOddMessages(summary.oddMessages)}`);
-  warnings.push(...checkIndex(config, summary, rules));
-  warnings.push(...removalWarnings({ summary, sent: config, now: Date.now(), rules }));
+  if (summary.oddMessages !== undefined) warnings.push(`the archive ${describeMalformedMessages(summary.oddMessages)}`);
+  warnings.push(...checkIndexSupport(config, summary, rules));
+  warnings.push(...describeLimitRemovals({ summary, sent: config, now: Date.now(), rules }));
   return { form: { config, added }, indexVersion: rules.streamIndexVersion, warnings };
 }
 
@@ -90,7 +95,7 @@ function toAddedConsumer(consumer: ConsumerSnapshot, lastSeq: bigint): AddedCons
  * Returns the oldest server version that recognizes the removed messages, or undefined if any version does. Messages
  * removed by limits are recorded only in the index, and deleted messages in tombstones, which were introduced in 2.10.
  */
-function oldestServerFor({ index, hasTombstones }: ArchiveSummary): string | undefined {
+function findMinServerVersion({ index, hasTombstones }: ArchiveSummary): string | undefined {
   const hidesMessages = index !== undefined && index.hides > 0;
   if (!hidesMessages && !hasTombstones) return undefined;
   return `2.${serverRules(minServerVersionForIndex(hidesMessages ? index.version : 1)).minor}`;

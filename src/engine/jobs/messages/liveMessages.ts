@@ -1,9 +1,9 @@
 import { shownOfBody, type MessagePage, type MessageQuery, type StoredMessage } from '../../results/messageResults';
 import type { StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { nextMessage } from '../../nats/api/storedMessages';
+import { readNextMessage } from '../../nats/api/storedMessages';
 import { inParallel } from '../../util/inParallel';
-import { nanosecondsOf } from '../../util/serverTime';
+import { parseTimeToNanoseconds } from '../../util/serverTime';
 
 /** Maximum number of concurrent requests, and maximum total size of the messages in their replies. */
 const [maxConcurrentRequests, maxInFlightBytes] = [32, 8 * 1024 * 1024];
@@ -17,18 +17,18 @@ const [maxConcurrentRequests, maxInFlightBytes] = [32, 8 * 1024 * 1024];
  */
 export async function readLiveMessages(api: JetStreamApi, stream: string, query: MessageQuery): Promise<MessagePage> {
   const { state } = await api.streamInfo(stream);
-  return await new LiveMessages(api, stream, state, query).read();
+  return await new LiveMessageReader(api, stream, state, query).read();
 }
 
 /** A range of sequences from `begin` (inclusive) to `end` (exclusive). */
-interface Range {
+interface SequenceRange {
   begin: bigint;
   end: bigint;
 }
 
-class LiveMessages {
+class LiveMessageReader {
   private readonly concurrency: number;
-  private readonly all: Range;
+  private readonly streamRange: SequenceRange;
 
   constructor(
     private readonly api: JetStreamApi,
@@ -38,14 +38,14 @@ class LiveMessages {
   ) {
     const size = messages === 0 ? 0 : bytes / messages;
     this.concurrency = Math.max(2, Math.min(maxConcurrentRequests, Math.floor(maxInFlightBytes / Math.max(1, size))));
-    this.all = { begin: firstSeq, end: lastSeq + 1n };
+    this.streamRange = { begin: firstSeq, end: lastSeq + 1n };
   }
 
   async read(): Promise<MessagePage> {
     const { from, since, before, limit } = this.query;
-    const { begin, end } = this.all;
+    const { begin, end } = this.streamRange;
     if (from !== undefined || since !== undefined) {
-      const first = from ?? (await this.firstSince(since ?? ''));
+      const first = from ?? (await this.findFirstSequenceSince(since ?? ''));
       const found = await this.findFirst({ begin: max(first, begin), end }, limit + 1);
       const hasOlder = (await this.findLast({ begin, end: min(found[0]?.seq ?? first, end) }, 1)).length > 0;
       return { messages: found.slice(0, limit), hasOlder, hasNewer: found.length > limit };
@@ -53,7 +53,7 @@ class LiveMessages {
     const found = await this.findLast({ begin, end: min(before ?? end, end) }, limit + 1);
     const messages = found.slice(-limit);
     const after = (messages.at(-1)?.seq ?? (before ?? end) - 1n) + 1n;
-    const hasNewer = before !== undefined && (await this.next(after)) !== undefined;
+    const hasNewer = before !== undefined && (await this.readNextMessage(after)) !== undefined;
     return { messages, hasOlder: found.length > limit, hasNewer };
   }
 
@@ -61,12 +61,12 @@ class LiveMessages {
    * Returns up to `count` of the last matching messages in a range. Searches backward in growing steps, because matches
    * are usually near the end.
    */
-  private async findLast({ begin, end }: Range, count: number): Promise<StoredMessage[]> {
+  private async findLast({ begin, end }: SequenceRange, count: number): Promise<StoredMessage[]> {
     let found: StoredMessage[] = [];
     let width = BigInt(count);
     for (let to = end; to > begin && found.length < count; width *= 16n) {
       const from = max(begin, to - width);
-      found = [...(await this.lastWithin({ begin: from, end: to }, count - found.length)), ...found];
+      found = [...(await this.findLastBySubdividing({ begin: from, end: to }, count - found.length)), ...found];
       to = from;
     }
     return found;
@@ -76,32 +76,32 @@ class LiveMessages {
    * Returns up to `count` of the last matching messages in a range by subdividing it recursively until each of them has
    * been requested.
    */
-  private async lastWithin(range: Range, count: number): Promise<StoredMessage[]> {
-    const parts = divide(range, this.concurrency);
-    const firsts = await inParallel(parts, parts.length, ({ begin }) => this.next(begin));
+  private async findLastBySubdividing(range: SequenceRange, count: number): Promise<StoredMessage[]> {
+    const parts = splitRange(range, this.concurrency);
+    const firstMessages = await inParallel(parts, parts.length, ({ begin }) => this.readNextMessage(begin));
     const hits = parts.flatMap((part, index) => {
-      const first = firsts[index];
+      const first = firstMessages[index];
       return first !== undefined && first.seq < part.end ? [{ first, end: part.end }] : [];
     });
     let found: StoredMessage[] = [];
     for (const { first, end } of hits.reverse()) {
       if (found.length >= count) break;
       const rest = { begin: first.seq + 1n, end };
-      const later = rest.begin < rest.end ? await this.lastWithin(rest, count - found.length) : [];
+      const later = rest.begin < rest.end ? await this.findLastBySubdividing(rest, count - found.length) : [];
       found = [first, ...later].slice(-(count - found.length)).concat(found);
     }
     return found;
   }
 
   /** Returns up to `count` of the first matching messages in a range. */
-  private async findFirst({ begin, end }: Range, count: number): Promise<StoredMessage[]> {
-    const near = divide({ begin, end: min(begin + BigInt(count), end) }, count);
-    const replies = await inParallel(near, this.concurrency, (part) => this.next(part.begin));
+  private async findFirst({ begin, end }: SequenceRange, count: number): Promise<StoredMessage[]> {
+    const leadingRanges = splitRange({ begin, end: min(begin + BigInt(count), end) }, count);
+    const replies = await inParallel(leadingRanges, this.concurrency, (part) => this.readNextMessage(part.begin));
     const bySequence = new Map(replies.flatMap((message) => (message === undefined ? [] : [[message.seq, message]])));
     const found = [...bySequence.values()].slice(0, count);
     // The messages found so far have no gaps between them, but more may follow the last one.
     for (let last = found.at(-1); last !== undefined && found.length < count;) {
-      last = await this.next(last.seq + 1n);
+      last = await this.readNextMessage(last.seq + 1n);
       if (last !== undefined) found.push(last);
     }
     return found;
@@ -111,30 +111,37 @@ class LiveMessages {
    * Finds the sequence of the first message, on any subject, at or after the given time. Relies on timestamps
    * increasing with sequences.
    */
-  private async firstSince(since: string): Promise<bigint> {
-    const time = nanosecondsOf(since);
-    let { begin, end } = this.all;
+  private async findFirstSequenceSince(since: string): Promise<bigint> {
+    const time = parseTimeToNanoseconds(since);
+    let { begin, end } = this.streamRange;
     while (begin < end) {
-      const parts = divide({ begin, end }, this.concurrency);
-      const firsts = await inParallel(parts, parts.length, (part) => nextMessage(this.api, this.stream, part.begin));
-      const late = firsts.findIndex((first) => first === undefined || nanosecondsOf(first.time) >= time);
-      if (late === 0) return begin;
-      const [before, part] = [firsts[late === -1 ? firsts.length - 1 : late - 1], parts[late]];
+      const parts = splitRange({ begin, end }, this.concurrency);
+      const firstMessages = await inParallel(parts, parts.length, (part) =>
+        readNextMessage(this.api, this.stream, part.begin),
+      );
+      const firstLateIndex = firstMessages.findIndex(
+        (first) => first === undefined || parseTimeToNanoseconds(first.time) >= time,
+      );
+      if (firstLateIndex === 0) return begin;
+      const [before, part] = [
+        firstMessages[firstLateIndex === -1 ? firstMessages.length - 1 : firstLateIndex - 1],
+        parts[firstLateIndex],
+      ];
       begin = (before?.seq ?? begin) + 1n;
       end = part?.begin ?? end;
     }
     return begin;
   }
 
-  private async next(from: bigint): Promise<StoredMessage | undefined> {
-    return await nextMessage(this.api, this.stream, from, this.query.subject, shownOfBody(this.query.limit));
+  private async readNextMessage(from: bigint): Promise<StoredMessage | undefined> {
+    return await readNextMessage(this.api, this.stream, from, this.query.subject, shownOfBody(this.query.limit));
   }
 }
 
 /** Splits a range into at most `count` parts of at least one sequence each. */
-function divide({ begin, end }: Range, count: number): Range[] {
+function splitRange({ begin, end }: SequenceRange, count: number): SequenceRange[] {
   const size = max(1n, (end - begin + BigInt(count) - 1n) / BigInt(count));
-  const parts: Range[] = [];
+  const parts: SequenceRange[] = [];
   for (let from = begin; from < end; from += size) parts.push({ begin: from, end: min(from + size, end) });
   return parts;
 }

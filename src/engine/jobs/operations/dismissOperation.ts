@@ -1,6 +1,6 @@
 import { pausedStreamError } from '../../config/names/pausedSubject';
 import type { ConnectionSettings } from '../../model';
-import { readInterrupted } from './record/findOperations';
+import { readInterruptedOperation } from './record/findOperations';
 import { removeRecord } from './record/recordedOperation';
 import { withApi } from '../delete/withApi';
 
@@ -12,7 +12,7 @@ import { withApi } from '../delete/withApi';
  * @throws BackupError if the operation is still running, or if the stream's subjects are still swapped.
  */
 export async function dismissOperation(folder: string, settings: ConnectionSettings | undefined): Promise<void> {
-  const { stream, original } = await readInterrupted(folder);
+  const { stream, original } = await readInterruptedOperation(folder);
   if (settings !== undefined && original !== undefined) {
     const neverAborted = new AbortController().signal;
     const live = await withApi({ settings }, neverAborted, (api) => api.findStream(stream)).catch(() => undefined);

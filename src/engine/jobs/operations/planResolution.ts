@@ -6,11 +6,11 @@ import type { RunEvent } from '../../progress';
 import { planRestore } from '../restore/plan/planRestore';
 import type { RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
 import { forwardRunEvents } from '../run/forwardRunEvents';
-import { assertSameServer, knownServer, withoutStream, type KnownServer } from '../run/knownServer';
+import { assertSameServer, identifyServer, omitStreamFromIdentity, type KnownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { findStreamWithLeader } from '../delete/intake/intakePause';
 import { planIntakeWarnings } from '../delete/intake/intakeWarnings';
-import { readInterrupted, type UnfinishedOperation } from './record/findOperations';
+import { readInterruptedOperation, type UnfinishedOperation } from './record/findOperations';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { describeLeftover } from './uploadLeftover';
 import { buildRollbackRequest } from '../delete/rollback';
@@ -53,18 +53,18 @@ export function planResolution(
 ): AsyncGenerator<RunEvent<ResolutionPlan>, void> {
   return runEvents(async (emit) => {
     const { resolution } = request;
-    const operation = await readInterrupted(request.folder);
+    const operation = await readInterruptedOperation(request.folder);
     if (!resolutionsOf(operation).includes(resolution)) {
       const text = `Cannot roll back: stream ${operation.stream} was lost and has no safety backup. Finish the replace.`;
       throw new BackupError('notSupported', text);
     }
-    const found = await withApi(request, signal, (api) => findOriginal(api, operation));
-    const kept = found && { original: { server: found.server, isPaused: found.isPaused } };
+    const found = await withApi(request, signal, (api) => findOriginalStream(api, operation));
+    const originalField = found && { original: { server: found.server, isPaused: found.isPaused } };
     if (found !== undefined && resolution === 'rollBack')
-      return { operation, ...kept, deletesStream: false, warnings: [] };
+      return { operation, ...originalField, deletesStream: false, warnings: [] };
     const warnings = found?.warnings ?? [];
-    const restore = restoreRequestOf(request, operation);
-    if (restore === undefined) return { operation, ...kept, deletesStream: found !== undefined, warnings };
+    const restore = buildResolutionRestoreRequest(request, operation);
+    if (restore === undefined) return { operation, ...originalField, deletesStream: found !== undefined, warnings };
     const leftover = operation.isDeleted ? await describeLeftover(request, operation.stream, signal) : undefined;
     if (leftover !== undefined)
       return { operation, restore: { request: restore }, deletesStream: true, warnings: [leftover] };
@@ -72,28 +72,34 @@ export function planResolution(
     const [planned] = plan.streams;
     if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
     return {
-      ...{ operation, ...kept, restore: { request: restore, plan } },
+      ...{ operation, ...originalField, restore: { request: restore, plan } },
       ...{ deletesStream: planned?.action === 'replace', warnings: [...(planned?.warnings ?? []), ...warnings] },
     };
   });
 }
 
 /** Verifies the server's identity, and returns the original stream if the operation did not delete it. */
-async function findOriginal(api: JetStreamApi, { kind, stream, server, original, isDeleted }: UnfinishedOperation) {
+async function findOriginalStream(
+  api: JetStreamApi,
+  { kind, stream, server, original, isDeleted }: UnfinishedOperation,
+) {
   const live = original === undefined || isDeleted ? undefined : await findStreamWithLeader(api, stream);
   const isPaused = original !== undefined && live?.config.subjects?.includes(original.pausedSubject) === true;
   // The unique subject identifies the server, even if all its other streams have been recreated.
-  if (!isPaused) await assertSameServer({ server: withoutStream(server, stream) }, api);
+  if (!isPaused) await assertSameServer({ server: omitStreamFromIdentity(server, stream) }, api);
   // Another operation has swapped the subjects, and has to be resolved first.
   if (!isPaused && live !== undefined && hasPausedSubject(live.config)) throw pausedStreamError(stream);
   if (original === undefined || live === undefined || (!isPaused && live.created !== original.created))
     return undefined;
   const config: StreamConfig = isPaused ? { ...live.config, subjects: original.config.subjects ?? [] } : live.config;
-  return { server: knownServer(api, [live]), isPaused, warnings: await planIntakeWarnings(api, config, kind) };
+  return { server: identifyServer(api, [live]), isPaused, warnings: await planIntakeWarnings(api, config, kind) };
 }
 
 /** Returns the restore that a resolution needs. Finishing a deletion needs none. */
-function restoreRequestOf(request: ResolutionRequest, operation: UnfinishedOperation): RestoreRequest | undefined {
+function buildResolutionRestoreRequest(
+  request: ResolutionRequest,
+  operation: UnfinishedOperation,
+): RestoreRequest | undefined {
   const { stream, original, replacement } = operation;
   if (request.resolution === 'rollBack' && original !== undefined) {
     return { ...buildRollbackRequest(request, original.savedIn, stream), existing: 'replace' };

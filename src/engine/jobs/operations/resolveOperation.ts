@@ -3,11 +3,11 @@ import type { RunEvent } from '../../progress';
 import type { RemoveResult, RestoreResult } from '../../results/runResults';
 import { planRestore } from '../restore/plan/planRestore';
 import { forwardRunEvents } from '../run/forwardRunEvents';
-import { withoutStream } from '../run/knownServer';
+import { omitStreamFromIdentity } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { resumeIntake } from '../delete/intake/intakePause';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
-import { readInterrupted } from './record/findOperations';
+import { readInterruptedOperation } from './record/findOperations';
 import { removeRecord } from './record/recordedOperation';
 import { removeFromStreams } from '../delete/removeFromStreams';
 import { restore } from '../restore/restore';
@@ -35,7 +35,7 @@ export function resolveOperation(
 ): AsyncGenerator<RunEvent<ResolutionResult>, void> {
   return runEvents(async (emit) => {
     // Fails if another window has resolved the operation since it was planned.
-    const { stream, server, original, folder } = await readInterrupted(plan.operation.folder);
+    const { stream, server, original, folder } = await readInterruptedOperation(plan.operation.folder);
     if (plan.deletesStream && !request.confirmed.includes(stream)) {
       const text = `Resolving this operation deletes stream ${stream}, which must be confirmed with its name.`;
       throw new BackupError('confirmationRequired', text, { option: 'confirm' });
@@ -46,18 +46,18 @@ export function resolveOperation(
     }
     let result: ResolutionResult = { isResolved: true };
     if (plan.restore !== undefined) {
-      const replace = { ...request, ...plan.restore.request, settings: request.settings };
+      const replaceRequest = { ...request, ...plan.restore.request, settings: request.settings };
       let restorePlan = plan.restore.plan;
       if (restorePlan === undefined) {
-        await deleteLeftover({ ...request, server: withoutStream(server, stream) }, stream, signal);
+        await deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, signal);
         // The user confirmed the deletion of the leftover only, not of a stream that has taken its name since.
         restorePlan = await forwardRunEvents(planRestore({ ...plan.restore.request, existing: 'fail' }, signal), emit);
       }
-      const restored = await forwardRunEvents(restore(replace, restorePlan, signal), emit);
+      const restored = await forwardRunEvents(restore(replaceRequest, restorePlan, signal), emit);
       result = { isResolved: restored.streams.every(({ outcome }) => outcome === 'restored'), restore: restored };
     } else if (plan.deletesStream) {
-      const remove = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
-      const removal = await forwardRunEvents(removeFromStreams(remove, signal), emit);
+      const removeRequest = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
+      const removal = await forwardRunEvents(removeFromStreams(removeRequest, signal), emit);
       result = { isResolved: removal.streams.every(({ outcome }) => outcome === 'removed'), removal };
     }
     if (result.isResolved) await removeRecord(folder);

@@ -4,20 +4,20 @@
  */
 import { fromPlainError, toBackupError } from '../../errors';
 import { cleanUpRestore } from '../recovery/cleanUpRestore';
-import { describeLeftByRestore } from '../recovery/leftByRestores';
+import { describeRestoreLeftover } from '../recovery/restoreLeftovers';
 import { forwardRunEvents } from '../run/forwardRunEvents';
-import { withApi, type Target } from '../delete/withApi';
+import { withApi, type ServerTarget } from '../delete/withApi';
 
 /** Returns the plan's warning if a stream is the leftover of an interrupted upload. Changes nothing. */
 export async function describeLeftover(
-  target: Target,
+  target: ServerTarget,
   stream: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   try {
-    const left = (await cleanUp(target, stream, [], signal))?.left;
+    const left = (await runRestoreCleanup(target, stream, [], signal))?.left;
     const warning = `The data left by the interrupted upload will be deleted without a safety backup.`;
-    return left && `${warning} ${describeLeftByRestore(stream, left)}`;
+    return left && `${warning} ${describeRestoreLeftover(stream, left)}`;
   } catch (error) {
     // Without permission to subscribe to uploads, a leftover cannot be distinguished from a restore in progress.
     if (toBackupError(error).code === 'permissionDenied') return undefined;
@@ -26,12 +26,12 @@ export async function describeLeftover(
 }
 
 /** Deletes a stream if it is still the leftover of an interrupted upload. */
-export async function deleteLeftover(target: Target, stream: string, signal: AbortSignal): Promise<void> {
-  const result = await withApi(target, signal, () => cleanUp(target, stream, [stream], signal));
+export async function deleteLeftover(target: ServerTarget, stream: string, signal: AbortSignal): Promise<void> {
+  const result = await withApi(target, signal, () => runRestoreCleanup(target, stream, [stream], signal));
   if (result?.error !== undefined) throw fromPlainError(result.error);
 }
 
-async function cleanUp({ settings }: Target, stream: string, confirmed: string[], signal: AbortSignal) {
+async function runRestoreCleanup({ settings }: ServerTarget, stream: string, confirmed: string[], signal: AbortSignal) {
   const run = cleanUpRestore({ settings, streams: [stream], confirmed }, signal);
   return (await forwardRunEvents(run, () => undefined)).streams[0];
 }

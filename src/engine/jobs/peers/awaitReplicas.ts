@@ -5,7 +5,7 @@ import type { ScaleReplicasResult } from '../../results/peerResults';
 import type { RunEvent } from '../../progress';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
-import { pollReplicas, uncheckedReplicaOutcome } from './pollReplicas';
+import { pollReplicas, createUncheckedReplicaOutcome } from './pollReplicas';
 
 /**
  * Waits until the streams have all their configured replicas and each replica is current. The streams have already been
@@ -16,18 +16,18 @@ export function awaitReplicas(
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<ScaleReplicasResult>, void> {
   return runEvents(async (emit) => {
-    const begin = performance.now();
-    const seconds = () => (performance.now() - begin) / 1000;
+    const startTime = performance.now();
+    const elapsedSeconds = () => (performance.now() - startTime) / 1000;
     let watch: ServerWatch | undefined;
     try {
       watch = await ServerWatch.connect({ settings }, signal);
       const api = await JetStreamApi.open(watch.connection);
       const outcomes = await pollReplicas(api, watch, { names: streams }, emit, signal);
-      return { streams: outcomes, seconds: seconds() };
+      return { streams: outcomes, seconds: elapsedSeconds() };
     } catch (error) {
       return {
-        streams: streams.map((name) => uncheckedReplicaOutcome(name, toBackupError(error))),
-        seconds: seconds(),
+        streams: streams.map((name) => createUncheckedReplicaOutcome(name, toBackupError(error))),
+        seconds: elapsedSeconds(),
       };
     } finally {
       await watch?.close();

@@ -45,28 +45,28 @@ export function buildRemovalPlan(
     throw new BackupError('notSupported', text, { option: 'force' });
   }
   const onlineCount = peers.filter((each) => !isOffline(each)).length;
-  const left = onlineCount - (online ? 1 : 0);
+  const remainingOnlineCount = onlineCount - (online ? 1 : 0);
   const needed = quorumOf(size - 1);
   // Removing an offline server does not reduce the number of online servers, so it needs no quorum check, even in a
   // rescued group.
-  if (online && left < needed) {
-    const text = `Cannot remove ${peer}: only ${left} of the remaining ${size - 1} servers would be online, but a quorum requires ${needed}.`;
+  if (online && remainingOnlineCount < needed) {
+    const text = `Cannot remove ${peer}: only ${remainingOnlineCount} of the remaining ${size - 1} servers would be online, but a quorum requires ${needed}.`;
     throw new BackupError('notSupported', `${text} Start the other servers first, or remove an offline server.`);
   }
-  const changed = report.streams.filter(
+  const affectedStreams = report.streams.filter(
     (stream) => stream.peers.length > 1 && stream.peers.some(({ server }) => server === peer),
   );
-  const isStuck = ({ conditions }: StreamRecovery) => conditions.freeServer.state === 'notMet';
+  const lacksReplacementServer = ({ conditions }: StreamRecovery) => conditions.freeServer.state === 'notMet';
   return {
     peer,
     serverIds: [...serverIds],
     online,
     before: { size, online: onlineCount, needed: quorumOf(size) },
-    after: { size: size - 1, online: left, needed },
+    after: { size: size - 1, online: remainingOnlineCount, needed },
     atStake: findStreamsAtRisk([report, ...others], peer),
-    moved: changed.filter((stream) => !isStuck(stream)).map(({ name }) => name),
-    shrunk: changed.filter(isStuck).map(({ name }) => name),
-    notSeen: notSeen([report, ...others], accounts),
+    moved: affectedStreams.filter((stream) => !lacksReplacementServer(stream)).map(({ name }) => name),
+    shrunk: affectedStreams.filter(lacksReplacementServer).map(({ name }) => name),
+    notSeen: describeUncheckedAccounts([report, ...others], accounts),
     ...(mayOmitAccounts && { caveat: omittedAccountsWarning }),
   };
 }
@@ -91,10 +91,12 @@ function requireMetaGroup({ quorumOfMeta: meta, clustered, notKnown, serverVersi
     );
   }
   if (!held) {
-    const rescue = serverRules(serverVersion).rescuesMeta
+    const rescueAdvice = serverRules(serverVersion).supportsMetaRescue
       ? ' Alternatively, rescue the meta group first, as described in the runbook.'
       : '';
-    throw createRejection(`the meta group has lost its quorum. Restart enough of its servers to regain it.${rescue}`);
+    throw createRejection(
+      `the meta group has lost its quorum. Restart enough of its servers to regain it.${rescueAdvice}`,
+    );
   }
   return { size, peers };
 }
@@ -104,7 +106,7 @@ function findStreamsAtRisk(reports: readonly RecoveryReport[], peer: string): St
   const found = new Map<string, StreamAtStake>();
   const backupTime = (stream?: StreamAtStake) => Date.parse(stream?.lastVerifiedBackup?.takenAt ?? '') || 0;
   for (const { context, account, streams } of reports) {
-    for (const stream of streams.flatMap((each) => atRisk(context, each, peer) ?? [])) {
+    for (const stream of streams.flatMap((each) => assessStreamRisk(context, each, peer) ?? [])) {
       const key = JSON.stringify([account ?? { context }, stream.name]);
       const first = found.get(key);
       if (first === undefined) found.set(key, stream);
@@ -114,28 +116,28 @@ function findStreamsAtRisk(reports: readonly RecoveryReport[], peer: string): St
   return [...found.values()];
 }
 
-function atRisk(context: string, stream: StreamRecovery, peer: string): StreamAtStake | undefined {
+function assessStreamRisk(context: string, stream: StreamRecovery, peer: string): StreamAtStake | undefined {
   const { name, peers, lastVerifiedBackup: backup, needsNewerServer } = stream;
-  const lost = (loses: StreamAtStake['loses']) => ({
+  const buildRisk = (loses: StreamAtStake['loses']) => ({
     ...{ context, name, loses },
     ...(backup === undefined ? {} : { lastVerifiedBackup: backup }),
   });
-  if (peers.length === 0) return needsNewerServer === undefined ? lost('notKnown') : undefined;
+  if (peers.length === 0) return needsNewerServer === undefined ? buildRisk('notKnown') : undefined;
   if (peers.every(({ server }) => server !== peer)) return undefined;
-  if (peers.length === 1) return lost('everything');
-  const left = peers.filter((each) => each.server !== peer && !isOffline(each)).length;
-  if (left === 0) return lost('notKnown');
-  return left < quorumOf(peers.length) ? lost('newest') : undefined;
+  if (peers.length === 1) return buildRisk('everything');
+  const remainingOnlineCount = peers.filter((each) => each.server !== peer && !isOffline(each)).length;
+  if (remainingOnlineCount === 0) return buildRisk('notKnown');
+  return remainingOnlineCount < quorumOf(peers.length) ? buildRisk('newest') : undefined;
 }
 
 /** Returns warnings about the accounts that none of the contexts is known to belong to. */
-function notSeen(reports: readonly RecoveryReport[], accounts: readonly string[]): string[] {
+function describeUncheckedAccounts(reports: readonly RecoveryReport[], accounts: readonly string[]): string[] {
   const unchecked = accounts.filter((name) => reports.every(({ account }) => account !== name));
   if (unchecked.length === 0) return [];
-  const which = `${unchecked.length === 1 ? 'account' : 'accounts'} ${unchecked.join(', ')}`;
+  const accountList = `${unchecked.length === 1 ? 'account' : 'accounts'} ${unchecked.join(', ')}`;
   const unidentified = new Set(reports.flatMap(({ context, account }) => (account === undefined ? [context] : [])));
   return [
-    `The streams of ${which} cannot be seen from the chosen contexts. Any that exist only on this server will lose all their messages.`,
+    `The streams of ${accountList} cannot be seen from the chosen contexts. Any that exist only on this server will lose all their messages.`,
     ...[...unidentified].map((context) => `The account of context "${context}" could not be determined.`),
   ];
 }

@@ -46,7 +46,7 @@ export async function planServerRemoval(
     ...others.map(async (other) => assess(other, await verifySameCluster(request, cluster, other, signal))),
   ]);
   const plan = buildRemovalPlan(report, otherReports, { peer, force, ...cluster });
-  if (confirmed !== undefined) assertAsConfirmed(confirmed, plan);
+  if (confirmed !== undefined) assertMatchesConfirmedPlan(confirmed, plan);
   return plan;
 }
 
@@ -70,11 +70,11 @@ async function verifySameCluster(
   throw new BackupError('invalidOption', text, { option: 'contexts' });
 }
 
-function assertAsConfirmed(confirmed: ServerRemovalPlan, current: ServerRemovalPlan): void {
-  const risksOf = ({ atStake, notSeen }: ServerRemovalPlan) =>
+function assertMatchesConfirmedPlan(confirmed: ServerRemovalPlan, current: ServerRemovalPlan): void {
+  const serializeRisks = ({ atStake, notSeen }: ServerRemovalPlan) =>
     JSON.stringify([atStake.map(({ context, name, loses }) => [context, name, loses]), notSeen]);
   const isSameCluster = current.serverIds.some((id) => confirmed.serverIds.includes(id));
-  if (isSameCluster && risksOf(confirmed) === risksOf(current)) return;
+  if (isSameCluster && serializeRisks(confirmed) === serializeRisks(current)) return;
   const change = isSameCluster ? 'the streams or accounts at risk have changed' : 'the server ids have changed';
   const text = `${current.peer} was not removed because ${change} since you confirmed. Start the removal again to review the new plan.`;
   throw new BackupError('changedMeanwhile', text);

@@ -1,7 +1,7 @@
 import { BackupError } from '../../errors';
 import { serverRules } from '../../nats/api/serverRules';
 import type { RecoveryReport, StreamRecovery } from '../../results/recoveryResults';
-import { isOffline, namesOf } from '../recovery/conditions';
+import { isOffline, formatServerNames } from '../recovery/conditions';
 
 /** The planned removal of a peer from one stream, or the error that prevents it. */
 export interface StreamRemoval {
@@ -25,17 +25,22 @@ export function planStreamRemoval(
   report: RecoveryReport,
   { streams, peer, force = false }: { streams: readonly string[]; peer: string; force?: boolean },
 ): StreamRemoval[] {
-  const known = new Map(report.streams.map((stream) => [stream.name, stream]));
+  const streamsByName = new Map(report.streams.map((stream) => [stream.name, stream]));
   return streams.map((name) => {
-    const stream = known.get(name);
+    const stream = streamsByName.get(name);
     const error =
       stream === undefined
         ? new BackupError('streamNotFound', `Stream ${name} does not exist in context "${report.context}".`)
         : findRemovalError(stream, peer, report, force);
     if (error !== undefined || stream === undefined) return { name, cautions: [], ...(error && { error }) };
-    const answers = stream.peers.some((each) => each.server === peer && !isOffline(each));
+    const isPeerOnline = stream.peers.some((each) => each.server === peer && !isOffline(each));
     const { created } = stream;
-    return { name, cautions: cautionsOf(stream, peer), ...(answers && { answers }), ...(created ? { created } : {}) };
+    return {
+      name,
+      cautions: buildRemovalWarnings(stream, peer),
+      ...(isPeerOnline && { answers: isPeerOnline }),
+      ...(created ? { created } : {}),
+    };
   });
 }
 
@@ -49,22 +54,24 @@ function findRemovalError(
     new BackupError('notSupported', `Cannot remove ${peer} from stream ${name}: ${text}`, { option });
   const removed = peers.find(({ server }) => server === peer);
   if (removed === undefined) {
-    const on =
-      peers.length === 0 ? 'no server reports where its replicas are.' : `its replicas are on ${namesOf(peers)}.`;
-    return createRejection(on);
+    const placementText =
+      peers.length === 0
+        ? 'no server reports where its replicas are.'
+        : `its replicas are on ${formatServerNames(peers)}.`;
+    return createRejection(placementText);
   }
-  const left = peers.filter((each) => each !== removed && !isOffline(each));
-  if (left.length === 0) {
-    const restore = isOffline(removed) ? ' Start that server, or restore the stream from a backup.' : '';
+  const remainingPeers = peers.filter((each) => each !== removed && !isOffline(each));
+  if (remainingPeers.length === 0) {
+    const restoreAdvice = isOffline(removed) ? ' Start that server, or restore the stream from a backup.' : '';
     return createRejection(
-      `no other online server has the stream's messages, so a replacement replica would start empty.${restore}`,
+      `no other online server has the stream's messages, so a replacement replica would start empty.${restoreAdvice}`,
     );
   }
   if (!isOffline(removed) && !force)
     return createRejection('the peer is online. Use the option "force" to remove it anyway.', 'force');
-  if (!isOffline(removed) && left.every(({ state }) => state !== 'current')) {
-    const have = `${namesOf(left)} ${left.length === 1 ? 'does' : 'do'} not have all of the stream's messages yet.`;
-    return createRejection(`the peer is online, and ${have} Wait until another replica is current.`);
+  if (!isOffline(removed) && remainingPeers.every(({ state }) => state !== 'current')) {
+    const lagText = `${formatServerNames(remainingPeers)} ${remainingPeers.length === 1 ? 'does' : 'do'} not have all of the stream's messages yet.`;
+    return createRejection(`the peer is online, and ${lagText} Wait until another replica is current.`);
   }
   const { freeServer } = conditions;
   if (freeServer.state === 'met') return undefined;
@@ -73,15 +80,18 @@ function findRemovalError(
     return createRejection(`no other server can replace it. ${freeServer.seen} ${alternative}`);
   // Up to 2.14, a removal that fails because no replacement server is available still drops the replica.
   if (force || serverRules(serverVersion).refusedRemovalKeepsPeer) return undefined;
-  const loses = 'If none is available, the stream loses this replica permanently.';
-  const next = 'Specify a system account context, or use the option "force".';
-  return createRejection(`it is unknown whether another server can replace it. ${loses} ${next}`, 'systemContext');
+  const lossWarning = 'If none is available, the stream loses this replica permanently.';
+  const advice = 'Specify a system account context, or use the option "force".';
+  return createRejection(
+    `it is unknown whether another server can replace it. ${lossWarning} ${advice}`,
+    'systemContext',
+  );
 }
 
-function cautionsOf({ name, peers, conditions }: StreamRecovery, peer: string): string[] {
+function buildRemovalWarnings({ name, peers, conditions }: StreamRecovery, peer: string): string[] {
   if (conditions.quorum.state === 'met') return [];
-  const left = peers.filter((each) => each.server !== peer && !isOffline(each));
+  const remainingPeers = peers.filter((each) => each.server !== peer && !isOffline(each));
   return [
-    `Stream ${name} may lose its newest messages. It has no quorum and will continue with the data on ${namesOf(left)}.`,
+    `Stream ${name} may lose its newest messages. It has no quorum and will continue with the data on ${formatServerNames(remainingPeers)}.`,
   ];
 }

@@ -6,8 +6,8 @@ import type { RunProgress } from '../../progress';
 import type { RecoveryPeer } from '../../results/recoveryResults';
 import { inParallel } from '../../util/inParallel';
 import { mapYielding } from '../../util/eventLoopYielder';
-import { namesOf } from '../recovery/conditions';
-import { SeenServers } from '../recovery/seenServers';
+import { formatServerNames } from '../recovery/conditions';
+import { ServerStatusTracker } from '../recovery/serverStatusTracker';
 import type { ServerWatch } from '../run/serverWatch';
 import { countOf } from '../../util/countOf';
 import { poll } from '../../util/retry';
@@ -29,12 +29,12 @@ interface ReplicaStatus {
 
 /** The latest polled status of a stream, with its serialized form and the time of its last change. */
 interface TrackedReplicaStatus extends ReplicaStatus {
-  seen: string;
+  serializedStatus: string;
   since: number;
 }
 
 /** The streams to wait for. */
-export interface ReplicaGoal {
+export interface ReplicaPollTarget {
   names: readonly string[];
   /** A removed server, which is ignored if a stream still lists it as a peer. */
   removed?: string;
@@ -49,49 +49,53 @@ export interface ReplicaGoal {
 export async function pollReplicas(
   api: JetStreamApi,
   watch: ServerWatch,
-  { names, removed, stuck = [] }: ReplicaGoal,
+  { names, removed, stuck = [] }: ReplicaPollTarget,
   emit: (event: { kind: 'progress'; progress: RunProgress }) => void,
   signal: AbortSignal,
 ): Promise<ReplicaOutcome[]> {
-  const begin = performance.now();
-  const followed = new Map<string, TrackedReplicaStatus>();
-  const isStuck = new Set(stuck);
+  const startTime = performance.now();
+  const trackedStatuses = new Map<string, TrackedReplicaStatus>();
+  const stuckStreams = new Set(stuck);
   const refresh = async () => {
-    const waiting = names.filter((name) => followed.get(name)?.outcome.outcome !== 'current');
+    const waiting = names.filter((name) => trackedStatuses.get(name)?.outcome.outcome !== 'current');
     const now = performance.now();
     await mapYielding(await readStreams(api, waiting), ([name, info]) => {
       const found = evaluateReplicas(name, info, removed);
-      const [before, seen] = [followed.get(name), JSON.stringify(found)];
-      followed.set(name, { ...found, seen, since: before?.seen === seen ? before.since : now });
+      const [before, seen] = [trackedStatuses.get(name), JSON.stringify(found)];
+      trackedStatuses.set(name, {
+        ...found,
+        serializedStatus: seen,
+        since: before?.serializedStatus === seen ? before.since : now,
+      });
     });
   };
   const check = async () => {
     // Leader elections can be in progress, so a request that fails is likely to succeed on the next poll.
     const failure = await watch.requestWithRetry(refresh).then(() => undefined, toBackupError);
-    const all = names.map((name): ReplicaStatus & { since: number } => {
-      return followed.get(name) ?? { outcome: uncheckedReplicaOutcome(name, failure), since: begin };
+    const statuses = names.map((name): ReplicaStatus & { since: number } => {
+      return trackedStatuses.get(name) ?? { outcome: createUncheckedReplicaOutcome(name, failure), since: startTime };
     });
-    const active = all.filter(({ outcome }) => outcome.outcome !== 'current');
+    const active = statuses.filter(({ outcome }) => outcome.outcome !== 'current');
     const progress: RunProgress = {
       ...{ phase: 'replicate', bytes: 0, total: 0, bytesPerSecond: 0 },
-      ...{ streamsDone: all.length - active.length, streamsTotal: names.length },
+      ...{ streamsDone: statuses.length - active.length, streamsTotal: names.length },
       active: active.map(({ outcome }) => outcome.name),
     };
     emit({ kind: 'progress', progress });
     const isStalled = active.every(
       ({ outcome: { name }, lacksServer, since }) =>
-        (isStuck.has(name) && lacksServer) || performance.now() - since > stallTimeoutMs,
+        (stuckStreams.has(name) && lacksServer) || performance.now() - since > stallTimeoutMs,
     );
     const shouldStop = isStalled || failure?.code === 'permissionDenied';
-    return { outcomes: all.map(({ outcome }) => outcome), shouldStop };
+    return { outcomes: statuses.map(({ outcome }) => outcome), shouldStop };
   };
   const isDone = ({ shouldStop }: { shouldStop: boolean }) =>
-    shouldStop || signal.aborted || watch.connection.lost !== undefined;
+    shouldStop || signal.aborted || watch.connection.lostReason !== undefined;
   return (await poll(check, { delayMs: pollIntervalMs, wake: signal, isDone })).outcomes;
 }
 
 /** Returns the outcome for a stream that was changed but could not be checked afterward. */
-export function uncheckedReplicaOutcome(name: string, failure?: BackupError): ReplicaOutcome {
+export function createUncheckedReplicaOutcome(name: string, failure?: BackupError): ReplicaOutcome {
   const reason =
     failure === undefined ? 'The stream was not checked.' : `The stream could not be checked. ${failure.message}`;
   return { name, outcome: 'waiting', replicas: 0, current: 0, why: reason };
@@ -116,7 +120,7 @@ function evaluateReplicas(name: string, info: StreamInfo | undefined, removed: s
   const replicas = info.config.num_replicas ?? 1;
   const { cluster } = info;
   if (cluster === undefined) return { outcome: { name, outcome: 'current', replicas, current: replicas } };
-  const servers = new SeenServers([], Date.now());
+  const servers = new ServerStatusTracker([], Date.now());
   servers.recordStream(info);
   const peers = servers.peersOf(cluster).filter(({ server }) => server !== removed);
   const current = peers.filter(({ state }) => state === 'current').length;
@@ -124,10 +128,10 @@ function evaluateReplicas(name: string, info: StreamInfo | undefined, removed: s
   if (reason !== undefined) return { outcome: { name, outcome: 'waiting', replicas, current, why: reason } };
   if (peers.length === replicas) return { outcome: { name, outcome: 'current', replicas, current } };
   const lacksServer = peers.length < replicas;
-  const other = lacksServer
+  const replicaCountReason = lacksServer
     ? `It has ${peers.length} of ${countOf(replicas, 'replica')}, and no replacement server has been assigned.`
     : `It still has ${countOf(peers.length, 'replica')}.`;
-  return { outcome: { name, outcome: 'waiting', replicas, current, why: other }, lacksServer };
+  return { outcome: { name, outcome: 'waiting', replicas, current, why: replicaCountReason }, lacksServer };
 }
 
 /**
@@ -135,9 +139,9 @@ function evaluateReplicas(name: string, info: StreamInfo | undefined, removed: s
  * messages waiting indefinitely for a leader that was removed.
  */
 function describeLeaderWorkaround(peers: readonly RecoveryPeer[]): string {
-  const holder = peers.find(({ state }) => state === 'current');
-  if (holder === undefined) return '';
-  return ` If this persists, restart ${holder.server}, which has the stream's messages and may be waiting for a removed server.`;
+  const currentPeer = peers.find(({ state }) => state === 'current');
+  if (currentPeer === undefined) return '';
+  return ` If this persists, restart ${currentPeer.server}, which has the stream's messages and may be waiting for a removed server.`;
 }
 
 /** Returns the reason why the existing replicas are not ready, or undefined if all are current. */
@@ -151,10 +155,10 @@ function findWaitReason(
   if (change !== undefined) return `The server reports: ${change}.`;
   if (leader === undefined) return `It has no leader.${describeLeaderWorkaround(peers)}`;
   if (offline !== undefined && offline.length > 0)
-    return `${namesOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline.`;
+    return `${formatServerNames(offline)} ${offline.length === 1 ? 'is' : 'are'} offline.`;
   if (lagging !== undefined && lagging.length > 0) {
     const lag = Math.max(...lagging.map((each) => each.lag ?? 0));
-    return `${namesOf(lagging)} ${lagging.length === 1 ? 'is' : 'are'} catching up${lag > 0 ? ` (entries behind: ${lag})` : ''}.`;
+    return `${formatServerNames(lagging)} ${lagging.length === 1 ? 'is' : 'are'} catching up${lag > 0 ? ` (entries behind: ${lag})` : ''}.`;
   }
   return undefined;
 }

@@ -1,7 +1,7 @@
-import { isAtLeast } from '../../util/serverVersion';
+import { isServerVersionAtLeast } from '../../util/serverVersion';
 import { withSystemConnection, type PairedSettings } from './withSystemConnection';
 
-const accountPublicKey = /^A[A-Z2-7]{55}$/;
+const accountPublicKeyPattern = /^A[A-Z2-7]{55}$/;
 
 /** The servers that hold the streams of a context, and their accounts. */
 export interface ServerAccounts {
@@ -32,11 +32,11 @@ export async function readServerAccounts(paired: PairedSettings, signal: AbortSi
     );
     const accounts = [...labels.values()].sort();
     const onlyAccount = accounts.length === 1 ? accounts[0] : undefined;
-    const isOperatorMode = [...labels.keys()].some((id) => accountPublicKey.test(id));
+    const isOperatorMode = [...labels.keys()].some((id) => accountPublicKeyPattern.test(id));
     return {
       serverIds: own.map(({ id }) => id),
       accounts,
-      mayOmitAccounts: isOperatorMode && own.every(({ version }) => isAtLeast(version, 10, 0)),
+      mayOmitAccounts: isOperatorMode && own.every(({ version }) => isServerVersionAtLeast(version, 10, 0)),
       account: account === undefined ? onlyAccount : labels.get(account),
     };
   });

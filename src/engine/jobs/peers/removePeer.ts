@@ -7,8 +7,8 @@ import { isRecentlyActiveReplica } from '../../nats/api/replicaActivity';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RemovePeerResult, ReplicaOutcome } from '../../results/peerResults';
 import type { RunEvent } from '../../progress';
-import { queryReplica } from '../recovery/allStreams';
-import { serverNameOf } from '../recovery/seenServers';
+import { queryReplica } from '../recovery/discoverStreams';
+import { serverNameOf } from '../recovery/serverStatusTracker';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { pollReplicas } from './pollReplicas';
@@ -36,7 +36,7 @@ export function removePeer(
   return runEvents(async (emit) => {
     const { settings, peer, streams } = request;
     assertWritable(settings);
-    const begin = performance.now();
+    const startTime = performance.now();
     const watch = await ServerWatch.connect({ settings }, signal, { changes: true });
     try {
       const api = await JetStreamApi.open(watch.connection);
@@ -50,27 +50,30 @@ export function removePeer(
         try {
           if (error !== undefined) throw error;
           await watch.waitUntilReachable(`Removing ${peer} from stream ${name}`);
-          await assertAsPlanned(api, planned, peer);
+          await assertRemovalMatchesPlan(api, planned, peer);
           await removeStreamPeer(watch.connection, name, peer);
           emit({ kind: 'message', level: 'info', text: `${peer} was removed from stream ${name}.` });
         } catch (thrown) {
-          const plain = toPlainError(thrown);
-          emit({ kind: 'message', level: 'error', text: plain.message });
-          if (hasLostReplica(plain, api)) continue;
-          const failure = { name, outcome: 'failed', replicas: 0, current: 0, error: plain } as const;
-          (plain.code === 'timeout' ? timedOut : failures).set(name, failure);
+          const plainError = toPlainError(thrown);
+          emit({ kind: 'message', level: 'error', text: plainError.message });
+          if (hasLostReplica(plainError, api)) continue;
+          const failure = { name, outcome: 'failed', replicas: 0, current: 0, error: plainError } as const;
+          (plainError.code === 'timeout' ? timedOut : failures).set(name, failure);
         }
       }
       const names = streams.map(({ name }) => name);
       const changed = names.filter((name) => !failures.has(name));
-      const followed = await pollReplicas(api, watch, { names: changed, removed: peer }, emit, signal);
+      const polledOutcomes = await pollReplicas(api, watch, { names: changed, removed: peer }, emit, signal);
       const outcomes = new Map(
-        followed.map((seen) => [seen.name, seen.outcome === 'current' ? seen : (timedOut.get(seen.name) ?? seen)]),
+        polledOutcomes.map((polled) => [
+          polled.name,
+          polled.outcome === 'current' ? polled : (timedOut.get(polled.name) ?? polled),
+        ]),
       );
       return {
         peer,
         streams: names.flatMap((name) => failures.get(name) ?? outcomes.get(name) ?? []),
-        seconds: (performance.now() - begin) / 1000,
+        seconds: (performance.now() - startTime) / 1000,
       };
     } finally {
       await watch.close();
@@ -79,7 +82,7 @@ export function removePeer(
 }
 
 /** Checks that the stream is the planned one, and that a peer that was offline has not come back. */
-async function assertAsPlanned(api: JetStreamApi, planned: StreamRemoval, peer: string): Promise<void> {
+async function assertRemovalMatchesPlan(api: JetStreamApi, planned: StreamRemoval, peer: string): Promise<void> {
   const { name: stream, created, answers } = planned;
   const info = await queryReplica(api, stream);
   if (typeof info !== 'object') return;

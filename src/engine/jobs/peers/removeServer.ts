@@ -9,7 +9,7 @@ import type { RemovePeerResult, ReplicaOutcome, ServerRemovalPlan } from '../../
 import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import { serverNameOf } from '../recovery/seenServers';
+import { serverNameOf } from '../recovery/serverStatusTracker';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { pollReplicas } from './pollReplicas';
@@ -27,7 +27,7 @@ export interface RemoveServerRequest extends PairedSettings {
  * Permanently removes a server from the cluster, then waits until the context's streams that had a replica on it have a
  * replacement. Streams that existed only on that server are empty afterward.
  *
- * @throws BackupError if nothing was removed: `changedMeanwhile`, `readOnlyContext`, or the server's rejection.
+ * @throws BackupError if nothing was removed: `changedMeanwhile`, `readOnlyContextError`, or the server's rejection.
  */
 export function removeServer(
   request: RemoveServerRequest,
@@ -36,25 +36,25 @@ export function removeServer(
   return runEvents(async (emit) => {
     const { settings, systemSettings, plan } = request;
     for (const each of [settings, systemSettings]) assertWritable(each);
-    const begin = performance.now();
+    const startTime = performance.now();
     const watch = await ServerWatch.connect({ settings }, signal, { changes: true });
     try {
       const api = await JetStreamApi.open(watch.connection);
       await watch.waitUntilReachable(`Removing ${plan.peer}`);
-      const removedAt = await removeAsPlanned(request, signal);
+      const removedAt = await removeServerIfPlanHolds(request, signal);
       emit({ kind: 'message', level: 'info', text: `${plan.peer} was removed from the cluster.` });
       const own = plan.atStake.filter(({ context }) => context === settings.context);
       const atRisk = new Map(own.map(({ name, loses }) => [name, loses]));
       const names = [...new Set([...plan.moved, ...plan.shrunk, ...atRisk.keys()])];
       const goal = { names, removed: plan.peer, stuck: plan.shrunk };
-      const followed = await pollReplicas(api, watch, goal, emit, signal);
-      const streams = await inParallel(followed, maxConcurrentApiRequests, async (outcome) => {
+      const polledOutcomes = await pollReplicas(api, watch, goal, emit, signal);
+      const streams = await inParallel(polledOutcomes, maxConcurrentApiRequests, async (outcome) => {
         const loses = atRisk.get(outcome.name);
         const isLost =
           loses === 'everything' || (loses !== undefined && (await hasLostAllMessages(api, outcome.name, removedAt)));
         return isLost ? toEmptyOutcome(outcome) : outcome;
       });
-      return { peer: plan.peer, streams, seconds: (performance.now() - begin) / 1000 };
+      return { peer: plan.peer, streams, seconds: (performance.now() - startTime) / 1000 };
     } finally {
       await watch.close();
     }
@@ -80,7 +80,7 @@ function toEmptyOutcome({ name, replicas, current }: ReplicaOutcome): ReplicaOut
  * Sends the removal request if the cluster still matches the plan. Returns the time of sending, in milliseconds since
  * the Unix epoch.
  */
-async function removeAsPlanned(request: RemoveServerRequest, signal: AbortSignal): Promise<number> {
+async function removeServerIfPlanHolds(request: RemoveServerRequest, signal: AbortSignal): Promise<number> {
   const { peer, online, serverIds } = request.plan;
   return await withSystemConnection(request, signal, async (connection, { own: servers, reports }) => {
     if (!servers.some(({ id }) => serverIds.includes(id))) {
@@ -95,13 +95,14 @@ async function removeAsPlanned(request: RemoveServerRequest, signal: AbortSignal
       const text = `${peer} was not removed because it is back online with its streams. Run the recovery assessment again.`;
       throw new BackupError('changedMeanwhile', text);
     }
-    const known = servers.flatMap(({ meta }) => meta?.replicas ?? []).some(({ name }) => name === peer);
-    const isId = !known && !servers.some(({ name }) => name === peer);
+    const isKnownName = servers.flatMap(({ meta }) => meta?.replicas ?? []).some(({ name }) => name === peer);
+    const isPeerId = !isKnownName && !servers.some(({ name }) => name === peer);
     throwIfAborted(signal, `Removing ${peer}`);
     const sentAt = Date.now();
-    await askToRemove(connection, peer, isId).catch(async (error: unknown) => {
+    await askToRemove(connection, peer, isPeerId).catch(async (error: unknown) => {
       // The reply may have been lost, so check whether the meta group still includes the server.
-      if (!isBackupError(error) || error.code !== 'timeout' || !(await isRemoved(connection, peer))) throw error;
+      if (!isBackupError(error) || error.code !== 'timeout' || !(await isRemovedFromMetaGroup(connection, peer)))
+        throw error;
     });
     return sentAt;
   });
@@ -118,7 +119,7 @@ export function isPeerOnline(servers: readonly ServerReport[], peer: string): bo
 }
 
 /** Returns whether the meta group has a leader that no longer lists the server as a peer. */
-async function isRemoved(connection: ServerConnection, peer: string): Promise<boolean> {
+async function isRemovedFromMetaGroup(connection: ServerConnection, peer: string): Promise<boolean> {
   const servers = await readServers(connection).catch(() => []);
   const leader = servers.find(({ name, meta }) => meta?.leader === name);
   return leader?.meta?.replicas.every((replica) => serverNameOf(replica) !== peer) ?? false;

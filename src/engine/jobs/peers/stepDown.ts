@@ -7,7 +7,7 @@ import { readServers, type ServerReport } from '../../nats/api/serverReports';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { StepDownResult } from '../../results/peerResults';
-import { groupsOf, nameOfGroup } from '../recovery/metaGroup';
+import { groupByMetaGroup, formatGroupLabel } from '../recovery/metaGroup';
 import { connectForRun } from '../run/connectForRun';
 import { withSystemConnection } from './withSystemConnection';
 import { poll } from '../../util/retry';
@@ -27,7 +27,7 @@ export interface StepDownRequest extends RaftGroupTarget {
 /**
  * Makes the leader of a stream, a consumer or the meta group step down, and waits for the next leader.
  *
- * @throws BackupError `invalidOption`, `notSupported`, `readOnlyContext`, `timeout` if there is no leader, or the
+ * @throws BackupError `invalidOption`, `notSupported`, `readOnlyContextError`, `timeout` if there is no leader, or the
  * server's rejection.
  */
 export async function stepDown(request: StepDownRequest, signal: AbortSignal): Promise<StepDownResult> {
@@ -35,32 +35,38 @@ export async function stepDown(request: StepDownRequest, signal: AbortSignal): P
   if (request.stream === undefined) {
     assertWritable(systemSettings);
     return await withSystemConnection({ settings, systemSettings }, signal, (system, { reports }) => {
-      const before = metaGroup(reports, preferred);
-      return moveLeader(system, request, before, async () => metaGroup(await readServers(system)), signal);
+      const before = findMetaGroup(reports, preferred);
+      return stepDownAndAwaitLeader(
+        system,
+        request,
+        before,
+        async () => findMetaGroup(await readServers(system)),
+        signal,
+      );
     });
   }
   assertWritable(settings);
   const connection = await connectForRun(settings, signal);
   try {
-    const read = await createGroupReader(connection, request);
-    return await moveLeader(connection, request, await read(), read, signal);
+    const readGroup = await createGroupReader(connection, request);
+    return await stepDownAndAwaitLeader(connection, request, await readGroup(), readGroup, signal);
   } finally {
     await connection.close();
   }
 }
 
-async function moveLeader(
+async function stepDownAndAwaitLeader(
   connection: ServerConnection,
   request: StepDownRequest,
   before: ClusterInfo | undefined,
-  read: () => Promise<ClusterInfo | undefined>,
+  readGroup: () => Promise<ClusterInfo | undefined>,
   signal: AbortSignal,
 ): Promise<StepDownResult> {
   const from = assertCanStepDown(before, request);
   await askToStepDown(connection, request, request.preferred);
   const deadline = performance.now() + electionTimeoutMs;
   let leader: string | undefined;
-  const readLeader = async () => (leader = (await read().catch(() => undefined))?.leader ?? leader);
+  const readLeader = async () => (leader = (await readGroup().catch(() => undefined))?.leader ?? leader);
   // The previous leader is still reported for a moment, and it can be elected again.
   const isDone = (found = from) => found !== from || performance.now() >= deadline || signal.aborted;
   await poll(readLeader, { delayMs: pollIntervalMs, isDone });
@@ -81,18 +87,18 @@ async function createGroupReader(
   };
 }
 
-function metaGroup(reports: readonly ServerReport[], preferred?: string): ClusterInfo | undefined {
-  const groups = groupsOf(reports).filter(([first]) => first?.meta !== undefined);
+function findMetaGroup(reports: readonly ServerReport[], preferred?: string): ClusterInfo | undefined {
+  const groups = groupByMetaGroup(reports).filter(([first]) => first?.meta !== undefined);
   if (groups.length > 1) {
-    const names = groups.map(nameOfGroup).join(' and ');
+    const names = groups.map(formatGroupLabel).join(' and ');
     const text =
       `This system account reaches ${names}, and any of them could handle the request. ` +
       'Use a system account that only one of them has.';
     throw new BackupError('notSupported', text, { option: 'systemContext' });
   }
-  const leading = reports.find(({ name, meta }) => meta?.leader === name) ?? reports[0];
-  if (leading !== undefined) assertSupportsPreferredLeader(leading.version, preferred);
-  return leading?.meta;
+  const leaderReport = reports.find(({ name, meta }) => meta?.leader === name) ?? reports[0];
+  if (leaderReport !== undefined) assertSupportsPreferredLeader(leaderReport.version, preferred);
+  return leaderReport?.meta;
 }
 
 /**
@@ -101,16 +107,19 @@ function metaGroup(reports: readonly ServerReport[], preferred?: string): Cluste
  * @returns The name of the current leader.
  */
 function assertCanStepDown(group: ClusterInfo | undefined, { stream, consumer, preferred }: StepDownRequest): string {
-  const what =
+  const groupLabel =
     consumer !== undefined ? `Consumer ${consumer}` : stream !== undefined ? `Stream ${stream}` : 'The meta group';
   const { leader, replicas = [] } = group ?? {};
-  if (leader === undefined) throw new BackupError('timeout', `${what} currently has no leader to step down.`);
+  if (leader === undefined) throw new BackupError('timeout', `${groupLabel} currently has no leader to step down.`);
   if (replicas.length === 0) {
-    throw new BackupError('notSupported', `${what} runs only on ${leader}, so no other server can become its leader.`);
+    throw new BackupError(
+      'notSupported',
+      `${groupLabel} runs only on ${leader}, so no other server can become its leader.`,
+    );
   }
   const names = [leader, ...replicas.map(({ name }) => name)];
   if (preferred !== undefined && (preferred === leader || !names.includes(preferred))) {
-    const text = `${what} has replicas on ${names.join(', ')}, and its leader is ${leader}, so ${preferred} cannot be the next leader.`;
+    const text = `${groupLabel} has replicas on ${names.join(', ')}, and its leader is ${leader}, so ${preferred} cannot be the next leader.`;
     throw new BackupError('invalidOption', text, { option: 'peer' });
   }
   return leader;

@@ -26,8 +26,11 @@ export async function withSystemConnection<T>(
   let system: ServerConnection | undefined;
   try {
     const api = await JetStreamApi.open(connection);
-    const open = (system = await connectForRun(systemSettings, signal));
-    return await body(open, await verifyPairing(api, open, () => readServers(open)));
+    const systemConnection = (system = await connectForRun(systemSettings, signal));
+    return await body(
+      systemConnection,
+      await verifyPairing(api, systemConnection, () => readServers(systemConnection)),
+    );
   } finally {
     await Promise.all([connection.close(), system?.close()]);
   }

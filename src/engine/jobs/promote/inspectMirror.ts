@@ -3,11 +3,11 @@ import { AccountStreams } from '../../config/verdict/server/accountStreams';
 import { BackupError } from '../../errors';
 import type { ConnectionSettings, StreamListing } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { readMirror } from '../../nats/api/mirrorState';
+import { readMirrorState } from '../../nats/api/mirrorState';
 import { textOf } from '../../nats/api/replies';
 import type { RunEvent } from '../../progress';
 import type { SeenMirror } from '../../results/recoveryResults';
-import { knownServer, type KnownServer } from '../run/knownServer';
+import { identifyServer, type KnownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { assignedStreamsOf } from '../run/streamAvailability';
@@ -37,7 +37,7 @@ export function inspectMirror(
       const listing = await api.listStreams();
       return {
         ...(await readMirrorStatus(api, request.stream, listing)),
-        server: knownServer(api, assignedStreamsOf(listing)),
+        server: identifyServer(api, assignedStreamsOf(listing)),
       };
     } finally {
       await watch.close();
@@ -47,7 +47,7 @@ export function inspectMirror(
 
 /** Collects the information needed to promote a mirror, using an existing connection and stream listing. */
 export async function readMirrorStatus(api: JetStreamApi, stream: string, listing: StreamListing): Promise<SeenMirror> {
-  const { info, lag, hearsOrigin, subjects: messageSubjects } = await readMirror(api, stream);
+  const { info, lag, hearsOrigin, subjects: messageSubjects } = await readMirrorState(api, stream);
   const { mirror } = info.config;
   if (mirror === undefined) {
     const text = `Stream ${stream} is not a mirror. Specify a mirror of the lost stream.`;
@@ -59,27 +59,31 @@ export async function readMirrorStatus(api: JetStreamApi, stream: string, listin
   const isKeptOffline = !isExternal && listing.keptOffline?.[origin] !== undefined;
   const isLost = !isExternal && !isKeptOffline && listing.missing.includes(origin);
   // The listing can include the configuration of a stream even if none of its servers responds.
-  const live = isExternal ? undefined : assignedStreamsOf(listing).find(({ config }) => config.name === origin);
-  const others = await accountStreamsExcept(listing, isExternal ? [] : [origin]);
-  const isSubjectInUse = (subject: string) => others.overlapWith({ name: stream, subjects: [subject] }) !== undefined;
-  const known = live?.config.subjects ?? [];
+  const originInfo = isExternal ? undefined : assignedStreamsOf(listing).find(({ config }) => config.name === origin);
+  const otherStreams = await indexAccountStreamsExcept(listing, isExternal ? [] : [origin]);
+  const isSubjectInUse = (subject: string) =>
+    otherStreams.overlapWith({ name: stream, subjects: [subject] }) !== undefined;
+  const originSubjects = originInfo?.config.subjects ?? [];
   return {
     name: stream,
     serverVersion: api.rules.version,
     origin,
-    originIs: isExternal ? 'elsewhere' : isLost ? 'lost' : isKeptOffline || live !== undefined ? 'there' : 'gone',
+    originIs: isExternal ? 'elsewhere' : isLost ? 'lost' : isKeptOffline || originInfo !== undefined ? 'there' : 'gone',
     ...(isExternal ? { hearsOrigin } : {}),
     lag,
     lastSeq: String(info.state.lastSeq),
     mirror,
     isDirect: info.config['mirror_direct'] === true,
-    subjects: known.length > 0 ? known : await inferSubjects(messageSubjects, isSubjectInUse),
-    subjectsAreKnown: known.length > 0,
+    subjects: originSubjects.length > 0 ? originSubjects : await inferSubjects(messageSubjects, isSubjectInUse),
+    subjectsAreKnown: originSubjects.length > 0,
   };
 }
 
 /** Returns the account's streams, excluding those in `names`. */
-export async function accountStreamsExcept(listing: StreamListing, names: readonly string[]): Promise<AccountStreams> {
+export async function indexAccountStreamsExcept(
+  listing: StreamListing,
+  names: readonly string[],
+): Promise<AccountStreams> {
   return await AccountStreams.fromStreams(
     assignedStreamsOf(listing).flatMap(({ config }) => (names.includes(config.name) ? [] : [config])),
   );

@@ -7,13 +7,13 @@ import type { RunEvent } from '../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { withOverrides } from '../configuration/plan/overrides';
 import { runEvents } from '../run/runEvents';
-import { statisticsOfState } from '../verify/archiveFigures';
-import { deleteLostStream, type LossBasis } from '../delete/deleteLostStream';
-import { readMirrorStatus, accountStreamsExcept, type MirrorRequest } from './inspectMirror';
+import { statisticsOfState } from '../verify/archiveStatistics';
+import { deleteLostStream, type LossJustification } from '../delete/deleteLostStream';
+import { readMirrorStatus, indexAccountStreamsExcept, type MirrorRequest } from './inspectMirror';
 import { decidePromotion, buildPromotionOverrides, type MirrorPromotionOptions } from './promotion';
-import { withApi, type Target } from '../delete/withApi';
+import { withApi, type ServerTarget } from '../delete/withApi';
 
-type PromoteRequest = MirrorRequest & MirrorPromotionOptions & Target;
+type PromoteRequest = MirrorRequest & MirrorPromotionOptions & ServerTarget;
 
 /**
  * Promotes a mirror by updating it into a regular stream that listens on its origin's subjects (2.12+). Repeats all
@@ -29,24 +29,26 @@ export function promoteInPlace(
 }
 
 async function promote(api: JetStreamApi, request: PromoteRequest, signal: AbortSignal): Promise<RestoreResult> {
-  const begin = performance.now();
+  const startTime = performance.now();
   const { stream } = request;
   const listing = await api.listStreams();
-  const seen = await readMirrorStatus(api, stream, listing);
-  const promotion = decidePromotion(seen, request);
+  const mirrorStatus = await readMirrorStatus(api, stream, listing);
+  const promotion = decidePromotion(mirrorStatus, request);
   if (promotion.way !== 'update')
     throw new BackupError('internal', `Mirror ${stream} must be promoted by copying, not by an update.`);
-  const isLost = seen.originIs === 'lost';
+  const isLost = mirrorStatus.originIs === 'lost';
   const before = await api.streamInfo(stream);
   const config = withoutServerMetadata(
-    withOverrides(before.config, { config: buildPromotionOverrides(seen, promotion.subjects) }),
+    withOverrides(before.config, { config: buildPromotionOverrides(mirrorStatus, promotion.subjects) }),
   );
-  const others = await accountStreamsExcept(listing, isLost ? [seen.origin] : []);
-  const overlap = others.overlapWith(config);
+  const otherStreams = await indexAccountStreamsExcept(listing, isLost ? [mirrorStatus.origin] : []);
+  const overlap = otherStreams.overlapWith(config);
   if (overlap !== undefined) throw taken(stream, overlap);
   await assertServerAccepts(api, config);
-  const basis = { isAssumedLost: request.assumeLost?.includes(seen.origin) === true };
-  const after = isLost ? await replaceLost(api, seen.origin, config, basis, signal) : await api.updateStream(config);
+  const justification = { isAssumedLost: request.assumeLost?.includes(mirrorStatus.origin) === true };
+  const after = isLost
+    ? await replaceLostOrigin(api, mirrorStatus.origin, config, justification, signal)
+    : await api.updateStream(config);
   const result: StreamRestoreResult = {
     name: stream,
     restoredAs: stream,
@@ -59,21 +61,21 @@ async function promote(api: JetStreamApi, request: PromoteRequest, signal: Abort
     explained: [],
     leftBehind: 'nothing',
   };
-  return { streams: [result], seconds: (performance.now() - begin) / 1000 };
+  return { streams: [result], seconds: (performance.now() - startTime) / 1000 };
 }
 
 /**
  * Deletes the lost origin, then updates the mirror. Ignores cancellation between the two steps, because clients could
  * not publish while the origin is deleted and the mirror is not yet promoted.
  */
-async function replaceLost(
+async function replaceLostOrigin(
   api: JetStreamApi,
   origin: string,
   config: StreamConfig,
-  basis: LossBasis,
+  justification: LossJustification,
   signal: AbortSignal,
 ): Promise<StreamInfo> {
-  await deleteLostStream(api, origin, signal, basis);
+  await deleteLostStream(api, origin, signal, justification);
   try {
     return await api.updateStream(config);
   } catch (thrown) {

@@ -29,7 +29,7 @@ type CopyRestoreOptions = Pick<RestoreRequest, 'renameTo' | 'overrides' | 'clean
 };
 
 /** Returns the names that the promoted stream can have. The first is the least disruptive for clients. */
-export function promotedNameChoices({ name, origin, originIs, serverVersion }: SeenMirror): string[] {
+export function listPromotedNameChoices({ name, origin, originIs, serverVersion }: SeenMirror): string[] {
   const canKeepName = originIs !== 'lost' || serverRules(serverVersion).supportsMirrorPromotion;
   return [...new Set([origin, ...(canKeepName ? [name] : [])])];
 }
@@ -40,11 +40,11 @@ export function promotedNameChoices({ name, origin, originIs, serverVersion }: S
  * @throws BackupError if the origin is not lost or the promotion would lose messages; `confirmationRequired` if a name
  * is not confirmed.
  */
-export function decidePromotion(seen: SeenMirror, options: MirrorPromotionOptions): Promotion {
-  const { name, origin, originIs, serverVersion: version } = seen;
+export function decidePromotion(mirrorStatus: SeenMirror, options: MirrorPromotionOptions): Promotion {
+  const { name, origin, originIs, serverVersion: version } = mirrorStatus;
   const { as, confirmed } = options;
-  const subjects = options.subjects ?? seen.subjects;
-  assertPromotable(seen);
+  const subjects = options.subjects ?? mirrorStatus.subjects;
+  assertPromotable(mirrorStatus);
   if (subjects.length === 0) {
     const text = `Cannot infer the subjects of ${origin} because mirror ${name} is empty. Specify the subjects.`;
     throw new BackupError('invalidOption', text, { option: 'subjects' });
@@ -54,12 +54,12 @@ export function decidePromotion(seen: SeenMirror, options: MirrorPromotionOption
     const text = `The option "as" must be ${origin} (to replace the origin with a copy) or ${name} (to promote the mirror itself).`;
     throw new BackupError('invalidOption', text, { option: 'as' });
   }
-  if (!promotedNameChoices(seen).includes(as)) {
+  if (!listPromotedNameChoices(mirrorStatus).includes(as)) {
     const text = `nats-server ${version} cannot convert mirror ${name} to a regular stream. Promote it under the name ${origin}.`;
     throw new BackupError('notSupported', text, { option: 'as' });
   }
   const affected = [...(originIs === 'lost' ? [origin] : []), ...(keepsName ? [name] : [])];
-  for (const each of affected) if (!confirmed.includes(each)) throw notConfirmedError(seen, each);
+  for (const each of affected) if (!confirmed.includes(each)) throw notConfirmedError(mirrorStatus, each);
   if (keepsName && serverRules(version).supportsMirrorPromotion) return { way: 'update', subjects };
   const isReplaced = keepsName || originIs === 'lost';
   return {
@@ -67,7 +67,7 @@ export function decidePromotion(seen: SeenMirror, options: MirrorPromotionOption
     restore: {
       ...(keepsName ? {} : { renameTo: { [name]: as } }),
       existing: isReplaced ? 'replace' : 'fail',
-      overrides: { config: buildPromotionOverrides(seen, subjects) },
+      overrides: { config: buildPromotionOverrides(mirrorStatus, subjects) },
       cleanUp: [as],
       ...(options.assumeLost && { assumeLost: options.assumeLost }),
     },
@@ -79,7 +79,7 @@ export function decidePromotion(seen: SeenMirror, options: MirrorPromotionOption
  *
  * @throws BackupError `changedMeanwhile` if the origin is available again and would be replaced like any other stream.
  */
-export function assertStillLost({ originIs, origin }: SeenMirror, planned: readonly PlannedStream[]): void {
+export function assertOriginStillLost({ originIs, origin }: SeenMirror, planned: readonly PlannedStream[]): void {
   const isOriginAvailable = planned.some(
     ({ name, action, unanswered }) => name === origin && action === 'replace' && !unanswered,
   );
@@ -108,7 +108,8 @@ function assertPromotable({ name, origin, originIs, hearsOrigin, lag }: SeenMirr
 }
 
 function notConfirmedError({ name }: SeenMirror, stream: string): BackupError {
-  const what = stream === name ? `permanently stops its mirroring` : `deletes stream ${stream} without a safety backup`;
-  const text = `Promoting mirror ${name} ${what}. Specify ${stream} in the option "confirm".`;
+  const consequence =
+    stream === name ? `permanently stops its mirroring` : `deletes stream ${stream} without a safety backup`;
+  const text = `Promoting mirror ${name} ${consequence}. Specify ${stream} in the option "confirm".`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

@@ -14,14 +14,14 @@ import { throwIfAborted } from '../../util/abort';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
-import { differingReplicas } from './differingReplicas';
-import { allStreams, listingOf } from './allStreams';
+import { findDifferingReplicas } from './findDifferingReplicas';
+import { discoverStreams, listStreamsIfMetaLeader } from './discoverStreams';
 import { awaitElections } from './awaitElections';
-import { findLeftByRestores, type AccountObservation } from './leftByRestores';
-import { metaQuorumOf, ownGroup } from './metaGroup';
+import { findRestoreLeftovers, type AccountObservation } from './restoreLeftovers';
+import { evaluateMetaQuorum, selectOwnMetaGroup } from './metaGroup';
 import type { RecoveryRequest } from './recoveryRequest';
-import { SeenServers } from './seenServers';
-import { seenStreams } from './seenStreams';
+import { ServerStatusTracker } from './serverStatusTracker';
+import { buildObservedStreams } from './buildObservedStreams';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
 import { assessStreams } from './verdict';
 import { assignedStreamsOf } from '../run/streamAvailability';
@@ -47,44 +47,48 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
   const watch = await ServerWatch.connect(request, signal);
   let systemRequest: Promise<SystemAccount> | undefined;
   try {
-    const at = new Date();
+    const assessedAt = new Date();
     const api = await JetStreamApi.open(watch.connection);
     systemRequest = querySystemAccount(api, request.systemSettings, signal);
-    const [listing, system] = await Promise.all([listingOf(api), systemRequest]);
+    const [listing, system] = await Promise.all([listStreamsIfMetaLeader(api), systemRequest]);
     throwIfAborted(signal, 'The assessment');
     const names = new Set(
       listing === undefined ? backups.keys() : assignedStreamsOf(listing).map(({ config }) => config.name),
     );
     const { account } = system;
-    const ownOf = (reports: readonly ServerReport[]) => ownGroup(reports, system, names);
-    const groups = ownOf(system.reports);
+    const selectOwnServers = (reports: readonly ServerReport[]) => selectOwnMetaGroup(reports, system, names);
+    const groups = selectOwnServers(system.reports);
     const { own } = groups;
     // If no server confirms the account, only its streams identify it.
-    const isAnonymous = own.length > 0 && own.every(({ accounts }) => accounts.length === 0) && account === undefined;
-    let latest = own;
-    const differing = await differingReplicas(own, async () => (latest = ownOf(await system.again()).own));
-    const listed = await allStreams(api, listing, own, backups.keys(), signal);
+    const isAccountUnknown =
+      own.length > 0 && own.every(({ accounts }) => accounts.length === 0) && account === undefined;
+    let latestReports = own;
+    const differing = await findDifferingReplicas(
+      own,
+      async () => (latestReports = selectOwnServers(await system.rereadReports()).own),
+    );
+    const listed = await discoverStreams(api, listing, own, backups.keys(), signal);
     // Server reports already show which servers are offline, so there is no need to wait for elections.
     const elected = own.length > 0 ? undefined : await awaitElections(api, listed.streams, signal);
     const streams = listed.streams.map((info) => elected?.get(info.config.name) ?? info);
     // If a server other than the connected one handles the API, only its API prefix is known.
-    const home = own[0]?.name ?? (api.isHandledLocally ? api.server.serverName : settings.apiPrefix);
-    const serversAt = async (time: Date, infos: readonly StreamInfo[]) => {
-      const servers = new SeenServers(own, time.getTime());
-      if (api.isHandledLocally || !api.clustered) servers.markResponding(home);
+    const homeServer = own[0]?.name ?? (api.isHandledLocally ? api.server.serverName : settings.apiPrefix);
+    const observeServers = async (time: Date, infos: readonly StreamInfo[]) => {
+      const servers = new ServerStatusTracker(own, time.getTime());
+      if (api.isHandledLocally || !api.clustered) servers.markResponding(homeServer);
       await mapYielding(infos, (info) => servers.recordStream(info, elected?.has(info.config.name)));
       return servers;
     };
-    const servers = await serversAt(at, streams);
-    const leftByRestores = await findLeftovers(api, listing && { listing, servers }, serversAt, request, signal);
-    const meta = metaQuorumOf(groups, servers);
+    const servers = await observeServers(assessedAt, streams);
+    const leftByRestores = await findLeftovers(api, listing && { listing, servers }, observeServers, request, signal);
+    const meta = evaluateMetaQuorum(groups, servers);
     const clustered = api.clustered || meta !== undefined;
     const ownAccount = account ?? own.flatMap(({ accounts }) => accounts)[0]?.id;
-    const gone = listing === undefined ? [] : onlyInBackups(listing, listed.streams, backups);
+    const backupOnlyStreams = listing === undefined ? [] : findBackupOnlyStreams(listing, listed.streams, backups);
     const picture: RecoveryPicture = {
       context: settings.context,
       ...(ownAccount === undefined ? {} : { account: ownAccount }),
-      at: at.toISOString(),
+      at: assessedAt.toISOString(),
       serverVersion: api.rules.version,
       clustered,
       // Only a meta leader can list streams, so a listing implies a quorum.
@@ -93,10 +97,10 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
       allServers: own.length > 0,
       notKnown: [
         ...system.notKnown,
-        ...describeOmissions(listing, listed.notQueried, isAnonymous),
+        ...describeOmissions(listing, listed.notQueried, isAccountUnknown),
         ...leftByRestores.notKnown,
       ],
-      ...(gone.length === 0 ? {} : { onlyInBackups: gone }),
+      ...(backupOnlyStreams.length === 0 ? {} : { onlyInBackups: backupOnlyStreams }),
     };
     const keptOffline = listing?.keptOffline ?? {};
     const found = {
@@ -104,12 +108,15 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
       streams,
       keptOffline,
       leftByRestores: leftByRestores.found,
-      reports: latest,
+      reports: latestReports,
       differing,
       backups,
     };
-    const seen = await mapYielding(seenStreams(found, servers, clustered ? undefined : home), (stream) => stream);
-    return { ...picture, streams: await assessStreams(seen, picture) };
+    const observedStreams = await mapYielding(
+      buildObservedStreams(found, servers, clustered ? undefined : homeServer),
+      (stream) => stream,
+    );
+    return { ...picture, streams: await assessStreams(observedStreams, picture) };
   } finally {
     await watch.close();
     await systemRequest?.then(
@@ -122,18 +129,21 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
 /** Finds the leftovers of failed restores. Returns none if there is no listing or the server is standalone. */
 async function findLeftovers(
   api: JetStreamApi,
-  first: AccountObservation | undefined,
-  serversAt: (time: Date, streams: readonly StreamInfo[]) => Promise<SeenServers>,
+  firstObservation: AccountObservation | undefined,
+  observeServers: (time: Date, streams: readonly StreamInfo[]) => Promise<ServerStatusTracker>,
   { failures = new Map() }: RecoveryRequest,
   signal: AbortSignal,
 ): Promise<{ found: ReadonlyMap<string, LeftByRestore>; notKnown: string[] }> {
-  if (first === undefined || !api.clustered) return { found: new Map(), notKnown: [] };
-  const again = async () => {
+  if (firstObservation === undefined || !api.clustered) return { found: new Map(), notKnown: [] };
+  const observeAgain = async () => {
     const listing = await api.listStreams();
-    return { listing, servers: await serversAt(new Date(), assignedStreamsOf(listing)) };
+    return { listing, servers: await observeServers(new Date(), assignedStreamsOf(listing)) };
   };
   try {
-    return { found: await findLeftByRestores(api, first, again, { failures }, signal), notKnown: [] };
+    return {
+      found: await findRestoreLeftovers(api, firstObservation, observeAgain, { failures }, signal),
+      notKnown: [],
+    };
   } catch (error) {
     // A request may time out in a cluster that has just lost a server. The rest of the report is still valid.
     if (!isBackupError(error) || isCancelled(error)) throw error;
@@ -141,7 +151,7 @@ async function findLeftovers(
   }
 }
 
-function onlyInBackups(
+function findBackupOnlyStreams(
   listing: StreamListing,
   streams: readonly StreamInfo[],
   backups: ReadonlyMap<string, VerifiedBackup>,
@@ -149,28 +159,30 @@ function onlyInBackups(
   // The listing may omit a stream if streams were created or deleted concurrently.
   if (listing.unsure) return [];
   const known = new Set([...streams.map(({ config }) => config.name), ...listing.missing]);
-  const isGone = (name: string) => !known.has(name) && listing.keptOffline?.[name] === undefined;
-  const gone = [...backups].filter(([name]) => isGone(name)).sort(([a], [b]) => compareNames(a, b));
-  return gone.map(([name, lastVerifiedBackup]) => ({ name, lastVerifiedBackup }));
+  const isMissingFromAccount = (name: string) => !known.has(name) && listing.keptOffline?.[name] === undefined;
+  const backupOnlyStreams = [...backups]
+    .filter(([name]) => isMissingFromAccount(name))
+    .sort(([a], [b]) => compareNames(a, b));
+  return backupOnlyStreams.map(([name, lastVerifiedBackup]) => ({ name, lastVerifiedBackup }));
 }
 
 function describeOmissions(
   listing: StreamListing | undefined,
   notQueried: readonly string[],
-  isAnonymous: boolean,
+  isAccountUnknown: boolean,
 ): string[] {
-  const uncertain =
+  const unstableListingNote =
     'A stream may be missing from this report, because streams were created or deleted during the listing.';
-  const many =
+  const notQueriedNote =
     `Not queried individually: ${countOf(notQueried.length, 'unresponsive stream')}. ` +
     'Use a system account context to get the state of all streams.';
-  const others = isAnonymous
+  const omissionNote = isAccountUnknown
     ? 'Streams without a backup are omitted, because the account of this context could not be determined.'
     : 'Streams that have neither a backup nor a replica on a responding server are omitted.';
-  const unlisted = `Streams cannot be listed because the meta group has no leader. ${others}`;
+  const noListingNote = `Streams cannot be listed because the meta group has no leader. ${omissionNote}`;
   return [
-    ...(listing === undefined ? [unlisted] : []),
-    ...(listing?.unsure ? [uncertain] : []),
-    ...(notQueried.length > 0 ? [many] : []),
+    ...(listing === undefined ? [noListingNote] : []),
+    ...(listing?.unsure ? [unstableListingNote] : []),
+    ...(notQueried.length > 0 ? [notQueriedNote] : []),
   ];
 }

@@ -3,7 +3,7 @@ import type { StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import { queryReplica } from './allStreams';
+import { queryReplica } from './discoverStreams';
 import { poll } from '../../util/retry';
 
 /** Timeout for an election. A group with a quorum elects a leader within nine seconds. */
@@ -24,27 +24,27 @@ export async function awaitElections(
   streams: readonly StreamInfo[],
   signal: AbortSignal,
 ): Promise<Map<string, StreamInfo>> {
-  const seen = new Map<string, StreamInfo>();
-  const end = performance.now() + electionTimeoutMs;
-  let waiting = streams.filter(isUndecided).slice(0, maxPolledStreams);
+  const latestInfos = new Map<string, StreamInfo>();
+  const deadline = performance.now() + electionTimeoutMs;
+  let waiting = streams.filter(mayBeElectingLeader).slice(0, maxPolledStreams);
   const refresh = async () => {
     await inParallel(waiting, maxConcurrentApiRequests, async ({ config: { name } }) => {
       throwIfAborted(signal, 'The assessment');
       const info = await queryReplica(api, name);
-      if (info !== undefined && info !== 'notThere') seen.set(name, info);
+      if (info !== undefined && info !== 'notThere') latestInfos.set(name, info);
     });
-    waiting = waiting.filter(({ config: { name } }) => isUndecided(seen.get(name)));
+    waiting = waiting.filter(({ config: { name } }) => mayBeElectingLeader(latestInfos.get(name)));
   };
   if (waiting.length > 0) await delay(pollIntervalMs);
-  await poll(refresh, { delayMs: pollIntervalMs, isDone: () => waiting.length === 0 || performance.now() >= end });
-  return seen;
+  await poll(refresh, { delayMs: pollIntervalMs, isDone: () => waiting.length === 0 || performance.now() >= deadline });
+  return latestInfos;
 }
 
 /**
  * Returns whether an election may be in progress: there is no leader, and some replica is neither current nor reported
  * offline.
  */
-function isUndecided(info: StreamInfo | undefined): boolean {
+function mayBeElectingLeader(info: StreamInfo | undefined): boolean {
   const { cluster } = info ?? {};
   if (cluster === undefined || cluster.leader !== undefined) return info === undefined;
   return cluster.replicas.some((replica) => !replica.current && !replica.offline);

@@ -12,7 +12,7 @@ import type {
 import { throwIfAborted } from '../../util/abort';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
-import { describeLeftByRestore, findLeftByRestores, observeAccount } from './leftByRestores';
+import { describeRestoreLeftover, findRestoreLeftovers, observeAccount } from './restoreLeftovers';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
 
 export interface CleanUpRestoreRequest {
@@ -57,14 +57,14 @@ async function cleanUp(
     const filter = { failures, ...(streams && { names: new Set(streams) }) };
     const observe = () => observeAccount(api, own);
     const found = api.clustered
-      ? await findLeftByRestores(api, await observe(), observe, filter, signal)
+      ? await findRestoreLeftovers(api, await observe(), observe, filter, signal)
       : new Map<string, LeftByRestore>();
     const result: CleanedUpStream[] = [];
     for (const name of streams ?? found.keys()) {
-      const left = found.get(name);
-      if (left === undefined) result.push({ name, outcome: 'notFound' });
-      else if (!confirmed.includes(name)) result.push({ name, outcome: 'found', left });
-      else result.push({ name, left, ...(await removeOne(api, name, left, emit, signal)) });
+      const leftover = found.get(name);
+      if (leftover === undefined) result.push({ name, outcome: 'notFound' });
+      else if (!confirmed.includes(name)) result.push({ name, outcome: 'found', left: leftover });
+      else result.push({ name, left: leftover, ...(await deleteLeftoverStream(api, name, leftover, emit, signal)) });
     }
     return { streams: result };
   } finally {
@@ -72,18 +72,18 @@ async function cleanUp(
   }
 }
 
-async function removeOne(
+async function deleteLeftoverStream(
   api: JetStreamApi,
   stream: string,
-  left: LeftByRestore,
+  leftover: LeftByRestore,
   emit: Emit,
   signal: AbortSignal,
 ): Promise<Pick<CleanedUpStream, 'outcome' | 'error'>> {
   try {
     throwIfAborted(signal, `Cleaning up stream ${stream}`);
-    await assertUnchanged(api, stream, left);
-    await remove(api, stream);
-    const text = `${describeLeftByRestore(stream, left)} The stream was deleted, as confirmed.`;
+    await assertLeftoverUnchanged(api, stream, leftover);
+    await deleteStreamAndConfirm(api, stream);
+    const text = `${describeRestoreLeftover(stream, leftover)} The stream was deleted, as confirmed.`;
     emit({ kind: 'message', level: 'info', text });
     return { outcome: 'removed' };
   } catch (thrown) {
@@ -94,9 +94,9 @@ async function removeOne(
 }
 
 /** Checks just before the deletion that no client has published to the stream, added a consumer or recreated it. */
-async function assertUnchanged(api: JetStreamApi, stream: string, left: LeftByRestore): Promise<void> {
-  const consumers = await api.consumerNames(stream);
-  if (consumers.length === 0 && matchesLeftover(left, await api.findStream(stream))) return;
+async function assertLeftoverUnchanged(api: JetStreamApi, stream: string, leftover: LeftByRestore): Promise<void> {
+  const consumers = await api.listConsumerNames(stream);
+  if (consumers.length === 0 && matchesLeftover(leftover, await api.findStream(stream))) return;
   const text = `Stream ${stream} was not deleted because it has changed since it was checked. Inspect it before you try again.`;
   throw new BackupError('changedMeanwhile', text);
 }
@@ -105,14 +105,14 @@ async function assertUnchanged(api: JetStreamApi, stream: string, left: LeftByRe
  * Returns whether a stream still matches the leftover that was found. Uses the last sequence, which reveals a published
  * message even if it has been removed.
  */
-export function matchesLeftover(left: LeftByRestore, info: StreamInfo | undefined): boolean {
-  if (info === undefined || left.kind === 'name') return info === undefined && left.kind === 'name';
-  if (info.created !== left.created) return false;
-  return left.kind === 'partial' ? info.state.messages === left.messages : info.state.lastSeq === 0n;
+export function matchesLeftover(leftover: LeftByRestore, info: StreamInfo | undefined): boolean {
+  if (info === undefined || leftover.kind === 'name') return info === undefined && leftover.kind === 'name';
+  if (info.created !== leftover.created) return false;
+  return leftover.kind === 'partial' ? info.state.messages === leftover.messages : info.state.lastSeq === 0n;
 }
 
 /** Deletes a stream. The reply may be lost, so after an error the list of names decides whether it succeeded. */
-async function remove(api: JetStreamApi, stream: string): Promise<void> {
+async function deleteStreamAndConfirm(api: JetStreamApi, stream: string): Promise<void> {
   try {
     await api.deleteStream(stream);
   } catch (error) {

@@ -22,26 +22,26 @@ export function isOffline({ state }: RecoveryPeer): boolean {
 }
 
 /** Formats server names as `n1`, `n1 and n2` or `n1, n2 and n3`. */
-export function namesOf(each: readonly { server: string }[]): string {
+export function formatServerNames(each: readonly { server: string }[]): string {
   return joinNames(each.map(({ server }) => server));
 }
 
 /** Evaluates the four conditions under which a stream recovers automatically from the loss of a server. */
-export function conditionsOf(stream: SeenStream, picture: RecoveryPicture): RecoveryConditions {
+export function evaluateRecoveryConditions(stream: SeenStream, picture: RecoveryPicture): RecoveryConditions {
   return {
-    replicas: replicasOf(stream),
-    quorum: quorumCondition(stream),
-    freeServer: freeServer(stream, picture),
-    peersRemoved: peersRemoved(stream, picture),
+    replicas: evaluateReplicaCount(stream),
+    quorum: evaluateQuorum(stream),
+    freeServer: evaluateFreeServer(stream, picture),
+    peersRemoved: evaluatePeersRemoved(stream, picture),
   };
 }
 
-function replicasOf({ replicas }: SeenStream): RecoveryCondition {
+function evaluateReplicaCount({ replicas }: SeenStream): RecoveryCondition {
   if (replicas >= minResilientReplicas) return { state: 'met', seen: `It has ${countOf(replicas, 'replica')}.` };
   return { state: 'notMet', seen: `It has ${countOf(replicas, 'replica')}, but 3 are needed.` };
 }
 
-function quorumCondition({ peers, replicas }: SeenStream): RecoveryCondition {
+function evaluateQuorum({ peers, replicas }: SeenStream): RecoveryCondition {
   if (peers.length === 0)
     return { state: 'notKnown', seen: 'No server responds for the stream or reports where its replicas are.' };
   const online = peers.filter((peer) => !isOffline(peer)).length;
@@ -51,14 +51,14 @@ function quorumCondition({ peers, replicas }: SeenStream): RecoveryCondition {
   return { state: online >= needed ? 'met' : 'notMet', seen };
 }
 
-function freeServer(stream: SeenStream, picture: RecoveryPicture): RecoveryCondition {
+function evaluateFreeServer(stream: SeenStream, picture: RecoveryPicture): RecoveryCondition {
   const { clustered, servers, allServers } = picture;
   if (!clustered) return { state: 'notMet', seen: 'The server is not in a cluster.' };
   const others = servers.filter(({ name, online }) => online && stream.peers.every(({ server }) => server !== name));
   const reasons = others.map((server) => ({ server, reason: findPlacementObstacle(stream, server, picture) }));
-  const free = reasons.find(({ reason }) => reason === undefined);
-  if (free !== undefined)
-    return { state: 'met', seen: `${free.server.name} has no replica of the stream and can host one.` };
+  const eligible = reasons.find(({ reason }) => reason === undefined);
+  if (eligible !== undefined)
+    return { state: 'met', seen: `${eligible.server.name} has no replica of the stream and can host one.` };
   if (!allServers) {
     return { state: 'notKnown', seen: 'A system account context is required to list the other servers.' };
   }
@@ -80,11 +80,11 @@ function findPlacementObstacle(
 ): string | undefined {
   const members = quorumOfMeta?.peers;
   if (members?.every(({ server }) => server !== name)) return 'is not in the meta group';
-  const home = servers.find((each) => peers.some(({ server }) => server === each.name))?.cluster;
-  const required = placement.cluster || home;
+  const homeCluster = servers.find((each) => peers.some(({ server }) => server === each.name))?.cluster;
+  const required = placement.cluster || homeCluster;
   if (cluster !== undefined && required !== undefined && cluster !== required) return `is in cluster ${cluster}`;
-  const lacking = storage && (placement.tags ?? []).find((tag) => !hasTag(tags, tag));
-  if (lacking !== undefined) return `does not match the placement tag ${lacking}`;
+  const missingTag = storage && (placement.tags ?? []).find((tag) => !matchesPlacementTag(tags, tag));
+  if (missingTag !== undefined) return `does not match the placement tag ${missingTag}`;
   const freeBytes = storage && storage.limit - storage.used;
   return freeBytes !== undefined && freeBytes < (holds?.bytes ?? 0) ? 'does not have enough free storage' : undefined;
 }
@@ -92,18 +92,21 @@ function findPlacementObstacle(
 /**
  * Matches a placement tag as servers do: case-insensitively, with `!ssd` meaning that the server must not have the tag.
  */
-function hasTag(tags: readonly string[], required: string): boolean {
-  const has = (tag: string) => tags.some((each) => each.toLowerCase() === tag.toLowerCase());
-  return required.startsWith('!') ? !has(required.slice(1)) : has(required);
+function matchesPlacementTag(tags: readonly string[], required: string): boolean {
+  const includesTag = (tag: string) => tags.some((each) => each.toLowerCase() === tag.toLowerCase());
+  return required.startsWith('!') ? !includesTag(required.slice(1)) : includesTag(required);
 }
 
-function peersRemoved({ peers }: SeenStream, { quorumOfMeta }: RecoveryPicture): RecoveryCondition {
-  const gone = peers.filter(isOffline);
-  if (gone.length > 0)
-    return { state: 'notMet', seen: `Offline but not removed from the stream's peers: ${namesOf(gone)}.` };
+function evaluatePeersRemoved({ peers }: SeenStream, { quorumOfMeta }: RecoveryPicture): RecoveryCondition {
+  const offlinePeers = peers.filter(isOffline);
+  if (offlinePeers.length > 0)
+    return {
+      state: 'notMet',
+      seen: `Offline but not removed from the stream's peers: ${formatServerNames(offlinePeers)}.`,
+    };
   if (peers.length > 0) return { state: 'met', seen: "All of the stream's peers can be reached." };
-  const goneFromMeta = quorumOfMeta?.peers?.filter(isOffline) ?? [];
-  if (goneFromMeta.length === 0)
+  const offlineMetaPeers = quorumOfMeta?.peers?.filter(isOffline) ?? [];
+  if (offlineMetaPeers.length === 0)
     return { state: 'notKnown', seen: "No server reports where the stream's replicas are." };
-  return { state: 'notMet', seen: `Offline but still in the meta group: ${namesOf(goneFromMeta)}.` };
+  return { state: 'notMet', seen: `Offline but still in the meta group: ${formatServerNames(offlineMetaPeers)}.` };
 }

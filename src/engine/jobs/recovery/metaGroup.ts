@@ -1,7 +1,7 @@
 import type { ServerReport } from '../../nats/api/serverReports';
 import type { MetaQuorum } from '../../results/recoveryResults';
 import { isOffline, quorumOf } from './conditions';
-import type { SeenServers } from './seenServers';
+import type { ServerStatusTracker } from './serverStatusTracker';
 
 /** Servers that responded on one system account, split by whether they belong to the context's JetStream. */
 export interface ServerGroups {
@@ -18,28 +18,28 @@ export interface ServerGroups {
  *   is assumed
  * @param streams names of the context's streams
  */
-export function ownGroup(
+export function selectOwnMetaGroup(
   reports: readonly ServerReport[],
   pairing: { own: readonly ServerReport[]; account: string | undefined },
   streams: ReadonlySet<string>,
 ): ServerGroups {
-  const all = groupsOf(reports);
+  const all = groupByMetaGroup(reports);
   const serverIds = new Set(pairing.own.map(({ id }) => id));
   const own = all.find((group) => group.some(({ id }) => serverIds.has(id))) ?? [];
-  const [best] = [...countReplicasByAccount(own, streams)].sort(([, a], [, b]) => b - a);
-  const account = pairing.account ?? best?.[0];
-  const ofAccount = own.map((report) => ({
+  const [likeliestAccount] = [...countReplicasByAccount(own, streams)].sort(([, a], [, b]) => b - a);
+  const account = pairing.account ?? likeliestAccount?.[0];
+  const accountReports = own.map((report) => ({
     ...report,
     accounts: report.accounts.filter((each) => each.id === account),
   }));
-  return { own: ofAccount, others: all.filter((group) => group !== own).map(nameOfGroup) };
+  return { own: accountReports, others: all.filter((group) => group !== own).map(formatGroupLabel) };
 }
 
 /** Groups the responding servers by meta group. A standalone server forms its own group. */
-export function groupsOf(reports: readonly ServerReport[]): ServerReport[][] {
+export function groupByMetaGroup(reports: readonly ServerReport[]): ServerReport[][] {
   let groups: ServerReport[][] = [];
   for (const report of reports) {
-    const joined = groups.filter((group) => group.some((other) => isOneGroup(other, report)));
+    const joined = groups.filter((group) => group.some((other) => isSameMetaGroup(other, report)));
     groups = [...groups.filter((group) => !joined.includes(group)), [...joined.flat(), report]];
   }
   return groups;
@@ -49,7 +49,7 @@ export function groupsOf(reports: readonly ServerReport[]): ServerReport[][] {
  * Returns whether two servers are in the same meta group. A group can span several clusters, and its servers can
  * briefly report different leaders.
  */
-function isOneGroup(a: ServerReport, b: ServerReport): boolean {
+function isSameMetaGroup(a: ServerReport, b: ServerReport): boolean {
   if (a.domain !== b.domain || a.meta === undefined || b.meta === undefined) return false;
   return a.meta.name === b.meta.name || (a.meta.leader !== undefined && a.meta.leader === b.meta.leader);
 }
@@ -65,28 +65,31 @@ function countReplicasByAccount(group: readonly ServerReport[], streams: Readonl
 }
 
 /** Returns a label such as `cluster EDGE (domain leaf)`. */
-export function nameOfGroup([first]: readonly ServerReport[]): string {
+export function formatGroupLabel([first]: readonly ServerReport[]): string {
   const { name = '', domain = '', meta } = first ?? {};
   const group = meta === undefined ? `server ${name}` : `cluster ${meta.name}`;
   return domain === '' ? group : `${group} (domain ${domain})`;
 }
 
 /** Returns the meta group's state as reported by its leader or, without a leader, by its members. */
-export function metaQuorumOf({ own, others }: ServerGroups, servers: SeenServers): MetaQuorum | undefined {
+export function evaluateMetaQuorum(
+  { own, others }: ServerGroups,
+  servers: ServerStatusTracker,
+): MetaQuorum | undefined {
   const groups = own.flatMap(({ name, meta }) => (meta === undefined ? [] : [{ name, meta }]));
-  const seen = groups.find(({ name, meta }) => meta.leader === name)?.meta ?? groups[0]?.meta;
-  if (seen === undefined) return undefined;
-  const { name, leader, replicas, size, needed = quorumOf(size), isRescued } = seen;
-  const isLed = leader !== undefined && servers.isOnline(leader);
+  const metaInfo = groups.find(({ name, meta }) => meta.leader === name)?.meta ?? groups[0]?.meta;
+  if (metaInfo === undefined) return undefined;
+  const { name, leader, replicas, size, needed = quorumOf(size), isRescued } = metaInfo;
+  const hasOnlineLeader = leader !== undefined && servers.isOnline(leader);
   // Up to 2.14, only the leader lists the other members.
-  const known = servers.peersOf(seen);
+  const known = servers.peersOf(metaInfo);
   const responding = own.map((report) => ({ server: report.name, state: 'current' as const }));
   const peers = replicas.length > 0 ? known : responding;
   const online = peers.filter((peer) => !isOffline(peer)).length;
   return {
-    held: isLed && online >= needed,
+    held: hasOnlineLeader && online >= needed,
     name,
-    ...(isLed ? { leader } : {}),
+    ...(hasOnlineLeader ? { leader } : {}),
     size,
     needed,
     ...(isRescued ? { isRescued } : {}),

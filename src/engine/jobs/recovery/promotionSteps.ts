@@ -1,6 +1,6 @@
 import { serverRules } from '../../nats/api/serverRules';
 import type { GuidedStep, SeenMirror } from '../../results/recoveryResults';
-import { isFullMirror } from './seenStreams';
+import { isFullMirror } from './buildObservedStreams';
 import { countOf } from '../../util/countOf';
 
 /**
@@ -9,15 +9,15 @@ import { countOf } from '../../util/countOf';
  * @param as Name of the resulting stream: the origin's name for a copy, or the mirror's own name for promotion in
  * place.
  */
-export function promotionSteps(mirror: SeenMirror, as: string): GuidedStep[] {
+export function buildPromotionSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   const { name, origin, originIs } = mirror;
   if (originIs === 'there')
     return [{ text: `Keep using ${origin}. It is not lost, and ${name} continues to mirror it.` }];
   return [
-    ...preparationSteps(mirror),
-    as === name ? promoteInPlaceStep(mirror) : copyStep(mirror, as),
-    configurationStep(mirror, as),
-    ...(as === name ? otherReaderSteps(mirror) : []),
+    ...buildPreparationSteps(mirror),
+    as === name ? buildPromoteInPlaceStep(mirror) : buildCopyStep(mirror, as),
+    buildConfigurationStep(mirror, as),
+    ...(as === name ? buildOtherReaderSteps(mirror) : []),
     {
       text: `Resume publishing, and back up ${as}.`,
       why: 'A mirror is not a backup, and there is now one fewer copy of the data.',
@@ -26,16 +26,19 @@ export function promotionSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   ];
 }
 
-function preparationSteps({ name, origin, originIs, lag, mirror }: SeenMirror): GuidedStep[] {
-  const unread = lag === 0 ? 'any messages that it had not yet mirrored' : `at least ${countOf(lag, 'message')}`;
-  const lacks = isFullMirror(mirror) ? unread : `the messages that its configuration excludes, and ${unread}`;
+function buildPreparationSteps({ name, origin, originIs, lag, mirror }: SeenMirror): GuidedStep[] {
+  const unmirroredText =
+    lag === 0 ? 'any messages that it had not yet mirrored' : `at least ${countOf(lag, 'message')}`;
+  const missingText = isFullMirror(mirror)
+    ? unmirroredText
+    : `the messages that its configuration excludes, and ${unmirroredText}`;
   if (originIs === 'elsewhere') {
     return [
       {
         text: `Make sure that no client publishes to the original ${origin}, even after its servers come back online.`,
         why:
           'If the servers are connected, both streams would store each message, with different sequence numbers. ' +
-          `${name} is missing ${lacks}.`,
+          `${name} is missing ${missingText}.`,
       },
     ];
   }
@@ -44,29 +47,29 @@ function preparationSteps({ name, origin, originIs, lag, mirror }: SeenMirror): 
     {
       text: `If the disks are intact, start the servers of ${origin} and skip the remaining steps.`,
       why:
-        `${name} is missing ${lacks}. Once ${origin} is deleted, its servers delete their data for it ` +
+        `${name} is missing ${missingText}. Once ${origin} is deleted, its servers delete their data for it ` +
         'when they come back online.',
     },
   ];
 }
 
-function copyStep({ name, origin, originIs, serverVersion }: SeenMirror, as: string): GuidedStep {
-  const others = originIs === 'elsewhere' ? '' : ', and so do its mirrors';
+function buildCopyStep({ name, origin, originIs, serverVersion }: SeenMirror, as: string): GuidedStep {
+  const mirrorsNote = originIs === 'elsewhere' ? '' : ', and so do its mirrors';
   const copiesAgain = originIs !== 'elsewhere' && serverRules(serverVersion).identifiesSourcesByCreationTime;
-  const again = copiesAgain
+  const recopyNote = copiesAgain
     ? ' Streams that source from it will copy all its messages again, unless you first follow the instructions in the plan.'
     : '';
   return {
     text: `Copy ${name} as ${as}.`,
-    why: `Clients that use ${origin} keep working${others}. The copy takes as long as a backup and a restore.${again}`,
+    why: `Clients that use ${origin} keep working${mirrorsNote}. The copy takes as long as a backup and a restore.${recopyNote}`,
     command: { id: 'promoteMirror', options: { stream: name, as } },
   };
 }
 
-function promoteInPlaceStep({ name, origin, serverVersion }: SeenMirror): GuidedStep {
-  const names = name === origin ? '' : ` Clients that use ${origin} must switch to ${name}.`;
+function buildPromoteInPlaceStep({ name, origin, serverVersion }: SeenMirror): GuidedStep {
+  const switchNote = name === origin ? '' : ` Clients that use ${origin} must switch to ${name}.`;
   const why = serverRules(serverVersion).supportsMirrorPromotion
-    ? `This is immediate, regardless of the stream's size.${names} ` +
+    ? `This is immediate, regardless of the stream's size.${switchNote} ` +
       'A message that is resent now is stored again, even if it has the same message ID.'
     : `nats-server ${serverVersion} cannot promote a mirror in place, so the mirror is backed up, verified, deleted, ` +
       'and restored as a regular stream.';
@@ -81,7 +84,7 @@ function promoteInPlaceStep({ name, origin, serverVersion }: SeenMirror): Guided
  * Returns the step that restores consumers and limits. The origin's configuration files apply only to a copy with the
  * origin's name.
  */
-function configurationStep({ origin, originIs }: SeenMirror, as: string): GuidedStep {
+function buildConfigurationStep({ origin, originIs }: SeenMirror, as: string): GuidedStep {
   const why =
     `${as} has the mirror's consumers and limits. The positions of the consumers of ${origin} are lost, ` +
     'so check where each consumer starts.';
@@ -96,15 +99,15 @@ function configurationStep({ origin, originIs }: SeenMirror, as: string): Guided
   };
 }
 
-function otherReaderSteps({ name, origin, originIs, lastSeq }: SeenMirror): GuidedStep[] {
+function buildOtherReaderSteps({ name, origin, originIs, lastSeq }: SeenMirror): GuidedStep[] {
   if (originIs === 'elsewhere' || name === origin) return [];
-  const next = BigInt(lastSeq) + 1n;
+  const nextSequence = BigInt(lastSeq) + 1n;
   return [
     {
       text: `Update the other streams that read from ${origin} to read from ${name}.`,
       why:
         `They wait for ${origin} without reporting an error. In streams that source from it, change the source and ` +
-        `set opt_start_seq to ${next}. Delete and recreate other mirrors.`,
+        `set opt_start_seq to ${nextSequence}. Delete and recreate other mirrors.`,
     },
   ];
 }
@@ -115,7 +118,7 @@ function otherReaderSteps({ name, origin, originIs, lastSeq }: SeenMirror): Guid
  * @param mirror The mirror as it was before the promotion.
  * @param as Name under which it was promoted.
  */
-export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
+export function buildFailbackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   const { name, origin, originIs } = mirror;
   if (originIs !== 'elsewhere' && as === origin) {
     return [
@@ -127,8 +130,9 @@ export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
       },
     ];
   }
-  const back = originIs === 'elsewhere' ? remoteFailbackSteps(mirror, as) : localFailbackSteps(mirror);
-  const mirrorAgain: GuidedStep = {
+  const copyBackSteps =
+    originIs === 'elsewhere' ? buildRemoteFailbackSteps(mirror, as) : buildLocalFailbackSteps(mirror);
+  const recreateMirrorStep: GuidedStep = {
     text: `Make ${name} a mirror of ${origin} again.`,
     ...(originIs === 'elsewhere' ? { between: 'fromOrigin' as const } : {}),
     why:
@@ -144,12 +148,12 @@ export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
       },
     },
   };
-  const removed: GuidedStep = { text: `Delete ${as} in this context. ${name} mirrors ${origin} as before.` };
-  return [...back, as === name ? mirrorAgain : removed];
+  const deleteCopyStep: GuidedStep = { text: `Delete ${as} in this context. ${name} mirrors ${origin} as before.` };
+  return [...copyBackSteps, as === name ? recreateMirrorStep : deleteCopyStep];
 }
 
 /** Returns the failback steps within one account. The promoted mirror must release the subjects first. */
-function localFailbackSteps({ name, origin, subjects }: SeenMirror): GuidedStep[] {
+function buildLocalFailbackSteps({ name, origin, subjects }: SeenMirror): GuidedStep[] {
   return [
     {
       text: `Remove the subjects from ${name}.`,
@@ -167,7 +171,7 @@ function localFailbackSteps({ name, origin, subjects }: SeenMirror): GuidedStep[
   ];
 }
 
-function remoteFailbackSteps({ origin }: SeenMirror, as: string): GuidedStep[] {
+function buildRemoteFailbackSteps({ origin }: SeenMirror, as: string): GuidedStep[] {
   return [
     {
       text: `Stop all clients that publish to ${origin}, in both locations.`,

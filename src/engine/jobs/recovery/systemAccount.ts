@@ -10,7 +10,7 @@ import { verifyPairing, type SystemPairing } from './systemPairing';
 /** Server reports received through a system context. The report lists are empty if that context cannot be used. */
 export interface SystemAccount extends SystemPairing {
   /** Queries all servers again. */
-  again: () => Promise<ServerReport[]>;
+  rereadReports: () => Promise<ServerReport[]>;
   notKnown: string[];
   close: () => Promise<void>;
 }
@@ -26,27 +26,27 @@ export async function querySystemAccount(
   settings: ConnectionSettings | undefined,
   signal: AbortSignal,
 ): Promise<SystemAccount> {
-  if (settings === undefined) return unavailable('No system account context was specified.');
+  if (settings === undefined) return createUnavailableSystemAccount('No system account context was specified.');
   let connection: ServerConnection | undefined;
   try {
-    const open = await connectServer(settings, { purpose: 'shared', signal });
-    connection = open;
-    const pairing = await verifyPairing(api, open, (account) => readServerReports(open, account));
-    const again = () => readServerReports(open, pairing.account);
-    return { ...pairing, again, notKnown: [], close: () => open.close() };
+    const openConnection = await connectServer(settings, { purpose: 'shared', signal });
+    connection = openConnection;
+    const pairing = await verifyPairing(api, openConnection, (account) => readServerReports(openConnection, account));
+    const again = () => readServerReports(openConnection, pairing.account);
+    return { ...pairing, rereadReports: again, notKnown: [], close: () => openConnection.close() };
   } catch (error) {
     await connection?.close();
     throwIfAborted(signal, 'The assessment');
-    return unavailable(messageOf(error));
+    return createUnavailableSystemAccount(messageOf(error));
   }
 }
 
-function unavailable(reason: string): SystemAccount {
+function createUnavailableSystemAccount(reason: string): SystemAccount {
   return {
     reports: [],
     own: [],
     account: undefined,
-    again: () => Promise.resolve([]),
+    rereadReports: () => Promise.resolve([]),
     notKnown: [
       `${reason} The state of the meta group, the servers without a replica, and the contents of each replica are unknown.`,
     ],

@@ -11,8 +11,8 @@ import type {
   VerifiedBackup,
 } from '../../results/recoveryResults';
 import { mapYielding } from '../../util/eventLoopYielder';
-import { conditionsOf, isOffline, namesOf, quorumOf } from './conditions';
-import { describeLeftByRestore } from './leftByRestores';
+import { evaluateRecoveryConditions, isOffline, formatServerNames, quorumOf } from './conditions';
+import { describeRestoreLeftover } from './restoreLeftovers';
 import { countOf } from '../../util/countOf';
 
 interface Assessment {
@@ -26,27 +26,27 @@ export async function assessStreams(
   streams: readonly SeenStream[],
   picture: RecoveryPicture,
 ): Promise<StreamRecovery[]> {
-  const all = new Map(streams.map((stream) => [stream.name, stream]));
-  return await mapYielding(streams, (stream) => assessStream(stream, picture, all));
+  const streamsByName = new Map(streams.map((stream) => [stream.name, stream]));
+  return await mapYielding(streams, (stream) => assessStream(stream, picture, streamsByName));
 }
 
 /**
  * Determines the recovery status of one stream.
  *
- * @param all All streams of the account by name, used to find mirrors and origins.
+ * @param streamsByName All streams of the account by name, used to find mirrors and origins.
  */
 export function assessStream(
   seen: SeenStream,
   picture: RecoveryPicture,
-  all: ReadonlyMap<string, SeenStream>,
+  streamsByName: ReadonlyMap<string, SeenStream>,
 ): StreamRecovery {
   const stream = withLiveState(seen);
-  const conditions = conditionsOf(stream, picture);
+  const conditions = evaluateRecoveryConditions(stream, picture);
   return {
     ...stream,
     quorumNeeded: quorumOf(stream.replicas),
     current: stream.peers.filter(({ state }) => state === 'current').length,
-    ...classify(stream, conditions, picture, all),
+    ...classifyStream(stream, conditions, picture, streamsByName),
     conditions,
   };
 }
@@ -59,21 +59,21 @@ function withLiveState(seen: SeenStream): SeenStream {
   return backup === undefined ? stream : { ...stream, lastVerifiedBackup: backup };
 }
 
-function classify(
+function classifyStream(
   stream: SeenStream,
   conditions: RecoveryConditions,
   picture: RecoveryPicture,
-  all: ReadonlyMap<string, SeenStream>,
+  streamsByName: ReadonlyMap<string, SeenStream>,
 ): Assessment {
   const { peers, holds, needsNewerServer } = stream;
   if (needsNewerServer !== undefined) {
     const why = `Its server keeps it offline (${needsNewerServer}). No data is lost. Update the server.`;
     return { verdict: 'needsNewerServer', why };
   }
-  if (stream.leftByRestore !== undefined) return leftByRestore(stream, stream.leftByRestore);
-  if (holds === undefined || peers.every(isOffline)) return assessUnreachable(stream, picture, all);
-  if (conditions.quorum.state === 'notMet') return withoutQuorum(stream, picture);
-  const assessment = assessReset(stream) ?? withQuorum(stream, conditions, picture);
+  if (stream.leftByRestore !== undefined) return assessRestoreLeftover(stream, stream.leftByRestore);
+  if (holds === undefined || peers.every(isOffline)) return assessUnreachable(stream, picture, streamsByName);
+  if (conditions.quorum.state === 'notMet') return assessWithoutQuorum(stream, picture);
+  const assessment = assessReset(stream) ?? assessWithQuorum(stream, conditions, picture);
   if (assessment.verdict !== 'healsByItself' || stream.change === undefined) return assessment;
   return { ...assessment, why: `${assessment.why} Its server reports: ${stream.change}.` };
 }
@@ -81,14 +81,14 @@ function classify(
 /**
  * Returns the status for the leftover of a failed restore: replace it from a backup, or clean it up if there is none.
  */
-function leftByRestore({ name, lastVerifiedBackup: backup }: SeenStream, left: LeftByRestore): Assessment {
+function assessRestoreLeftover({ name, lastVerifiedBackup: backup }: SeenStream, left: LeftByRestore): Assessment {
   const cause = left.restore === undefined ? ' A failed restore can leave a stream in this state.' : '';
-  const seen = describeLeftByRestore(name, left) + cause;
+  const seen = describeRestoreLeftover(name, left) + cause;
   if (backup === undefined) {
     const command: RecoveryCommand = { id: 'cleanUpRestore', options: { streams: [name] } };
-    const next =
+    const advice =
       left.restore === undefined ? 'If you are sure that a restore failed, clean up the stream' : 'Clean up the stream';
-    return { verdict: 'leftByRestore', why: `${seen} ${next} to free the name.`, command };
+    return { verdict: 'leftByRestore', why: `${seen} ${advice} to free the name.`, command };
   }
   const options = { source: backup.directory, streams: [name], existing: 'replace' as const };
   const why = `${seen} Replace the stream with the backup from ${backup.takenAt}.`;
@@ -98,15 +98,19 @@ function leftByRestore({ name, lastVerifiedBackup: backup }: SeenStream, left: L
 /** Detects a loss that servers do not report: every replica is healthy, but the stream was reset. */
 function assessReset({ name, lastVerifiedBackup: backup }: SeenStream): Assessment | undefined {
   if (backup?.reset === undefined) return undefined;
-  const next = `Restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}, or accept the reset.`;
+  const advice = `Restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}, or accept the reset.`;
   return {
     verdict: 'behindBackup',
-    why: `The stream was reset: ${backup.reset.reason}. ${next}`,
+    why: `The stream was reset: ${backup.reset.reason}. ${advice}`,
     command: { id: 'restoreStream', options: { source: backup.directory, streams: [name], existing: 'replace' } },
   };
 }
 
-function withQuorum(stream: SeenStream, { freeServer }: RecoveryConditions, picture: RecoveryPicture): Assessment {
+function assessWithQuorum(
+  stream: SeenStream,
+  { freeServer }: RecoveryConditions,
+  picture: RecoveryPicture,
+): Assessment {
   const { name, peers, replicas } = stream;
   const offline = peers.filter(isOffline);
   const [lost] = offline;
@@ -114,17 +118,17 @@ function withQuorum(stream: SeenStream, { freeServer }: RecoveryConditions, pict
     return peers.length < replicas
       ? assessUnderReplicated(stream, freeServer.state, picture)
       : assessReachable(stream, picture);
-  const start = `Start ${namesOf(offline)} to make the stream fully replicated again`;
+  const startAdvice = `Start ${formatServerNames(offline)} to make the stream fully replicated again`;
   if (freeServer.state === 'notMet') {
-    const why = `${start}. There is no spare server to host a replacement replica unless you add one to the cluster.`;
+    const why = `${startAdvice}. There is no spare server to host a replacement replica unless you add one to the cluster.`;
     return { verdict: 'noFreeServer', why };
   }
   const command: RecoveryCommand = { id: 'removePeer', options: { stream: name, peer: lost.server } };
-  const remove = `${start}. Alternatively, remove each lost peer so that another server takes its place`;
-  if (freeServer.state === 'met') return { verdict: 'waitsForPeerRemoval', why: `${remove}.`, command };
+  const removeAdvice = `${startAdvice}. Alternatively, remove each lost peer so that another server takes its place`;
+  if (freeServer.state === 'met') return { verdict: 'waitsForPeerRemoval', why: `${removeAdvice}.`, command };
   // Up to 2.14, the replica is lost even if the removal fails because no server is free.
   const isSafe = serverRules(picture.serverVersion).refusedRemovalKeepsPeer;
-  const why = `${remove}. This requires a spare server, and only a system account context can show whether there is one.`;
+  const why = `${removeAdvice}. This requires a spare server, and only a system account context can show whether there is one.`;
   return { verdict: 'waitsForPeerRemoval', why, ...(isSafe ? { command } : {}) };
 }
 
@@ -140,14 +144,17 @@ function assessReachable(
   const silent = lagging.filter((peer) => peer.silent);
   if (silent.length > 0) {
     const why =
-      `${namesOf(silent)} ${silent.length === 1 ? 'is' : 'are'} online but not replicating the stream. If this persists, ` +
+      `${formatServerNames(silent)} ${silent.length === 1 ? 'is' : 'are'} online but not replicating the stream. If this persists, ` +
       `as it can after a failed restore, restart ${silent.length === 1 ? 'that server' : 'those servers'}.`;
     return { verdict: 'healsByItself', why };
   }
   if (lagging.length > 0)
-    return { verdict: 'healsByItself', why: `${namesOf(lagging)} ${lagging.length === 1 ? 'is' : 'are'} catching up.` };
+    return {
+      verdict: 'healsByItself',
+      why: `${formatServerNames(lagging)} ${lagging.length === 1 ? 'is' : 'are'} catching up.`,
+    };
   if (differing.length > 0) {
-    const names = namesOf(differing.map((server) => ({ server })));
+    const names = formatServerNames(differing.map((server) => ({ server })));
     const why =
       (differing.length === 1
         ? `Replica ${names} reports that it is current, but its messages differ from the leader's. `
@@ -156,7 +163,9 @@ function assessReachable(
     return { verdict: 'healsByItself', why };
   }
   const replicas =
-    peers.length === 1 ? `Its only replica is on ${namesOf(peers)}` : `Its ${peers.length} replicas are current`;
+    peers.length === 1
+      ? `Its only replica is on ${formatServerNames(peers)}`
+      : `Its ${peers.length} replicas are current`;
   if (lastVerifiedBackup !== undefined) return { verdict: 'healthy', why: `${replicas}.` };
   const why = `${replicas}. It has no verified backup.`;
   return { verdict: 'healthy', why, command: { id: 'backupStream', options: { streams: [name] } } };
@@ -168,33 +177,38 @@ function assessUnderReplicated(
   freeServer: 'met' | 'notMet' | 'notKnown',
   { serverVersion }: RecoveryPicture,
 ): Assessment {
-  const has = `It has ${peers.length} of ${countOf(replicas, 'replica')}`;
+  const replicaCountText = `It has ${peers.length} of ${countOf(replicas, 'replica')}`;
   if (freeServer === 'met')
-    return { verdict: 'healsByItself', why: `${has}, and another will be assigned automatically.` };
-  const returns = serverRules(serverVersion).removedServersReturn;
-  const next = returns ? 'a removed server can also rejoin' : 'a removed server can rejoin only under a different name';
-  return { verdict: 'noFreeServer', why: `${has}. Add a server to the cluster: ${next}.` };
+    return { verdict: 'healsByItself', why: `${replicaCountText}, and another will be assigned automatically.` };
+  const canRejoin = serverRules(serverVersion).removedServersRejoin;
+  const advice = canRejoin
+    ? 'a removed server can also rejoin'
+    : 'a removed server can rejoin only under a different name';
+  return { verdict: 'noFreeServer', why: `${replicaCountText}. Add a server to the cluster: ${advice}.` };
 }
 
 /** Returns the status of a stream that has some reachable replicas but no quorum. */
-function withoutQuorum({ name, peers }: SeenStream, { quorumOfMeta, serverVersion }: RecoveryPicture): Assessment {
+function assessWithoutQuorum(
+  { name, peers }: SeenStream,
+  { quorumOfMeta, serverVersion }: RecoveryPicture,
+): Assessment {
   const offline = peers.filter(isOffline);
-  const left = namesOf(peers.filter((peer) => !isOffline(peer)));
-  const start = `The stream has lost its quorum. Start ${namesOf(offline)} to make it available again`;
+  const left = formatServerNames(peers.filter((peer) => !isOffline(peer)));
+  const startAdvice = `The stream has lost its quorum. Start ${formatServerNames(offline)} to make it available again`;
   if (quorumOfMeta?.held !== false) {
     const why =
-      `${start}. Otherwise, remove each lost peer. The stream then resumes with the data on ${left}, ` +
+      `${startAdvice}. Otherwise, remove each lost peer. The stream then resumes with the data on ${left}, ` +
       'which may be missing the latest messages.';
     const peer = offline[0]?.server ?? '';
     return { verdict: 'waitsForPeerRemoval', why, command: { id: 'removePeer', options: { stream: name, peer } } };
   }
-  const stuck = `${start}. Its data still exists on ${left}. The meta group has no quorum either, so nothing can be removed`;
-  return serverRules(serverVersion).rescuesMeta
-    ? { verdict: 'waitsForPeerRemoval', why: `${stuck} until the meta group is rescued (META.RESCUE).` }
-    : { verdict: 'noFreeServer', why: `${stuck} or moved.` };
+  const noQuorumText = `${startAdvice}. Its data still exists on ${left}. The meta group has no quorum either, so nothing can be removed`;
+  return serverRules(serverVersion).supportsMetaRescue
+    ? { verdict: 'waitsForPeerRemoval', why: `${noQuorumText} until the meta group is rescued (META.RESCUE).` }
+    : { verdict: 'noFreeServer', why: `${noQuorumText} or moved.` };
 }
 
-function caveatOf({ safety, reset, withoutConsumers }: VerifiedBackup): string {
+function describeBackupCaveat({ safety, reset, withoutConsumers }: VerifiedBackup): string {
   if (safety !== undefined) return ' It is a safety backup, and the only copy of the stream.';
   if (reset?.latest === undefined) return withoutConsumers ? ' That backup has no consumers.' : '';
   const { takenAt, messages } = reset.latest;
@@ -205,19 +219,19 @@ function caveatOf({ safety, reset, withoutConsumers }: VerifiedBackup): string {
 function assessUnreachable(
   stream: SeenStream,
   { serverVersion }: RecoveryPicture,
-  all: ReadonlyMap<string, SeenStream>,
+  streamsByName: ReadonlyMap<string, SeenStream>,
 ): Assessment {
   const { name, peers, lastVerifiedBackup: backup, mirrors, mirrorOf, sourcedBy } = stream;
   const offline = peers.filter(isOffline);
-  const servers = offline.length === 0 ? 'its servers' : namesOf(offline);
-  const start = `No replica can be reached. Start ${servers} if the data is intact`;
+  const servers = offline.length === 0 ? 'its servers' : formatServerNames(offline);
+  const startAdvice = `No replica can be reached. Start ${servers} if the data is intact`;
   if (backup !== undefined) {
     const options = { source: backup.directory, streams: [name] };
-    const why = `${start}. Otherwise, restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}.${caveatOf(backup)}`;
+    const why = `${startAdvice}. Otherwise, restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}.${describeBackupCaveat(backup)}`;
     return { verdict: 'restoreFromBackup', why, command: { id: 'restoreStream', options } };
   }
   const isReachable = (other: string) => {
-    const copy = all.get(other);
+    const copy = streamsByName.get(other);
     return copy?.holds !== undefined && !copy.peers.every(isOffline);
   };
   const mirror = mirrors.find(isReachable);
@@ -225,7 +239,7 @@ function assessUnreachable(
     const promotionNote = serverRules(serverVersion).supportsMirrorPromotion
       ? ', or promote the mirror in place, which is immediate'
       : '';
-    const why = `${start}. Otherwise, copy its mirror ${mirror} as ${name}${promotionNote}. There is no verified backup.`;
+    const why = `${startAdvice}. Otherwise, copy its mirror ${mirror} as ${name}${promotionNote}. There is no verified backup.`;
     return {
       verdict: 'restoreFromMirror',
       why,
@@ -233,10 +247,11 @@ function assessUnreachable(
     };
   }
   if (mirrorOf !== undefined && isReachable(mirrorOf)) {
-    const why = `${start}. Otherwise, recreate the stream. It mirrors ${mirrorOf} and will copy the messages that ${mirrorOf} still has.`;
+    const why = `${startAdvice}. Otherwise, recreate the stream. It mirrors ${mirrorOf} and will copy the messages that ${mirrorOf} still has.`;
     return { verdict: 'restoreFromMirror', why };
   }
-  const part = sourcedBy.filter(isReachable);
-  const rest = part.length === 0 ? '' : ` Some of its messages are in ${part.join(', ')}.`;
-  return { verdict: 'noWayBack', why: `${start}. There is no verified backup and no mirror.${rest}` };
+  const reachableReaders = sourcedBy.filter(isReachable);
+  const partialCopyNote =
+    reachableReaders.length === 0 ? '' : ` Some of its messages are in ${reachableReaders.join(', ')}.`;
+  return { verdict: 'noWayBack', why: `${startAdvice}. There is no verified backup and no mirror.${partialCopyNote}` };
 }

@@ -1,25 +1,25 @@
 import { BackupError, toPlainError, type PlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
-import { isInside } from '../../util/isInside';
+import { isInsideFolder } from '../../util/isInsideFolder';
 import { probePlacement } from '../restore/plan/probePlacement';
 import { uploadStreams } from '../restore/upload/uploadStreams';
 import {
-  notRestoredResult,
+  createNotRestoredResult,
   type PlannedStream,
   type RestorePlan,
   type RestoreRequest,
 } from '../restore/plan/restorePlan';
 import { forwardRunEvents } from '../run/forwardRunEvents';
-import { ServerMismatch } from '../run/knownServer';
-import { afterFirstWrite } from '../delete/deleteUnchanged';
+import { ServerMismatchError } from '../run/knownServer';
+import { withoutStreamIdentity } from '../delete/deleteStreamIfUnchanged';
 import type { Replacement } from '../operations/record/operationRecord';
 import { SafeDeletion } from '../delete/safeDeletion';
-import { recordChanges, type SafetyBackupRequest } from '../delete/createSafetyBackup';
+import { recordStreamChanges, type SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { rollBackStream } from '../delete/rollback';
 import { withApi } from '../delete/withApi';
-import type { Observation } from '../../catalog/historyLog';
-import { confirmedChange } from '../../catalog/recordObservations';
+import type { StreamObservation } from '../../catalog/historyLog';
+import { createChangeObservations } from '../../catalog/recordObservations';
 import { encodeArchiveSample } from '../../catalog/streamSample';
 
 export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
@@ -36,12 +36,12 @@ export async function replaceStream(
 ): Promise<StreamRestoreResult> {
   const { name } = planned;
   const target = { ...request, server: plan.server };
-  const deletion = new SafeDeletion(target, name, replacementOf(plan, planned), emit, signal);
-  const replaced = (now: ReplacedStream['now']) => ({ steps: deletion.steps, now, ...deletion.report });
+  const deletion = new SafeDeletion(target, name, buildReplacement(plan, planned), emit, signal);
+  const buildReplacedReport = (now: ReplacedStream['now']) => ({ steps: deletion.steps, now, ...deletion.report });
   try {
     if (!request.cleanUp.includes(name)) throw notConfirmedError(name);
     if (planned.needsPlacementProbe === true) await withApi(target, signal, (api) => probePlacement(api, planned));
-    if (planned.unanswered === true) await deletion.deleteLost(planned);
+    if (planned.unanswered === true) await deletion.deleteWithoutBackup(planned);
     else await deletion.backUpAndDelete();
   } catch (thrown) {
     const error = toPlainError(thrown);
@@ -49,27 +49,39 @@ export async function replaceStream(
     const text = isUnchanged ? `${error.message} Stream ${name} is unchanged.` : error.message;
     emit({ kind: 'message', level: 'error', text });
     const outcome = outcomeOf(error);
-    return { ...notRestoredResult(planned), outcome, error, replaced: replaced(isUnchanged ? 'asItWas' : 'unknown') };
+    return {
+      ...createNotRestoredResult(planned),
+      outcome,
+      error,
+      replaced: buildReplacedReport(isUnchanged ? 'asItWas' : 'unknown'),
+    };
   }
-  const deleted = confirmedChange(name, deletion.original);
+  const deletionObservations = createChangeObservations(name, deletion.original);
   const time = Date.now();
-  const emptied = afterFirstWrite(target, name);
-  const singleStreamPlan = { ...plan, server: emptied.server, streams: [{ ...planned, action: 'restore' as const }] };
-  const [result = notRestoredResult(planned)] = await tryRestore(request, singleStreamPlan, emit, signal);
+  const targetAfterDelete = withoutStreamIdentity(target, name);
+  const singleStreamPlan = {
+    ...plan,
+    server: targetAfterDelete.server,
+    streams: [{ ...planned, action: 'restore' as const }],
+  };
+  const [result = createNotRestoredResult(planned)] = await tryRestore(request, singleStreamPlan, emit, signal);
   deletion.steps.push({ step: 'restore', ...(result.error === undefined ? {} : { error: result.error }) });
   // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
   if (result.outcome === 'restored' || result.actual !== undefined) {
     await deletion.end();
-    await recordChanges(request, [...deleted, ...observeRestored([planned], [result], time)]);
-    return { ...result, replaced: replaced('replaced') };
+    await recordStreamChanges(request, [
+      ...deletionObservations,
+      ...buildRestoreObservations([planned], [result], time),
+    ]);
+    return { ...result, replaced: buildReplacedReport('replaced') };
   }
   const { savedIn } = deletion.report;
   if (savedIn !== undefined) {
     try {
-      await deletion.step('putBack', () => rollBackStream(emptied, savedIn, name, emit));
+      await deletion.step('putBack', () => rollBackStream(targetAfterDelete, savedIn, name, emit));
       await deletion.end();
       emit({ kind: 'message', level: 'warning', text: `Stream ${name} was rolled back to its safety backup.` });
-      return { ...result, leftBehind: 'nothing', replaced: replaced('putBack') };
+      return { ...result, leftBehind: 'nothing', replaced: buildReplacedReport('putBack') };
     } catch (thrown) {
       const text = `The original stream ${name} was deleted and could not be rolled back. Restore it from ${savedIn}.`;
       emit({ kind: 'message', level: 'error', text: `${text} ${toPlainError(thrown).message}` });
@@ -77,20 +89,20 @@ export async function replaceStream(
   }
   await deletion.interrupt();
   // A lost stream has no safety backup, so its only copy is the backup that was to be restored.
-  return { ...result, replaced: { savedIn: plan.source, ...replaced('onlyInBackup') } };
+  return { ...result, replaced: { savedIn: plan.source, ...buildReplacedReport('onlyInBackup') } };
 }
 
 /**
  * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
  */
-function replacementOf({ source }: RestorePlan, planned: PlannedStream): Replacement {
+function buildReplacement({ source }: RestorePlan, planned: PlannedStream): Replacement {
   const { name, renamedFrom = name, upload } = planned;
   if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
-  const removed = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
+  const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
   return {
-    source: isInside(source, upload.source.archivePath) ? source : upload.source.folder,
+    source: isInsideFolder(source, upload.source.archivePath) ? source : upload.source.folder,
     stream: renamedFrom,
-    overrides: { config: { ...removed, ...upload.config } },
+    overrides: { config: { ...clearedFields, ...upload.config } },
     inactive: planned.outputs === 'inactive',
   };
 }
@@ -104,12 +116,12 @@ async function tryRestore(
   try {
     return (await forwardRunEvents(uploadStreams(request, plan, signal), emit)).streams;
   } catch (thrown) {
-    const error = toPlainError(thrown instanceof ServerMismatch ? changedAfterDeleteError(thrown) : thrown);
-    return plan.streams.map((planned) => ({ ...notRestoredResult(planned), outcome: outcomeOf(error), error }));
+    const error = toPlainError(thrown instanceof ServerMismatchError ? changedAfterDeleteError(thrown) : thrown);
+    return plan.streams.map((planned) => ({ ...createNotRestoredResult(planned), outcome: outcomeOf(error), error }));
   }
 }
 
-function changedAfterDeleteError({ difference }: ServerMismatch): BackupError {
+function changedAfterDeleteError({ difference }: ServerMismatchError): BackupError {
   const text = `The stream was deleted but not restored, because the context now connects to a different server: ${difference}.`;
   return new BackupError('changedMeanwhile', text);
 }
@@ -118,16 +130,16 @@ function changedAfterDeleteError({ difference }: ServerMismatch): BackupError {
  * Returns the state of each restored stream, which the catalog uses to resolve a reset and to detect a new one before
  * the next backup.
  */
-export function observeRestored(
+export function buildRestoreObservations(
   streams: readonly PlannedStream[],
   results: readonly StreamRestoreResult[],
   time: number,
-): Observation[] {
-  const tryRestore = new Set(
+): StreamObservation[] {
+  const restoredNames = new Set(
     results.filter(({ outcome }) => outcome === 'restored').map(({ restoredAs }) => restoredAs),
   );
   return streams.flatMap(({ name: stream, upload }) => {
-    if (upload === undefined || !tryRestore.has(stream)) return [];
+    if (upload === undefined || !restoredNames.has(stream)) return [];
     return [
       {
         stream,

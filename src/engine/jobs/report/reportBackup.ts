@@ -13,23 +13,23 @@ export function reportBackup(result: BackupResult): RunReport {
   const { directory, streams, mayLackStreams, seconds } = result;
   const details = [
     ...describeLosses(result),
-    ...streams.flatMap(detailsOf),
+    ...streams.flatMap(describeStreamProblems),
     ...(mayLackStreams === undefined ? [] : [mayLackStreams]),
   ];
   const complete = streams.filter(isComplete);
-  const kept =
+  const keptSummary =
     directory === undefined
       ? 'Nothing was kept.'
       : `${complete.length} of ${countOf(streams.length, 'stream')} complete in ${directory}`;
   if (streams.some(({ outcome }) => outcome === 'cancelled')) {
-    return { status: 'cancelled', details, summary: `The backup was canceled. ${kept}` };
+    return { status: 'cancelled', details, summary: `The backup was canceled. ${keptSummary}` };
   }
   if (directory === undefined) {
     const reason = streams.length === 0 ? 'The account has no streams.' : 'The backup failed.';
-    return { status: 'failed', details, summary: `${reason} ${kept}` };
+    return { status: 'failed', details, summary: `${reason} ${keptSummary}` };
   }
   if (complete.length < streams.length || mayLackStreams !== undefined) {
-    return { status: 'incomplete', details, summary: `The backup is incomplete. ${kept}` };
+    return { status: 'incomplete', details, summary: `The backup is incomplete. ${keptSummary}` };
   }
   return { status: 'ok', details, summary: `${summarizeTotals(streams)} in ${seconds.toFixed(1)} s: ${directory}` };
 }
@@ -39,7 +39,7 @@ function isComplete({ error, notRestorable, compared }: StreamBackupResult): boo
   return error === undefined && notRestorable === undefined && compared !== 'notCompared';
 }
 
-function detailsOf(stream: StreamBackupResult): string[] {
+function describeStreamProblems(stream: StreamBackupResult): string[] {
   const { name, error, notRestorable, missingConsumers } = stream;
   const consumers =
     missingConsumers.length === 0

@@ -9,7 +9,7 @@ import { isSecretFieldName } from '../../redact';
 import { countOf } from '../../util/countOf';
 import type { RunReport } from './report';
 
-type Compared = ComparedConfiguration<LiveState>;
+type LiveComparison = ComparedConfiguration<LiveState>;
 
 /**
  * Builds the report for a comparison with the server. `incomplete` takes precedence over `drifted`, so `drifted` means
@@ -24,30 +24,35 @@ export function reportDrift(
   if (problems.some(({ code }) => code === 'cancelled')) {
     return { status: 'cancelled', details: [], summary: 'The drift check was canceled.' };
   }
-  const seen = new Set([...compared, ...problems].map(({ stream }) => stream));
+  const checkedStreams = new Set([...compared, ...problems].map(({ stream }) => stream));
   const gaps = [
     ...problems.map(({ message }) => message),
     ...requested
-      .filter((name) => !seen.has(name))
+      .filter((name) => !checkedStreams.has(name))
       .map((name) => `${name}: found neither in the files nor on the server.`),
   ];
   const drifted = compared.filter(({ state }) => state !== 'same');
-  const details = [...drifted.flatMap(detailsOf), ...gaps];
+  const details = [...drifted.flatMap(describeDrift), ...gaps];
   if (compared.length === 0) return { status: 'failed', details, summary: 'Nothing was compared.' };
-  const all = countOf(compared.length, 'configuration');
-  const found = drifted.length === 0 ? `No drift in ${all}.` : `Drift in ${drifted.length} of ${all}.`;
-  if (gaps.length > 0) return { status: 'incomplete', details, summary: `The drift check is incomplete. ${found}` };
-  return { status: drifted.length === 0 ? 'ok' : 'drifted', details, summary: found };
+  const totalText = countOf(compared.length, 'configuration');
+  const driftSummary =
+    drifted.length === 0 ? `No drift in ${totalText}.` : `Drift in ${drifted.length} of ${totalText}.`;
+  if (gaps.length > 0)
+    return { status: 'incomplete', details, summary: `The drift check is incomplete. ${driftSummary}` };
+  return { status: drifted.length === 0 ? 'ok' : 'drifted', details, summary: driftSummary };
 }
 
-function detailsOf({ kind, stream, consumer, state, changes }: Compared): string[] {
+function describeDrift({ kind, stream, consumer, state, changes }: LiveComparison): string[] {
   const name = consumer === undefined ? `Stream ${stream}` : `Consumer ${consumer} of ${stream}`;
   if (state === 'onlyInBackup') return [`${name} is only in the files.`];
   if (state === 'onlyLive') return [`${name} is only on the server.`];
-  return [`${name} differs (files → server):`, ...changes.map((each) => `  ${each.field}: ${valuesOf(kind, each)}`)];
+  return [
+    `${name} differs (files → server):`,
+    ...changes.map((each) => `  ${each.field}: ${formatChangedValues(kind, each)}`),
+  ];
 }
 
-function valuesOf(kind: Compared['kind'], change: ComparedField): string {
+function formatChangedValues(kind: LiveComparison['kind'], change: ComparedField): string {
   if (isSecretFieldName(change.field)) return '…';
   const values = [change.from, change.to].map((value) => (value === null ? 'not set' : JSON.stringify(value)));
   return describeChange(kind, change) ?? values.join(' → ');

@@ -8,8 +8,8 @@ import type { RunReport } from './report';
  */
 export function reportVerification(result: VerifyResult): RunReport {
   const { whole, source, archives, problems, notBackedUp, gaps = [] } = result;
-  const all = [...archives.flatMap((archive) => archive.problems), ...problems];
-  const faults = all.filter(({ code }) => code !== 'cancelled');
+  const allProblems = [...archives.flatMap((archive) => archive.problems), ...problems];
+  const faults = allProblems.filter(({ code }) => code !== 'cancelled');
   const details = [
     ...faults.map(({ file, message }) => `${file}: ${message}`),
     ...notBackedUp.map((stream) => `${stream}: this stream was not backed up.`),

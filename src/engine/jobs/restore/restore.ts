@@ -2,11 +2,11 @@ import { dirname } from 'node:path';
 import { withReadLock } from '../../backupSet/manifest/readLocks';
 import type { RunEvent } from '../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
-import { isInside } from '../../util/isInside';
-import { recordChanges } from '../delete/createSafetyBackup';
-import { observeRestored, replaceStream, type ReplaceRequest } from '../replace/replaceStream';
+import { isInsideFolder } from '../../util/isInsideFolder';
+import { recordStreamChanges } from '../delete/createSafetyBackup';
+import { buildRestoreObservations, replaceStream, type ReplaceRequest } from '../replace/replaceStream';
 import { forwardRunEvents } from '../run/forwardRunEvents';
-import { withoutStream } from '../run/knownServer';
+import { omitStreamFromIdentity } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import type { PlannedStream, RestorePlan } from './plan/restorePlan';
 import { uploadStreams } from './upload/uploadStreams';
@@ -28,14 +28,16 @@ export function restore(
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<RestoreResult>, void> {
   // Hold a read lock on the backup, because it may be the only copy of a stream that this run deletes.
-  return runEvents((emit) => withReadLock(sourcesOf(plan), () => executePlan(request, plan, emit, signal), signal));
+  return runEvents((emit) =>
+    withReadLock(listBackupPaths(plan), () => executePlan(request, plan, emit, signal), signal),
+  );
 }
 
 /** Returns the backups that a plan reads. A plan can combine streams of several sets. */
-function sourcesOf({ source, streams }: RestorePlan): string[] {
+function listBackupPaths({ source, streams }: RestorePlan): string[] {
   const uploads = streams.flatMap(({ upload }) => (upload?.source.manifestEntry === undefined ? [] : upload.source));
-  const others = uploads.map(({ folder }) => dirname(dirname(folder))).filter((set) => !isInside(set, source));
-  return [source, ...new Set(others)];
+  const otherSets = uploads.map(({ folder }) => dirname(dirname(folder))).filter((set) => !isInsideFolder(set, source));
+  return [source, ...new Set(otherSets)];
 }
 
 async function executePlan(
@@ -44,7 +46,7 @@ async function executePlan(
   emit: Emit,
   signal: AbortSignal,
 ): Promise<RestoreResult> {
-  const begin = performance.now();
+  const startTime = performance.now();
   const streams: StreamRestoreResult[] = [];
   let { server } = plan;
   // Follow the plan's order, so that origins exist before the streams that mirror or source them.
@@ -56,15 +58,15 @@ async function executePlan(
       const results = (
         await forwardRunEvents(uploadStreams(request, { ...plan, server, streams: batch }, signal), emit)
       ).streams;
-      await recordChanges(request, observeRestored(batch, results, time));
+      await recordStreamChanges(request, buildRestoreObservations(batch, results, time));
       streams.push(...results);
       continue;
     }
     const result = await replaceStream(request, { ...plan, server }, first, emit, signal);
     streams.push(result);
-    if (result.replaced?.now !== 'asItWas') server = withoutStream(server, first.name);
+    if (result.replaced?.now !== 'asItWas') server = omitStreamFromIdentity(server, first.name);
   }
-  return { streams, seconds: (performance.now() - begin) / 1000 };
+  return { streams, seconds: (performance.now() - startTime) / 1000 };
 }
 
 /**

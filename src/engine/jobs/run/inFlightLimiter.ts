@@ -17,7 +17,7 @@ const targetLatencyMs = 1000;
 export class InFlightLimiter {
   private readonly streams: Semaphore;
   private readonly bytes = new Semaphore(maxSmallStreamBytes);
-  private arrived = 0;
+  private totalTransferredBytes = 0;
 
   /** @param limits Upper limits that apply regardless of throughput. */
   constructor(
@@ -34,16 +34,17 @@ export class InFlightLimiter {
    * @param transferredBytes Returns the number of bytes known to have been transferred. Zero leaves the limit unchanged.
    */
   async run<T>(size: number, transfer: () => Promise<T>, transferredBytes: (result: T) => number): Promise<T> {
-    const measured = async () => {
-      const [begin, arrivedBefore] = [this.now(), this.arrived];
+    const transferAndMeasure = async () => {
+      const [startTime, transferredBefore] = [this.now(), this.totalTransferredBytes];
       const result = await transfer();
       const bytes = transferredBytes(result);
-      this.arrived += bytes;
-      const bytesPerWindow = ((this.arrived - arrivedBefore) * targetLatencyMs) / Math.max(1, this.now() - begin);
+      this.totalTransferredBytes += bytes;
+      const bytesPerWindow =
+        ((this.totalTransferredBytes - transferredBefore) * targetLatencyMs) / Math.max(1, this.now() - startTime);
       if (bytes > 0)
         this.bytes.resize(Math.max(maxSmallStreamBytes, Math.min(this.limits.bytes, Math.floor(bytesPerWindow))));
       return result;
     };
-    return await this.streams.run(() => this.bytes.run(measured, size));
+    return await this.streams.run(() => this.bytes.run(transferAndMeasure, size));
   }
 }

@@ -35,7 +35,7 @@ export interface KnownServer {
 }
 
 /** The error for a context that no longer connects to the server or account that an operation was planned for. */
-export class ServerMismatch extends BackupError {
+export class ServerMismatchError extends BackupError {
   constructor(
     context: string,
     planned: KnownServer,
@@ -55,9 +55,9 @@ export class ServerMismatch extends BackupError {
  *
  * @param streams The streams that identify the server.
  */
-export function knownServer({ connection }: JetStreamApi, streams: readonly StreamInfo[]): KnownServer {
+export function identifyServer({ connection }: JetStreamApi, streams: readonly StreamInfo[]): KnownServer {
   const { settings, info } = connection;
-  const account = accountOf(settings.credentials);
+  const account = describeAccount(settings.credentials);
   return {
     addresses: settings.servers,
     apiPrefix: settings.apiPrefix,
@@ -73,14 +73,14 @@ export function describeKnownServer(server: KnownServer): string {
   const count = server.created.size;
   const streams = count === 0 ? 'no streams' : countOf(count, 'stream');
   const accountSuffix = server.account === undefined ? '' : ` as ${server.account}`;
-  return `${clusterOf(server)}${accountSuffix}, which has ${streams}`;
+  return `${describeCluster(server)}${accountSuffix}, which has ${streams}`;
 }
 
 /**
  * Returns the server's identity without a stream that the operation has deleted, because recreating the stream changes
  * its creation time.
  */
-export function withoutStream(server: KnownServer, stream: string): KnownServer {
+export function omitStreamFromIdentity(server: KnownServer, stream: string): KnownServer {
   return { ...server, created: new Map([...server.created].filter(([name]) => name !== stream)), trustsAddress: true };
 }
 
@@ -95,9 +95,10 @@ export async function assertSameServer({ server }: { server: KnownServer }, api:
   const isSameProcess = server.serverId === api.connection.info.serverId;
   const isVerified = isSameProcess && (api.isHandledLocally || server.created.size === 0);
   const { context } = api.connection.settings;
-  const difference = findNameDifference(server, knownServer(api, []));
-  if (difference !== undefined) throw new ServerMismatch(context, server, difference);
-  if (!isVerified) assertSameAsPlanned(context, server, knownServer(api, assignedStreamsOf(await api.listStreams())));
+  const difference = findNameDifference(server, identifyServer(api, []));
+  if (difference !== undefined) throw new ServerMismatchError(context, server, difference);
+  if (!isVerified)
+    assertSameServerIdentity(context, server, identifyServer(api, assignedStreamsOf(await api.listStreams())));
 }
 
 /**
@@ -116,40 +117,43 @@ export function assertSameStream(planned: KnownServer, { config, created }: Stre
  *
  * @throws ServerMismatch
  */
-export function assertSameAsPlanned(context: string, planned: KnownServer, now: KnownServer): void {
-  const difference = findNameDifference(planned, now) ?? findStreamDifference(planned, now);
-  if (difference !== undefined) throw new ServerMismatch(context, planned, difference);
+export function assertSameServerIdentity(context: string, planned: KnownServer, current: KnownServer): void {
+  const difference = findNameDifference(planned, current) ?? findStreamDifference(planned, current);
+  if (difference !== undefined) throw new ServerMismatchError(context, planned, difference);
 }
 
-function findNameDifference(planned: KnownServer, now: KnownServer): string | undefined {
-  if (planned.apiPrefix !== now.apiPrefix) return `its JetStream API is ${now.apiPrefix}, not ${planned.apiPrefix}`;
-  if (planned.account !== now.account) return `${now.account ?? 'no user'} instead of ${planned.account ?? 'no user'}`;
-  if (planned.clusterName === now.clusterName) return undefined;
-  return `${clusterOf(now)} instead of ${clusterOf(planned)}`;
+function findNameDifference(planned: KnownServer, current: KnownServer): string | undefined {
+  if (planned.apiPrefix !== current.apiPrefix)
+    return `its JetStream API is ${current.apiPrefix}, not ${planned.apiPrefix}`;
+  if (planned.account !== current.account)
+    return `${current.account ?? 'no user'} instead of ${planned.account ?? 'no user'}`;
+  if (planned.clusterName === current.clusterName) return undefined;
+  return `${describeCluster(current)} instead of ${describeCluster(planned)}`;
 }
 
 /**
  * Describes how the streams of two servers differ, if they do. All creation times are compared, because a server
  * restored from another has the same stream names and some of the same creation times.
  */
-function findStreamDifference(planned: KnownServer, now: KnownServer): string | undefined {
-  const common = [...planned.created].filter(([stream]) => now.created.has(stream));
-  const other = common.find(([stream, created]) => now.created.get(stream) !== created);
-  if (other !== undefined) return `stream ${other[0]} was created at ${now.created.get(other[0])}, not at ${other[1]}`;
+function findStreamDifference(planned: KnownServer, current: KnownServer): string | undefined {
+  const common = [...planned.created].filter(([stream]) => current.created.has(stream));
+  const mismatch = common.find(([stream, created]) => current.created.get(stream) !== created);
+  if (mismatch !== undefined)
+    return `stream ${mismatch[0]} was created at ${current.created.get(mismatch[0])}, not at ${mismatch[1]}`;
   if (common.length > 0) return undefined;
   if (planned.created.size > 0) return `none of the original server's streams exist`;
   // Without streams, only the cluster name is left, and many clusters share a name.
-  const sameAddress = planned.addresses.join() === now.addresses.join();
+  const sameAddress = planned.addresses.join() === current.addresses.join();
   return (planned.clusterName !== undefined || planned.trustsAddress === true) && sameAddress
     ? undefined
     : 'the original server had no streams to identify it, so a restart cannot be distinguished from a different server';
 }
 
-function clusterOf({ clusterName }: KnownServer): string {
+function describeCluster({ clusterName }: KnownServer): string {
   return clusterName === undefined ? 'a standalone server' : `cluster ${clusterName}`;
 }
 
-function accountOf({ user, jwt, seed }: Credentials): string | undefined {
+function describeAccount({ user, jwt, seed }: Credentials): string | undefined {
   const account = jwt === undefined ? undefined : accountOfJwt(jwt);
   if (account !== undefined) return `account ${account}`;
   if (user !== undefined) return `user ${user}`;

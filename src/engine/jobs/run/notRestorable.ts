@@ -21,7 +21,7 @@ export function findNotRestorableReason({
  * Returns the `notRestorable` field for a stream's backup or verification result, or an empty object if the archive can
  * be restored.
  */
-export function notRestorableField(
+export function buildNotRestorableField(
   stream: string,
   summary: Pick<ArchiveSummary, 'format' | 'unreadableTtl'>,
 ): { notRestorable?: string } {

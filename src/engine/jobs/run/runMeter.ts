@@ -9,7 +9,7 @@ interface StreamProgress {
 }
 
 /** The progress of the run at one point in time. */
-interface Sample {
+interface ProgressSample {
   at: number;
   bytes: number;
   done: number;
@@ -17,12 +17,12 @@ interface Sample {
 
 /** Combines the progress of several transfers into the percentage, rate and remaining time of the whole run. */
 export class RunMeter {
-  private readonly shares = new Map<string, StreamProgress>();
+  private readonly progressByStream = new Map<string, StreamProgress>();
   private readonly active = new Set<string>();
-  private readonly samples: Sample[] = [];
-  private done = 0;
+  private readonly samples: ProgressSample[] = [];
+  private finishedCount = 0;
   /** Running total over all streams, because a run can have thousands. */
-  private readonly sum: StreamProgress = { bytes: 0, total: 0 };
+  private readonly totals: StreamProgress = { bytes: 0, total: 0 };
   private phase: Phase;
 
   /** @param expected Expected size of each stream in bytes, or 0 if unknown. */
@@ -32,37 +32,37 @@ export class RunMeter {
     private readonly now: () => number = () => performance.now(),
   ) {
     this.phase = phase;
-    for (const [stream, total] of expected) this.set(stream, { bytes: 0, total });
+    for (const [stream, total] of expected) this.setStreamProgress(stream, { bytes: 0, total });
   }
 
   report(progress: TransferProgress): RunProgress {
     this.phase = progress.phase;
     this.active.add(progress.stream);
     // A live stream may have grown since its size was queried.
-    this.set(progress.stream, { bytes: progress.bytes, total: Math.max(progress.total, progress.bytes) });
+    this.setStreamProgress(progress.stream, { bytes: progress.bytes, total: Math.max(progress.total, progress.bytes) });
     return this.current();
   }
 
   /** Marks a stream as finished, successfully or not, and removes its untransferred bytes from the total. */
   end(stream: string): RunProgress {
-    this.done += 1;
+    this.finishedCount += 1;
     this.active.delete(stream);
-    const { bytes } = this.shares.get(stream) ?? { bytes: 0 };
-    this.set(stream, { bytes, total: bytes });
+    const { bytes } = this.progressByStream.get(stream) ?? { bytes: 0 };
+    this.setStreamProgress(stream, { bytes, total: bytes });
     return this.current();
   }
 
   current(): RunProgress {
-    const { bytes, total } = this.sum;
-    const rate = this.rate(bytes);
+    const { bytes, total } = this.totals;
+    const rate = this.sampleRate(bytes);
     const bytesPerSecond = rate.bytes;
     // Small streams take a fixed server time each, regardless of their size.
-    const forStreams = rate.done > 0 ? (this.shares.size - this.done) / rate.done : 0;
-    const secondsLeft = Math.max((total - bytes) / bytesPerSecond, forStreams);
+    const secondsLeftByStreamCount = rate.done > 0 ? (this.progressByStream.size - this.finishedCount) / rate.done : 0;
+    const secondsLeft = Math.max((total - bytes) / bytesPerSecond, secondsLeftByStreamCount);
     return {
       phase: this.phase,
-      streamsDone: this.done,
-      streamsTotal: this.shares.size,
+      streamsDone: this.finishedCount,
+      streamsTotal: this.progressByStream.size,
       bytes,
       total,
       bytesPerSecond,
@@ -71,16 +71,16 @@ export class RunMeter {
     };
   }
 
-  private set(stream: string, share: StreamProgress): void {
-    const before = this.shares.get(stream) ?? { bytes: 0, total: 0 };
-    this.sum.bytes += share.bytes - before.bytes;
-    this.sum.total += share.total - before.total;
-    this.shares.set(stream, share);
+  private setStreamProgress(stream: string, streamProgress: StreamProgress): void {
+    const before = this.progressByStream.get(stream) ?? { bytes: 0, total: 0 };
+    this.totals.bytes += streamProgress.bytes - before.bytes;
+    this.totals.total += streamProgress.total - before.total;
+    this.progressByStream.set(stream, streamProgress);
   }
 
   /** Returns the bytes and streams completed per second. */
-  private rate(bytes: number): Omit<Sample, 'at'> {
-    const [at, done] = [this.now(), this.done];
+  private sampleRate(bytes: number): Omit<ProgressSample, 'at'> {
+    const [at, done] = [this.now(), this.finishedCount];
     this.samples.push({ at, bytes, done });
     while (this.samples.length > 2 && at - (this.samples[0]?.at ?? at) > rateWindowMs) this.samples.shift();
     const oldest = this.samples[0] ?? { at, bytes, done };

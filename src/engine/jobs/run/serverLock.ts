@@ -39,7 +39,7 @@ export interface ServerLockHandle {
 export class ServerLock {
   /** Queue for the tasks of this run. Only the first task waits for other runs on the machine. */
   private readonly localQueue = new Semaphore(1);
-  private held: HeldLock | undefined;
+  private heldLock: HeldLock | undefined;
 
   constructor(
     private readonly api: JetStreamApi,
@@ -51,11 +51,11 @@ export class ServerLock {
   /**
    * Runs `work` while holding the lock. Starts immediately if the lock is free.
    *
-   * @param what Description of the work, such as `The restore of stream ORDERS`.
+   * @param description Description of the work, such as `The restore of stream ORDERS`.
    * @throws BackupError `cancelled` while waiting, or any error that `work` throws
    */
-  async runExclusive<T>(what: string, onWait: () => void, work: () => Promise<T>): Promise<T> {
-    const lock = this.createHandle(what, onWait);
+  async runExclusive<T>(description: string, onWait: () => void, work: () => Promise<T>): Promise<T> {
+    const lock = this.createHandle(description, onWait);
     await lock.acquire();
     try {
       return await work();
@@ -65,29 +65,29 @@ export class ServerLock {
   }
 
   /** Creates a lock handle for work that needs the lock for only part of its duration. */
-  createHandle(what: string, onWait: () => void): ServerLockHandle {
-    let end: (() => Promise<void>) | undefined;
+  createHandle(description: string, onWait: () => void): ServerLockHandle {
+    let releaseAcquiredLock: (() => Promise<void>) | undefined;
     return {
       acquire: async () => {
-        end = await this.acquire(what, onWait);
+        releaseAcquiredLock = await this.acquire(description, onWait);
       },
       release: async () => {
-        const releaseLock = end;
-        end = undefined;
+        const releaseLock = releaseAcquiredLock;
+        releaseAcquiredLock = undefined;
         await releaseLock?.();
       },
     };
   }
 
-  private async acquire(what: string, onWait: () => void): Promise<() => Promise<void>> {
-    if (!this.api.restoresAlone) return () => Promise.resolve();
-    const leave = await this.localQueue.acquire();
+  private async acquire(description: string, onWait: () => void): Promise<() => Promise<void>> {
+    if (!this.api.requiresExclusiveRestore) return () => Promise.resolve();
+    const leaveQueue = await this.localQueue.acquire();
     try {
-      throwIfAborted(this.signal, what);
-      this.held ??= await this.acquireMachineLock(what, onWait);
-      return () => this.handOver(leave);
+      throwIfAborted(this.signal, description);
+      this.heldLock ??= await this.acquireMachineLock(description, onWait);
+      return () => this.handOver(leaveQueue);
     } catch (error) {
-      await this.handOver(leave);
+      await this.handOver(leaveQueue);
       throw error;
     }
   }
@@ -96,36 +96,36 @@ export class ServerLock {
    * Hands the lock directly to this run's next task. Releases it instead if no task is queued, or if a periodic check
    * finds another run waiting.
    */
-  private async handOver(leave: () => void): Promise<void> {
-    if (!this.localQueue.hasWaiting || (await this.held?.shouldRelease()) === true) {
-      const { held } = this;
-      this.held = undefined;
+  private async handOver(leaveQueue: () => void): Promise<void> {
+    if (!this.localQueue.hasWaiters || (await this.heldLock?.shouldRelease()) === true) {
+      const { heldLock: held } = this;
+      this.heldLock = undefined;
       await held?.release();
     }
-    leave();
+    leaveQueue();
   }
 
-  private async acquireMachineLock(what: string, onWait: () => void): Promise<HeldLock> {
+  private async acquireMachineLock(description: string, onWait: () => void): Promise<HeldLock> {
     const { info, settings } = this.api.connection;
     // Servers do not report a user's account, so all accounts share one lock.
     const key = createHash('sha256').update(`${info.serverId} ${settings.apiPrefix}`).digest('hex').slice(0, 16);
     const folder = join(this.folder, key);
     try {
       const releaseLock = await acquireLock(folder, this.signal, () => {
-        const text = `${what} is waiting for another operation on this computer that is restoring, creating or deleting streams on ${info.serverName}.`;
+        const text = `${description} is waiting for another operation on this computer that is restoring, creating or deleting streams on ${info.serverName}.`;
         this.emit({ kind: 'message', level: 'info', text });
         onWait();
       });
       let lastCheckedAt = performance.now();
-      const isDue = async () => {
+      const shouldReleaseLock = async () => {
         if (performance.now() - lastCheckedAt < waiterCheckIntervalMs) return false;
         lastCheckedAt = performance.now();
         return await hasLockWaiter(folder);
       };
-      return { release: releaseLock, shouldRelease: isDue };
+      return { release: releaseLock, shouldRelease: shouldReleaseLock };
     } catch (error) {
       if (isCancelled(error)) throw error;
-      const text = `${what} is continuing without waiting for other operations on this computer: ${messageOf(error)}`;
+      const text = `${description} is continuing without waiting for other operations on this computer: ${messageOf(error)}`;
       this.emit({ kind: 'message', level: 'warning', text });
       return { release: () => Promise.resolve(), shouldRelease: () => Promise.resolve(true) };
     }

@@ -50,12 +50,12 @@ export class ServerWatch {
    * Number of heartbeats without a response. Counting heartbeats instead of time excludes periods when the machine was
    * asleep.
    */
-  private missedBeats = 0;
+  private missedHeartbeats = 0;
   private pendingPing: Promise<boolean> | undefined;
   private isClosed = false;
   private readonly heartbeatTimer: NodeJS.Timeout;
   private readonly removeAbortListener: () => void;
-  private readonly ended: Promise<false>;
+  private readonly whenClosed: Promise<false>;
 
   private constructor(
     readonly connection: ServerConnection,
@@ -69,7 +69,7 @@ export class ServerWatch {
       this.unreachableTimeoutMs = unreachableAfterCancelTimeoutMs;
       graceTimer = setTimeout(() => this.abort(), graceMs);
     });
-    this.ended = connection.closed.then(() => {
+    this.whenClosed = connection.closed.then(() => {
       this.isClosed = true;
       clearTimeout(graceTimer);
       clearInterval(this.heartbeatTimer);
@@ -92,21 +92,21 @@ export class ServerWatch {
 
   /** Records activity from the server. Call this whenever another connection of the run receives something. */
   recordActivity(): void {
-    this.missedBeats = 0;
+    this.missedHeartbeats = 0;
   }
 
   /**
    * Waits until the server responds. Call this before starting a task.
    *
-   * @param what Description of the task, for the error message.
+   * @param description Description of the task, for the error message.
    * @throws BackupError if the server has timed out or the run is canceled
    */
-  async waitUntilReachable(what: string): Promise<void> {
-    throwIfAborted(this.signal, what);
+  async waitUntilReachable(description: string): Promise<void> {
+    throwIfAborted(this.signal, description);
     await this.waitForResponse();
-    throwIfAborted(this.signal, what);
-    const { lost } = this.connection;
-    if (lost !== undefined) throw toNatsError(undefined, `${what} was not started`, lost);
+    throwIfAborted(this.signal, description);
+    const { lostReason: lost } = this.connection;
+    if (lost !== undefined) throw toNatsError(undefined, `${description} was not started`, lost);
   }
 
   /**
@@ -120,7 +120,7 @@ export class ServerWatch {
         return await send();
       } catch (error) {
         const isRetryable =
-          isBackupError(error) && transientCodes.has(error.code) && this.connection.lost === undefined;
+          isBackupError(error) && transientCodes.has(error.code) && this.connection.lostReason === undefined;
         if (!isRetryable || attempt === maxAttempts || this.signal.aborted) throw error;
         await this.waitForResponse();
       }
@@ -133,8 +133,8 @@ export class ServerWatch {
   }
 
   private handleHeartbeat(): void {
-    this.missedBeats += 1;
-    if (this.missedBeats * heartbeatIntervalMs > this.unreachableTimeoutMs) {
+    this.missedHeartbeats += 1;
+    if (this.missedHeartbeats * heartbeatIntervalMs > this.unreachableTimeoutMs) {
       this.abort();
     } else {
       void this.sharedPing();
@@ -167,7 +167,7 @@ export class ServerWatch {
   private async ping(): Promise<boolean> {
     try {
       // A ping that is pending when the connection closes never settles.
-      const hasResponded = await Promise.race([this.connection.flush().then(() => true), this.ended]);
+      const hasResponded = await Promise.race([this.connection.flush().then(() => true), this.whenClosed]);
       if (hasResponded) this.recordActivity();
       return hasResponded;
     } catch {

@@ -13,23 +13,27 @@ export interface FailedRun {
   problem: string;
 }
 
-type Location = Pick<BackupSchedule, 'directory' | 'context'>;
+type ScheduleLocation = Pick<BackupSchedule, 'directory' | 'context'>;
 
 /** Number of records that are kept in one context folder. */
 export const maxFailedRuns = 50;
-const folderName = 'failed-runs';
+const failedRunsFolderName = 'failed-runs';
 const maxRecordBytes = 64 * 1024;
 
 /**
  * Records a failed run in the backup location and deletes the oldest records. Never throws, because the location itself
  * may have caused the failure.
  */
-export async function recordFailedRun(location: Location, { ended, problem }: FailedRun): Promise<void> {
-  const folder = folderOf(location);
+export async function recordFailedRun(location: ScheduleLocation, { ended, problem }: FailedRun): Promise<void> {
+  const folder = failedRunsFolderOf(location);
   const time = new Date(ended).toISOString();
   try {
     const record = { context: location.context, ended: time, problem };
-    await writeCatalogFile(contextFolderOf(location), [folderName, `${time.replaceAll(':', '-')}.json`], record);
+    await writeCatalogFile(
+      contextFolderOf(location),
+      [failedRunsFolderName, `${time.replaceAll(':', '-')}.json`],
+      record,
+    );
     for (const name of (await listNewestFirst(folder)).slice(maxFailedRuns))
       await rm(join(folder, name), { force: true });
   } catch {
@@ -38,8 +42,8 @@ export async function recordFailedRun(location: Location, { ended, problem }: Fa
 }
 
 /** Returns the latest failed run that ended after a time. Ignores unreadable records and those dated in the future. */
-export async function readLastFailedRun(location: Location, after: number): Promise<FailedRun | undefined> {
-  const folder = folderOf(location);
+export async function readLastFailedRun(location: ScheduleLocation, after: number): Promise<FailedRun | undefined> {
+  const folder = failedRunsFolderOf(location);
   for (const name of (await listNewestFirst(folder)).slice(0, maxFailedRuns)) {
     const record = await readJsonObject(join(folder, name), maxRecordBytes).catch(() => undefined);
     const { context, ended: time, problem } = record ?? {};
@@ -50,11 +54,11 @@ export async function readLastFailedRun(location: Location, after: number): Prom
   return undefined;
 }
 
-function folderOf(location: Location): string {
-  return catalogPath(contextFolderOf(location), folderName);
+function failedRunsFolderOf(location: ScheduleLocation): string {
+  return catalogPath(contextFolderOf(location), failedRunsFolderName);
 }
 
-function contextFolderOf({ directory, context }: Location): string {
+function contextFolderOf({ directory, context }: ScheduleLocation): string {
   return join(directory, contextFolderName(context));
 }
 

@@ -16,7 +16,7 @@ export interface BackupSchedule {
 }
 
 /** The most recent run of a schedule. Times are in milliseconds since the epoch. */
-export interface Attempt {
+export interface BackupAttempt {
   ended: number;
   /** Number of consecutive attempts, including this one, that created no backup set. */
   failures: number;
@@ -31,7 +31,7 @@ export interface NextBackup {
   /** Due time in milliseconds since the epoch. In the past if the backup is due. */
   due: number;
   /** The last attempt. Undefined if a set was created after it. */
-  attempt?: Attempt;
+  attempt?: BackupAttempt;
   /** Time at which the missing backup was due. Only set if that was more than an hour ago and an earlier backup exists. */
   overdueSince?: number;
   /** Error of the latest run that failed since the last successful backup. Set by `ScheduledBackup`. */
@@ -51,21 +51,21 @@ const overdueGraceMs = hourMs;
  * delay doubles with each failure, up to that interval. An incomplete set is retried early only once, because each one
  * uses as much disk space as a complete set.
  *
- * @param lastSet Time at which the last successful backup finished.
+ * @param lastBackupTime Time at which the last successful backup finished.
  */
-export function nextBackup(
+export function computeNextBackup(
   { hours, timeOfDay }: Pick<BackupSchedule, 'hours' | 'timeOfDay'>,
-  lastSet: number | undefined,
-  attempt: Attempt | undefined,
+  lastBackupTime: number | undefined,
+  attempt: BackupAttempt | undefined,
   now: number,
 ): NextBackup {
-  const dueAfter = (time: number) =>
+  const computeDueTime = (time: number) =>
     timeOfDay === undefined ? time + hours * hourMs : nextScheduledTime(time, hours, timeOfDay);
-  const due = lastSet === undefined ? 0 : dueAfter(lastSet);
-  const overdue = lastSet !== undefined && now > due + overdueGraceMs ? { overdueSince: due } : {};
+  const due = lastBackupTime === undefined ? 0 : computeDueTime(lastBackupTime);
+  const overdue = lastBackupTime !== undefined && now > due + overdueGraceMs ? { overdueSince: due } : {};
   // An attempt in the future means that the clock was set back, so ignore it.
-  if (attempt === undefined || attempt.ended > now || attempt.ended < (lastSet ?? 0)) return { due, ...overdue };
-  const early = (attempt.incomplete ?? 0) > 1 ? Infinity : minRetryDelayMs * 2 ** Math.max(0, attempt.failures - 1);
-  const pause = Math.max(minRetryDelayMs, Math.min(early, dueAfter(attempt.ended) - attempt.ended));
-  return { due: Math.max(due, attempt.ended + pause), attempt, ...overdue };
+  if (attempt === undefined || attempt.ended > now || attempt.ended < (lastBackupTime ?? 0)) return { due, ...overdue };
+  const backoffMs = (attempt.incomplete ?? 0) > 1 ? Infinity : minRetryDelayMs * 2 ** Math.max(0, attempt.failures - 1);
+  const retryDelayMs = Math.max(minRetryDelayMs, Math.min(backoffMs, computeDueTime(attempt.ended) - attempt.ended));
+  return { due: Math.max(due, attempt.ended + retryDelayMs), attempt, ...overdue };
 }

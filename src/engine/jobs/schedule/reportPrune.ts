@@ -6,8 +6,12 @@ import type { RunReport } from '../report/report';
 export function reportPrune({ sets }: PruneBackupsResult): RunReport {
   const attempted = sets.filter(({ outcome }) => outcome !== undefined);
   const details = attempted.map(({ directory, error }) => error?.message ?? `Deleted ${directory}.`);
-  const failed = attempted.filter(({ outcome }) => outcome === 'failed').length;
-  const deleted = `Deleted ${attempted.length - failed} of ${countOf(sets.length, 'backup set')}.`;
-  if (failed === 0) return { status: 'ok', details, summary: deleted };
-  return { status: 'incomplete', details, summary: `Could not delete ${countOf(failed, 'backup set')}. ${deleted}` };
+  const failedCount = attempted.filter(({ outcome }) => outcome === 'failed').length;
+  const deletedSummary = `Deleted ${attempted.length - failedCount} of ${countOf(sets.length, 'backup set')}.`;
+  if (failedCount === 0) return { status: 'ok', details, summary: deletedSummary };
+  return {
+    status: 'incomplete',
+    details,
+    summary: `Could not delete ${countOf(failedCount, 'backup set')}. ${deletedSummary}`,
+  };
 }

@@ -12,15 +12,15 @@ import { reportError, type RunReport } from '../report/report';
 import { reportBackup } from '../report/reportBackup';
 import type { PruneRequest } from '../sets/planPruning';
 import { readLastFailedRun, recordFailedRun } from './failedRuns';
-import { nextBackup, type Attempt, type BackupSchedule, type NextBackup } from './nextBackup';
+import { computeNextBackup, type BackupAttempt, type BackupSchedule, type NextBackup } from './nextBackup';
 import { reportPrune } from './reportPrune';
 
-const maxAttemptBytes = 64 * 1024;
+const maxAttemptFileBytes = 64 * 1024;
 
 /** The report of a scheduled backup, with the report of the prune that followed it, if any. */
 export type ScheduledReport = RunReport & { prune?: RunReport };
 
-type Prune = (request: PruneRequest) => Promise<PruneBackupsResult>;
+type PruneFunction = (request: PruneRequest) => Promise<PruneBackupsResult>;
 
 /**
  * A schedule whose state is stored on disk, so that it is shared by all windows and survives restarts. It has no timer.
@@ -44,10 +44,10 @@ export class ScheduledBackup {
   }
 
   /** Returns when the next backup is due. Never throws: an unreadable backup is treated as missing. */
-  async next(): Promise<NextBackup> {
-    const lastSet = await this.lastSet();
-    const next = nextBackup(this.schedule, lastSet, await this.lastAttempt(), Date.now());
-    const problem = next.attempt?.problem ?? (await readLastFailedRun(this.schedule, lastSet ?? 0))?.problem;
+  async getNextBackup(): Promise<NextBackup> {
+    const lastBackupTime = await this.readLastBackupTime();
+    const next = computeNextBackup(this.schedule, lastBackupTime, await this.readLastAttempt(), Date.now());
+    const problem = next.attempt?.problem ?? (await readLastFailedRun(this.schedule, lastBackupTime ?? 0))?.problem;
     return problem === undefined ? next : { ...next, problem };
   }
 
@@ -61,24 +61,24 @@ export class ScheduledBackup {
   async runIfDue(
     backUp: () => Promise<BackupResult>,
     signal: AbortSignal,
-    prune?: Prune,
+    prune?: PruneFunction,
   ): Promise<ScheduledReport | undefined> {
     const releaseLock = await acquireLock(this.lockPath, signal, () => undefined);
     try {
-      const { due, attempt } = await this.next();
+      const { due, attempt } = await this.getNextBackup();
       if (due > Date.now()) return undefined;
       throwIfAborted(signal, 'The scheduled backup');
       // Record the attempt first, so that the next process does not retry immediately if this one crashes.
-      await this.record(startedAttempt(attempt));
+      await this.saveAttempt(createStartedAttempt(attempt));
       const started = Date.now();
       const report = await backUp().then(reportBackup, reportError);
       // The catalog also accepts an incomplete backup if the server cannot provide more, as with memory streams before 2.15.
-      const isAccepted = ((await this.lastSet()) ?? 0) >= started;
-      const outcome = isAccepted ? { ended: Date.now(), failures: 0 } : attemptOf(report, attempt);
+      const isAccepted = ((await this.readLastBackupTime()) ?? 0) >= started;
+      const outcome = isAccepted ? { ended: Date.now(), failures: 0 } : createFinishedAttempt(report, attempt);
       if (outcome.problem !== undefined && report.status !== 'cancelled') {
         await recordFailedRun(this.schedule, { ended: outcome.ended, problem: outcome.problem });
       }
-      await this.record(outcome);
+      await this.saveAttempt(outcome);
       // The signal is aborted if the user has changed or ended the schedule, so its rule may no longer apply.
       return isAccepted && !signal.aborted ? { ...report, ...(await this.applyRetention(prune)) } : report;
     } finally {
@@ -86,27 +86,27 @@ export class ScheduledBackup {
     }
   }
 
-  private async record(attempt: Attempt): Promise<void> {
+  private async saveAttempt(attempt: BackupAttempt): Promise<void> {
     await replaceFile(this.attemptFile, JSON.stringify(attempt));
   }
 
   /** Returns the time at which the last successful backup of the account finished. */
-  private async lastSet(): Promise<number | undefined> {
+  private async readLastBackupTime(): Promise<number | undefined> {
     const { context, data } = this.schedule;
     const catalog = await this.reader.read([this.contextFolder], context).catch(() => undefined);
-    this.reader.keepOnly(new Set(catalog?.input.sets.map(({ directory }) => directory)));
-    return catalog?.lastAccountBackup(data ? 'messages' : 'configuration')?.finished;
+    this.reader.pruneCache(new Set(catalog?.input.sets.map(({ directory }) => directory)));
+    return catalog?.findLastAccountBackup(data ? 'messages' : 'configuration')?.finished;
   }
 
-  private async applyRetention(prune: Prune | undefined): Promise<Pick<ScheduledReport, 'prune'>> {
+  private async applyRetention(prune: PruneFunction | undefined): Promise<Pick<ScheduledReport, 'prune'>> {
     const { context, retention: rule } = this.schedule;
     if (rule === undefined || prune === undefined) return {};
     return { prune: await prune({ folders: [this.contextFolder], context, rule }).then(reportPrune, reportError) };
   }
 
-  private async lastAttempt(): Promise<Attempt | undefined> {
-    const kept = await readJsonObject(this.attemptFile, maxAttemptBytes).catch(() => undefined);
-    const { ended, failures, incomplete, problem } = kept ?? {};
+  private async readLastAttempt(): Promise<BackupAttempt | undefined> {
+    const stored = await readJsonObject(this.attemptFile, maxAttemptFileBytes).catch(() => undefined);
+    const { ended, failures, incomplete, problem } = stored ?? {};
     if (typeof ended !== 'number' || typeof failures !== 'number') return undefined;
     return {
       ended,
@@ -118,15 +118,15 @@ export class ScheduledBackup {
 }
 
 /** Returns the record of an attempt in progress. It keeps the previous problem, which only a successful backup clears. */
-function startedAttempt(before: Attempt | undefined): Attempt {
-  const failures = before?.failures ?? 0;
-  const problem = before?.problem ?? (failures > 0 ? 'The backup was interrupted before it finished.' : undefined);
+function createStartedAttempt(previous: BackupAttempt | undefined): BackupAttempt {
+  const failures = previous?.failures ?? 0;
+  const problem = previous?.problem ?? (failures > 0 ? 'The backup was interrupted before it finished.' : undefined);
   return { ended: Date.now(), failures: failures + 1, ...(problem === undefined ? {} : { problem }) };
 }
 
-function attemptOf({ status, summary }: RunReport, before: Attempt | undefined): Attempt {
+function createFinishedAttempt({ status, summary }: RunReport, previous: BackupAttempt | undefined): BackupAttempt {
   if (status === 'ok') return { ended: Date.now(), failures: 0 };
   const attempt = { ended: Date.now(), problem: redact(summary).slice(0, 2000) };
-  if (status === 'incomplete') return { ...attempt, failures: 0, incomplete: (before?.incomplete ?? 0) + 1 };
-  return { ...attempt, failures: (before?.failures ?? 0) + 1 };
+  if (status === 'incomplete') return { ...attempt, failures: 0, incomplete: (previous?.incomplete ?? 0) + 1 };
+  return { ...attempt, failures: (previous?.failures ?? 0) + 1 };
 }

@@ -5,12 +5,12 @@ import { ifExists } from '../../disk/readJson';
 import { isPartialFolderName, manifestName } from '../../backupSet/layout/layout';
 import type { Manifest } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
-import { assertNotRead } from '../../backupSet/manifest/readLocks';
-import { summarize, type SetSummary } from '../../backupSet/manifest/summarize';
+import { assertNotReadLocked } from '../../backupSet/manifest/readLocks';
+import { summarizeManifest, type SetSummary } from '../../backupSet/manifest/summarizeManifest';
 import type { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { BackupError, toBackupError } from '../../errors';
-import { findOperationNeeding } from '../operations/record/findOperations';
+import { findOperationUsingSet } from '../operations/record/findOperations';
 
 /** Data that would be lost by deleting a set. */
 export interface SetDeletionImpact {
@@ -44,8 +44,8 @@ export async function assertSetNotInUse(directory: string): Promise<Manifest | u
     const text = `${directory} is not a backup set, so it was not changed. Choose the folder that contains ${manifestName}.`;
     throw new BackupError('notABackup', text);
   }
-  await assertNotRead(directory);
-  const operation = await findOperationNeeding(directory);
+  await assertNotReadLocked(directory);
+  const operation = await findOperationUsingSet(directory);
   if (operation !== undefined) {
     const text = `${directory} is needed by an unfinished operation on stream ${operation.stream}. Resolve that operation first.`;
     throw new BackupError('fileAccess', text);
@@ -80,21 +80,24 @@ export async function assessSetDeletion(
       bytes,
       lastOf: [],
       beforeResetOf: [],
-      ...(manifest && { summary: summarize(manifest) }),
+      ...(manifest && { summary: summarizeManifest(manifest) }),
     });
   }
-  for (const [context, all] of await reader.find([...folders, ...sets.keys()])) {
-    const remaining = [...all].filter((directory) => !sets.has(directory));
-    if (remaining.length === all.size) continue;
-    addLosses(sets, await reader.readSets(all, context), await reader.readSets(remaining, context));
+  for (const [context, allDirectories] of await reader.findSetsByContext([...folders, ...sets.keys()])) {
+    const remaining = [...allDirectories].filter((directory) => !sets.has(directory));
+    if (remaining.length === allDirectories.size) continue;
+    addLosses(sets, await reader.readSets(allDirectories, context), await reader.readSets(remaining, context));
   }
   return [...sets.values()];
 }
 
 function addLosses(sets: ReadonlyMap<string, SetDeletionImpact>, before: Catalog, after: Catalog): void {
   for (const [stream, { latest, onlyCopy, resets }] of before.histories) {
-    const left = after.histories.get(stream);
-    const hasCopy = (left?.latest ?? left?.onlyCopy ?? left?.resets.find((reset) => reset.before)) !== undefined;
+    const remainingHistory = after.histories.get(stream);
+    const hasCopy =
+      (remainingHistory?.latest ??
+        remainingHistory?.onlyCopy ??
+        remainingHistory?.resets.find((reset) => reset.before)) !== undefined;
     const last = latest ?? onlyCopy;
     if (last !== undefined && !hasCopy) sets.get(last.set.directory)?.lastOf.push(stream);
     for (const { before: point } of resets) sets.get(point?.set.directory ?? '')?.beforeResetOf.push(stream);

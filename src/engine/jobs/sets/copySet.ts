@@ -4,12 +4,12 @@ import { basename, dirname, join } from 'node:path';
 import { manifestName, partialFolderName, setFolderName } from '../../backupSet/layout/layout';
 import { contextFolderName } from '../../backupSet/layout/names';
 import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
-import { changesOfSet } from '../../backupSet/manifest/changesOfSet';
+import { detectSetChanges } from '../../backupSet/manifest/detectSetChanges';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { withReadLock } from '../../backupSet/manifest/readLocks';
-import { moveIfFree, removeUpTo } from '../../backupSet/write/moveIntoPlace';
+import { moveUnlessExists, removeWithEmptyParents } from '../../backupSet/write/moveIntoPlace';
 import { withFileErrors } from '../../disk/fileError';
-import { freeBytes } from '../../disk/freeSpace';
+import { readFreeDiskBytes } from '../../disk/freeSpace';
 import { claimFolder, ownerFile } from '../../disk/owner';
 import { flush, createPrivateFolder } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
@@ -36,7 +36,7 @@ type Emit = (event: RunEvent<CopyBackupResult>) => void;
 /**
  * Copies a backup set atomically to `<target>/<context>/<set name>` and verifies every file. Never overwrites anything.
  *
- * @throws BackupError `notABackup`; `archiveMismatch` or `archiveTruncated` if the set is damaged; `invalidOption` if
+ * @throws BackupError `notABackup`; `archiveMismatch` or `archiveTruncated` if the set is damaged; `invalidOptionError` if
  * the target is inside a set; `diskFull`, `fileAccess` or `cancelled`.
  */
 export function copySet(
@@ -51,13 +51,13 @@ async function copy(
   emit: Emit,
   signal: AbortSignal,
 ): Promise<CopyBackupResult> {
-  const begin = performance.now();
+  const startTime = performance.now();
   await assertOutsideSets(target, 'target');
   const { context, started } = await readManifest(source);
-  const files = await filesOf(source);
+  const files = await listFilesToCopy(source);
   const bytes = files.reduce((sum, { size }) => sum + size, 0);
   const directory = join(target, contextFolderName(context), basename(source));
-  await assertAbsent(directory);
+  await assertDestinationAbsent(directory);
   await assertFreeSpace(target, bytes);
   // Use the timestamp name even for a renamed set, so that the folder is recognized as a partial set.
   const partial = partialFolderName(
@@ -83,38 +83,38 @@ async function copy(
     }
     await withFileErrors('finish the copy', partial, () => rm(join(partial, ownerFile), { force: true }));
     await flush(partial, 'folder');
-    if (!(await moveIfFree(partial, directory))) throw alreadyExistsError(directory);
+    if (!(await moveUnlessExists(partial, directory))) throw alreadyExistsError(directory);
     await flush(dirname(directory), 'folder').catch(() => undefined);
   } catch (error) {
-    await removeUpTo(partial, topmostCreated);
+    await removeWithEmptyParents(partial, topmostCreated);
     throw error;
   }
   const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
   emit({ kind: 'message', level: 'info', text });
-  return { directory, files: files.length, bytes, seconds: (performance.now() - begin) / 1000 };
+  return { directory, files: files.length, bytes, seconds: (performance.now() - startTime) / 1000 };
 }
 
 /**
  * Lists all files of a set, including those added after the backup. The manifest is last, so that an incomplete copy
  * never looks like a set.
  */
-async function filesOf(source: string): Promise<CopiedFile[]> {
+async function listFilesToCopy(source: string): Promise<CopiedFile[]> {
   const manifest = await readManifest(source);
-  const { problems, added } = await changesOfSet(source);
+  const { problems, added } = await detectSetChanges(source);
   const [damage] = problems;
   if (damage !== undefined) {
     const text = `${damage.problem.message} The backup was not copied because it is damaged.`;
     throw new BackupError(damage.problem.code, text, { cause: damage.problem });
   }
-  const others: CopiedFile[] = [];
+  const extraFiles: CopiedFile[] = [];
   for (const path of [...added, '.gitignore', manifestName]) {
     const found = await ifExists(stat(join(source, path)));
-    if (found?.isFile() === true) others.push({ path, size: found.size });
+    if (found?.isFile() === true) extraFiles.push({ path, size: found.size });
   }
-  return [...manifest.files, ...others];
+  return [...manifest.files, ...extraFiles];
 }
 
-async function assertAbsent(directory: string): Promise<void> {
+async function assertDestinationAbsent(directory: string): Promise<void> {
   if ((await withFileErrors('check the destination', directory, () => ifExists(lstat(directory)))) !== undefined) {
     throw alreadyExistsError(directory);
   }
@@ -126,7 +126,7 @@ function alreadyExistsError(directory: string): BackupError {
 }
 
 async function assertFreeSpace(target: string, bytes: number): Promise<void> {
-  const free = await freeBytes(target);
+  const free = await readFreeDiskBytes(target);
   if (free >= bytes) return;
   const text = `Not enough disk space: the backup needs ${formatBytes(bytes)}, but ${target} has only ${formatBytes(free)} free.`;
   throw new BackupError('diskFull', `${text} Free some space or choose another folder, then try again.`);

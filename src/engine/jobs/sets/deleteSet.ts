@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { partialFolderName, setFolderName } from '../../backupSet/layout/layout';
 import { withFileErrors } from '../../disk/fileError';
-import { renameWhenFree, retryWhileFileBusy } from '../../disk/renameWhenFree';
+import { renameWithRetry, retryWhileFileBusy } from '../../disk/renameWithRetry';
 import { assertSetNotInUse } from './assessSetDeletion';
 
 /**
@@ -17,7 +17,7 @@ export async function deleteSet(directory: string): Promise<void> {
   const time = setFolderName(new Date(manifest?.started ?? Date.now()));
   const partialPath = partialFolderName(join(dirname(directory), time), randomBytes(4).toString('hex'));
   await withFileErrors('delete the backup', directory, async () => {
-    await renameWhenFree(directory, partialPath);
+    await renameWithRetry(directory, partialPath);
     await retryWhileFileBusy(() => rm(partialPath, { recursive: true, force: true }));
   });
 }

@@ -23,13 +23,13 @@ const reservedNames: ReadonlySet<string> = new Set([...skippedFolderNames, confi
  *
  * @param started Start time of the set. A timestamp name is valid only if it matches this time.
  */
-export function setNameProblem(name: string, started?: Date): string | undefined {
+export function findSetNameProblem(name: string, started?: Date): string | undefined {
   if (name === '') return 'is empty';
   if (!isPlainName(name)) return 'is too long or contains a character that some file systems do not allow';
   if (reservedNames.has(name.toLowerCase())) return 'is reserved in backup folders';
   const isOwnTime = started !== undefined && name.startsWith(setFolderName(started));
-  const isTime = isSetFolderName(name) && !isOwnTime;
-  return isTime || isPartialFolderName(name) || isReadLockName(name)
+  const isOtherTimestamp = isSetFolderName(name) && !isOwnTime;
+  return isOtherTimestamp || isPartialFolderName(name) || isReadLockName(name)
     ? "looks like a generated name that does not match the backup's time"
     : undefined;
 }
@@ -39,16 +39,19 @@ export function setNameProblem(name: string, started?: Date): string | undefined
  *
  * @throws BackupError `invalidOption` if the name is invalid or in use, or any error of `assertSetNotInUse`.
  */
-export async function renamedSet(directory: string, name: string): Promise<string> {
+export async function resolveRenameTarget(directory: string, name: string): Promise<string> {
   const manifest = await assertSetNotInUse(directory);
-  const problem = setNameProblem(name, manifest && new Date(manifest.started));
+  const problem = findSetNameProblem(name, manifest && new Date(manifest.started));
   if (problem !== undefined) {
     throw new BackupError('invalidOption', `The name "${name}" ${problem}. Choose another one.`, { option: 'name' });
   }
   const path = join(dirname(directory), name);
-  const [existing, own] = [await ifExists(lstat(path)), await lstat(directory)];
+  const [existing, setStats] = [await ifExists(lstat(path)), await lstat(directory)];
   // On a case-insensitive file system, the existing path may be the set itself.
-  if (existing === undefined || (existing.ino === own.ino && existing.dev === own.dev && name !== basename(directory)))
+  if (
+    existing === undefined ||
+    (existing.ino === setStats.ino && existing.dev === setStats.dev && name !== basename(directory))
+  )
     return path;
   throw new BackupError('invalidOption', `${path} already exists. Choose another name.`, { option: 'name' });
 }

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
 import type { CatalogSet, RestorePoint } from '../../catalog/restorePoint';
-import { applyRetention, type Decision } from '../../catalog/retention';
+import { applyRetention, type RetentionDecision } from '../../catalog/retention';
 import type { RetentionRule } from '../../catalog/retentionSlots';
 import { messageOf } from '../../errors';
 import type { PrunedSet } from '../../results/runResults';
@@ -40,7 +40,7 @@ export interface PrunePlan {
  * @throws BackupError `cancelled`
  */
 export async function planPruning(request: PruneRequest, signal?: AbortSignal): Promise<PrunedSet[]> {
-  return (await planCatalogs(request, await readCatalogs(request, signal))).sets;
+  return (await planPruningFromCatalogs(request, await readCatalogs(request, signal))).sets;
 }
 
 /** Reads the catalog of each folder and context of a request, checking the files of every set. */
@@ -49,7 +49,7 @@ export async function readCatalogs(request: PruneRequest, signal?: AbortSignal):
   const catalogs: Catalog[] = [];
   for (const folder of new Set(request.folders.map((each) => resolve(each)))) {
     // A linked set belongs to another location, whose prune can delete it. It is never removed here and replaces no other set.
-    for (const [context, directories] of await reader.find([folder], signal, { skipsLinks: true })) {
+    for (const [context, directories] of await reader.findSetsByContext([folder], signal, { skipsLinks: true })) {
       if (request.context !== undefined && context !== request.context) continue;
       catalogs.push(await reader.readSets(directories, context, { signal, now, checksAllSets: true }));
     }
@@ -57,28 +57,28 @@ export async function readCatalogs(request: PruneRequest, signal?: AbortSignal):
   return catalogs;
 }
 
-export async function planCatalogs({ rule }: PruneRequest, catalogs: Catalog[]): Promise<PrunePlan> {
+export async function planPruningFromCatalogs({ rule }: PruneRequest, catalogs: Catalog[]): Promise<PrunePlan> {
   const findOperation = createOperationLookup();
   const sets = new Map<string, PrunedSet>();
   let reliedOn: RestorePoint[] = [];
   for (const catalog of catalogs) {
     const plan = await applyRetention(catalog, rule);
-    reliedOn = [...reliedOn, ...plan.relied];
+    reliedOn = [...reliedOn, ...plan.assumedGoodPoints];
     for (const [set, decision] of [...plan.decisions].sort(([a], [b]) => b.started - a.started)) {
       // One folder can be inside another. A set is kept if either of them needs it.
       if (sets.get(set.directory)?.action === 'keep') continue;
-      const final = decision.isKept ? decision : ((await findObstacle(set, findOperation)) ?? decision);
-      sets.set(set.directory, toPrunedSet(set, final));
+      const finalDecision = decision.isKept ? decision : ((await findRemovalObstacle(set, findOperation)) ?? decision);
+      sets.set(set.directory, toPrunedSet(set, finalDecision));
     }
   }
   return { sets: [...sets.values()], catalogs, reliedOn };
 }
 
 /** Returns a decision to keep a set that cannot be removed at present. */
-async function findObstacle(
+async function findRemovalObstacle(
   { directory }: CatalogSet,
   findOperation: ReturnType<typeof createOperationLookup>,
-): Promise<Decision | undefined> {
+): Promise<RetentionDecision | undefined> {
   try {
     if ((await lstat(directory)).isSymbolicLink()) return { isKept: true, why: 'It is a symbolic link to a backup.' };
     const operation = await findOperation(directory);
@@ -88,7 +88,10 @@ async function findObstacle(
   }
 }
 
-function toPrunedSet({ directory, context, started, bytes }: CatalogSet, { isKept, why }: Decision): PrunedSet {
+function toPrunedSet(
+  { directory, context, started, bytes }: CatalogSet,
+  { isKept, why }: RetentionDecision,
+): PrunedSet {
   return {
     directory,
     context,

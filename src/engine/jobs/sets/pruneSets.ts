@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { holdSet } from '../../backupSet/manifest/readLocks';
+import { acquireReadLock } from '../../backupSet/manifest/readLocks';
 import { recordAcceptances } from '../../catalog/acceptResets';
 import { Catalog } from '../../catalog/catalog';
 import { catalogPath, createCatalogFolder } from '../../catalog/catalogFolder';
@@ -15,8 +15,8 @@ import { groupBy } from '../../util/groupBy';
 import { runEvents } from '../run/runEvents';
 import { deleteSet } from './deleteSet';
 import { assertSetNotInUse } from './assessSetDeletion';
-import { planCatalogs, readCatalogs, type PrunePlan, type PruneRequest } from './planPruning';
-import { rehashPoints } from './rehashPoints';
+import { planPruningFromCatalogs, readCatalogs, type PrunePlan, type PruneRequest } from './planPruning';
+import { rehashRestorePoints } from './rehashRestorePoints';
 
 export interface PruneSetsRequest extends PruneRequest {
   workerFile: string;
@@ -27,7 +27,7 @@ export interface PruneSetsRequest extends PruneRequest {
 }
 
 type Emit = (event: RunEvent<PruneBackupsResult>) => void;
-type Release = () => Promise<void>;
+type ReleaseLock = () => Promise<void>;
 
 /**
  * Removes the sets that a retention rule does not keep. It first hashes the restore points that replace them, and keeps
@@ -40,7 +40,7 @@ export function pruneSets(
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<PruneBackupsResult>, void> {
   return runEvents(async (emit) => {
-    const releases: Release[] = [];
+    const releases: ReleaseLock[] = [];
     try {
       return { sets: await prune({ reader: new CatalogReader(), ...request }, releases, emit, signal) };
     } finally {
@@ -49,10 +49,15 @@ export function pruneSets(
   });
 }
 
-type Request = PruneSetsRequest & { reader: CatalogReader };
+type PruneRequestWithReader = PruneSetsRequest & { reader: CatalogReader };
 
-async function prune(request: Request, releases: Release[], emit: Emit, signal: AbortSignal): Promise<PrunedSet[]> {
-  const preview = await planCatalogs(request, await readCatalogs(request, signal));
+async function prune(
+  request: PruneRequestWithReader,
+  releases: ReleaseLock[],
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<PrunedSet[]> {
+  const preview = await planPruningFromCatalogs(request, await readCatalogs(request, signal));
   const { isConfirmed = () => true } = request;
   const candidates = preview.sets.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
   const folders = [...new Set(candidates.map(({ directory }) => dirname(directory)))].sort();
@@ -62,58 +67,61 @@ async function prune(request: Request, releases: Release[], emit: Emit, signal: 
     const onWait = () => emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
     releases.push(await acquireLock(catalogPath(folder, 'prune.lock'), signal, onWait));
   }
-  const isRemoved = ({ action, directory }: PrunedSet) =>
+  const shouldRemove = ({ action, directory }: PrunedSet) =>
     action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
-  const plan = await planVerified(request, isRemoved, releases, emit, signal);
+  const plan = await planWithVerifiedPoints(request, shouldRemove, releases, emit, signal);
   throwIfAborted(signal, 'The prune');
   const sets: PrunedSet[] = [];
   for (const set of plan.sets)
-    sets.push(isRemoved(set) && !signal.aborted ? { ...set, ...(await remove(request, set)) } : set);
+    sets.push(shouldRemove(set) && !signal.aborted ? { ...set, ...(await removePrunedSet(request, set)) } : set);
   const removed = new Set(sets.filter(({ outcome = 'failed' }) => outcome !== 'failed').map((set) => set.directory));
   for (const catalog of plan.catalogs) await cleanUpAfterPrune(catalog, removed, request.reader);
   return sets;
 }
 
 /** Plans and hashes until the plan relies only on restore points that were just hashed. Their sets stay locked. */
-async function planVerified(
-  request: Request,
-  isRemoved: (set: PrunedSet) => boolean,
-  releases: Release[],
+async function planWithVerifiedPoints(
+  request: PruneRequestWithReader,
+  shouldRemove: (set: PrunedSet) => boolean,
+  releases: ReleaseLock[],
   emit: Emit,
   signal: AbortSignal,
 ): Promise<PrunePlan> {
   const hashed = new Set<RestorePoint>();
   let catalogs = await readCatalogs(request, signal);
   for (;;) {
-    const plan = await planCatalogs(request, catalogs);
-    const unhashed = findJustifying(plan, isRemoved).filter((point) => !hashed.has(point));
+    const plan = await planPruningFromCatalogs(request, catalogs);
+    const unhashed = findReplacementPoints(plan, shouldRemove).filter((point) => !hashed.has(point));
     const bySet = groupBy(unhashed, ({ set }) => set.directory);
-    for (const directory of bySet.keys()) releases.push(await holdSet(directory));
-    const failed = await rehashPoints(bySet, request, emit, signal);
+    for (const directory of bySet.keys()) releases.push(await acquireReadLock(directory));
+    const failed = await rehashRestorePoints(bySet, request, emit, signal);
     if (failed.length === 0) return plan;
     for (const point of unhashed) hashed.add(point);
-    const withFailed = ({ input }: Catalog) =>
+    const rebuildWithDamage = ({ input }: Catalog) =>
       Catalog.build({ ...input, damaged: new Set([...input.damaged, ...failed]) });
-    catalogs = await Promise.all(catalogs.map(withFailed));
+    catalogs = await Promise.all(catalogs.map(rebuildWithDamage));
   }
 }
 
 /** Returns the restore points that the plan relies on to replace those that it removes. */
-function findJustifying(
-  { sets, catalogs, reliedOn: relied }: PrunePlan,
-  isRemoved: (set: PrunedSet) => boolean,
+function findReplacementPoints(
+  { sets, catalogs, reliedOn: reliedOnPoints }: PrunePlan,
+  shouldRemove: (set: PrunedSet) => boolean,
 ): RestorePoint[] {
-  const directories = new Set(sets.filter(isRemoved).map(({ directory }) => directory));
+  const directories = new Set(sets.filter(shouldRemove).map(({ directory }) => directory));
   const removed = catalogs.flatMap(({ input }) => input.sets).filter(({ directory }) => directories.has(directory));
   const keyOf = ({ set, stream }: RestorePoint) => `${set.context}\n${stream}`;
   const oldestRemoved = new Map<string, number>();
   for (const point of removed.flatMap(({ points }) => points)) {
     oldestRemoved.set(keyOf(point), Math.min(point.time, oldestRemoved.get(keyOf(point)) ?? Infinity));
   }
-  return relied.filter((point) => point.time >= (oldestRemoved.get(keyOf(point)) ?? Infinity));
+  return reliedOnPoints.filter((point) => point.time >= (oldestRemoved.get(keyOf(point)) ?? Infinity));
 }
 
-async function remove(request: Request, { directory }: PrunedSet): Promise<Omit<RemovedSet, 'directory'>> {
+async function removePrunedSet(
+  request: PruneRequestWithReader,
+  { directory }: PrunedSet,
+): Promise<Omit<RemovedSet, 'directory'>> {
   try {
     await assertSetNotInUse(directory);
     return { outcome: await (request.remove?.(directory) ?? deleteSet(directory).then(() => 'deleted' as const)) };
@@ -134,12 +142,14 @@ async function cleanUpAfterPrune(
   const { context, sets } = catalog.input;
   const folders = new Set(sets.filter((set) => removed.has(set.directory)).map((set) => dirname(set.directory)));
   if (folders.size === 0) return;
-  const after = await catalog.without(removed);
-  const open = new Set([...catalog.histories.values()].flatMap(({ resets }) => resets.flatMap(({ lost }) => lost)));
-  const apparent = [...after.histories.values()].flatMap(({ resets }) =>
-    resets.filter(({ lost }) => !lost.some((point) => open.has(point))),
+  const after = await catalog.withoutSets(removed);
+  const openLostPoints = new Set(
+    [...catalog.histories.values()].flatMap(({ resets }) => resets.flatMap(({ lost }) => lost)),
   );
-  await recordAcceptances(context, apparent).catch(() => undefined);
+  const apparentResets = [...after.histories.values()].flatMap(({ resets }) =>
+    resets.filter(({ lost }) => !lost.some((point) => openLostPoints.has(point))),
+  );
+  await recordAcceptances(context, apparentResets).catch(() => undefined);
   const oldest = after.input.sets.reduce((time, { started }) => Math.min(time, started), Infinity);
   for (const folder of folders) await Promise.all([trimHistory(folder, context, oldest), verifications.trim(folder)]);
 }

@@ -32,9 +32,9 @@ export function checkAgainstManifest(entry: ManifestStream, summary: ArchiveSumm
     ['archive bytes', entry.archiveBytes, summary.archiveBytes],
     ['uncompressed bytes', entry.uncompressedBytes, summary.uncompressedBytes],
   ] as const;
-  const differing = statistics.filter(([, formatValue, found]) => formatValue !== found);
+  const differing = statistics.filter(([, expected, found]) => expected !== found);
   if (differing.length === 0) return;
-  const text = differing.map(([what, formatValue, found]) => `${what} ${formatValue} instead of ${found}`).join(', ');
+  const text = differing.map(([what, expected, found]) => `${what} ${expected} instead of ${found}`).join(', ');
   throw new BackupError('archiveMismatch', `The manifest does not match the archive of stream ${entry.name}: ${text}.`);
 }
 
@@ -48,15 +48,19 @@ export function checkAgainstManifest(entry: ManifestStream, summary: ArchiveSumm
  */
 export function checkAgainstState(stream: string, state: JsonObject, summary: ArchiveSummary): void {
   const announced = toStreamState(state);
-  const differ = (what: string) => {
+  const createMismatchError = (what: string) => {
     const text = `backup.json does not match the archive of stream ${stream}: ${what}. The two files are from different backups.`;
     return new BackupError('archiveMismatch', text);
   };
   if (summary.exact && summary.lastSeq < announced.lastSeq && !hasLostLastSequence(summary, announced)) {
-    throw differ(`the archive ends at sequence ${summary.lastSeq}, but the server reported ${announced.lastSeq}`);
+    throw createMismatchError(
+      `the archive ends at sequence ${summary.lastSeq}, but the server reported ${announced.lastSeq}`,
+    );
   }
   if (summary.exact && summary.messages > 0 && summary.firstSeq < announced.firstSeq) {
-    throw differ(`the archive begins at sequence ${summary.firstSeq}, but the server reported ${announced.firstSeq}`);
+    throw createMismatchError(
+      `the archive begins at sequence ${summary.firstSeq}, but the server reported ${announced.firstSeq}`,
+    );
   }
 }
 
@@ -66,14 +70,14 @@ export function checkAgainstState(stream: string, state: JsonObject, summary: Ar
  *
  * @throws BackupError `archiveMismatch` if `backup.json` belongs to another archive.
  */
-export function checkAgainstDeclared(stream: string, state: JsonObject, { declared = {} }: ArchiveSummary): void {
+export function checkAgainstDeclaredState(stream: string, state: JsonObject, { declared = {} }: ArchiveSummary): void {
   const formatValue = (value: JsonObject[string]) => (typeof value === 'object' ? undefined : value?.toString());
   for (const [name, value] of Object.entries(declared)) {
-    const [own, beside] = [formatValue(value), formatValue(state[name])];
-    if (own === undefined || beside === undefined || own === beside) continue;
+    const [archiveValue, backupJsonValue] = [formatValue(value), formatValue(state[name])];
+    if (archiveValue === undefined || backupJsonValue === undefined || archiveValue === backupJsonValue) continue;
     const text =
-      `The backup.json of stream ${stream} does not match the archive next to it: ${name} is ${beside} in backup.json ` +
-      `but ${own} in the archive. Use both files from the same backup.`;
+      `The backup.json of stream ${stream} does not match the archive next to it: ${name} is ${backupJsonValue} in backup.json ` +
+      `but ${archiveValue} in the archive. Use both files from the same backup.`;
     throw new BackupError('archiveMismatch', text);
   }
 }
@@ -84,9 +88,9 @@ export function checkAgainstDeclared(stream: string, state: JsonObject, { declar
  *
  * @throws BackupError `archiveDamaged`
  */
-export function checkOddMessages({ name, sha256 }: SourceStream, { oddMessages = 0 }: ArchiveSummary): void {
+export function checkMalformedMessages({ name, sha256 }: SourceStream, { oddMessages = 0 }: ArchiveSummary): void {
   if (oddMessages === 0 || sha256 !== undefined) return;
-  throw new BackupError('archiveDamaged', `The archive of stream ${name} ${describeOddMessages(oddMessages)}`);
+  throw new BackupError('archiveDamaged', `The archive of stream ${name} ${describeMalformedMessages(oddMessages)}`);
 }
 
 /**
@@ -94,7 +98,7 @@ export function checkOddMessages({ name, sha256 }: SourceStream, { oddMessages =
  *
  * @param oddMessages Number of malformed messages, at least 1.
  */
-export function describeOddMessages(oddMessages: number): string {
+export function describeMalformedMessages(oddMessages: number): string {
   return (
     `has ${countOf(oddMessages, 'message')} whose headers or subject no client library can read. ` +
     'Either a client published malformed data or the archive was modified. ' +
@@ -109,10 +113,10 @@ export function describeOddMessages(oddMessages: number): string {
  * @throws BackupError `archiveMismatch`
  */
 export function checkAgainstFileName({ archivePath = '', name }: SourceStream, { config }: ArchiveSummary): void {
-  const named = streamNameOfStandaloneArchive(basename(archivePath));
-  const held = config?.name ?? name;
-  if (named === undefined || isStreamFileName(streamFileName(named), held)) return;
-  const next = 'If that is the stream you want, rename the file to match.';
-  const text = `${archivePath} is named for stream ${named}, but it contains stream ${held}. ${next}`;
+  const nameFromFile = streamNameOfStandaloneArchive(basename(archivePath));
+  const nameInArchive = config?.name ?? name;
+  if (nameFromFile === undefined || isStreamFileName(streamFileName(nameFromFile), nameInArchive)) return;
+  const advice = 'If that is the stream you want, rename the file to match.';
+  const text = `${archivePath} is named for stream ${nameFromFile}, but it contains stream ${nameInArchive}. ${advice}`;
   throw new BackupError('archiveMismatch', text);
 }

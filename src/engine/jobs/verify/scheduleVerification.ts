@@ -3,7 +3,7 @@ import { maxVerificationsPerWorker } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/inParallel';
 
 /** Maximum size of a small archive, in bytes. Many small archives are verified concurrently. */
-const smallBytes = 256 * 1024;
+const maxSmallArchiveBytes = 256 * 1024;
 /** Number of archives or bytes that takes as long to verify as starting and warming up another thread. */
 const minWorkPerThread = { archives: 500, bytes: 16 * 1024 * 1024 };
 
@@ -19,7 +19,7 @@ export async function scheduleVerification<T extends object>(
   verify: (stream: SourceStream, isSmall: boolean) => Promise<T>,
 ): Promise<T[]> {
   const results = new Map<SourceStream, T>();
-  const isSmall = ({ archiveBytes }: SourceStream) => archiveBytes <= smallBytes;
+  const isSmall = ({ archiveBytes }: SourceStream) => archiveBytes <= maxSmallArchiveBytes;
   const verifyOne = async (stream: SourceStream) => void results.set(stream, await verify(stream, isSmall(stream)));
   const [small, big] = [streams.filter(isSmall), streams.filter((stream) => !isSmall(stream))];
   const bytes = small.reduce((sum, { archiveBytes }) => sum + archiveBytes, 0);

@@ -1,7 +1,7 @@
 import { isPartial } from '../../backupSet/manifest/isPartial';
 import { dirname, join } from 'node:path';
 import { checkFiles, type FileProblem } from '../../backupSet/manifest/checkFiles';
-import { findStrays, unlistedFiles } from '../../backupSet/manifest/checkListing';
+import { findStrayEntries, findUnlistedFiles } from '../../backupSet/manifest/checkListing';
 import { withReadLock } from '../../backupSet/manifest/readLocks';
 import { inspectSource } from '../../backupSet/read/inspectSource';
 import { dataFolder, manifestName } from '../../backupSet/layout/layout';
@@ -9,7 +9,7 @@ import { setFolderOf, type BackupSource } from '../../backupSet/read/source';
 import { isCancelled, toBackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results/runResults';
-import { problemAt } from '../run/problemAt';
+import { toVerifyProblem } from '../run/toVerifyProblem';
 import { runEvents } from '../run/runEvents';
 import { verifyArchives } from './verifyArchives';
 import type { VerifyRequest } from './verifyRequest';
@@ -36,21 +36,22 @@ export function verifyBackup(
 async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): Promise<VerifyResult> {
   const source = await inspectSource(request.source);
   const archives = await verifyArchives(source, request, emit, signal);
-  const problems = [...(await manifestProblems(source)), ...(await strayProblems(source, emit))];
+  const problems = [...(await findManifestProblems(source)), ...(await findStrayFolderProblems(source, emit))];
   const folders = new Map(source.streams.map(({ folder }, index) => [folder, archives[index]]));
-  for (const { path, problem } of await fileProblems(source, archives, signal)) {
+  for (const { path, problem } of await findFileProblems(source, archives, signal)) {
     const list = folders.get(dirname(path))?.problems ?? problems;
-    const named = problemAt(source.path, path, problem);
+    const verifyProblem = toVerifyProblem(source.path, path, problem);
     // An unreadable file has already been reported.
-    if (!list.some(({ file }) => file === named.file)) list.push(named);
+    if (!list.some(({ file }) => file === verifyProblem.file)) list.push(verifyProblem);
   }
-  const all = [...archives.flatMap((archive) => archive.problems), ...problems];
-  for (const { message } of all) emit({ kind: 'message', level: 'error', text: message });
-  const notBackedUp = source.kind === 'set' ? lostStreams(source) : [];
-  if (notBackedUp.length > 0) emit({ kind: 'message', level: 'warning', text: incompleteness(source, notBackedUp) });
-  const gaps = source.kind === 'set' ? gapsOf(source) : [];
+  const allProblems = [...archives.flatMap((archive) => archive.problems), ...problems];
+  for (const { message } of allProblems) emit({ kind: 'message', level: 'error', text: message });
+  const notBackedUp = source.kind === 'set' ? findStreamsNotBackedUp(source) : [];
+  if (notBackedUp.length > 0)
+    emit({ kind: 'message', level: 'warning', text: describeIncompleteBackup(source, notBackedUp) });
+  const gaps = source.kind === 'set' ? describeBackupGaps(source) : [];
   for (const text of gaps) emit({ kind: 'message', level: 'warning', text });
-  const isIntact = all.length === 0;
+  const isIntact = allProblems.length === 0;
   const result = {
     whole: isIntact,
     source: source.path,
@@ -63,26 +64,26 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
   return result;
 }
 
-async function manifestProblems(source: BackupSource): Promise<VerifyProblem[]> {
+async function findManifestProblems(source: BackupSource): Promise<VerifyProblem[]> {
   const path = join(setFolderOf(source), manifestName);
-  if (source.problem !== undefined) return [problemAt(source.path, path, source.problem)];
+  if (source.problem !== undefined) return [toVerifyProblem(source.path, path, source.problem)];
   if (source.kind !== 'set' || source.manifest === undefined) return [];
-  return (await unlistedFiles(source.manifest)).map((problem) => problemAt(source.path, path, problem));
+  return (await findUnlistedFiles(source.manifest)).map((problem) => toVerifyProblem(source.path, path, problem));
 }
 
-async function strayProblems(source: BackupSource, emit: Emit): Promise<VerifyProblem[]> {
+async function findStrayFolderProblems(source: BackupSource, emit: Emit): Promise<VerifyProblem[]> {
   if (source.kind === 'streamFolder' || source.kind === 'flatFolder') return [];
   const folder = source.kind === 'set' ? join(source.path, dataFolder) : source.path;
-  const { folders, files } = await findStrays(folder);
+  const { folders, files } = await findStrayEntries(folder);
   if (files.length > 0) {
     const text = `The NATS CLI cannot restore an account from ${folder} while it contains ${files.join(', ')}.`;
     emit({ kind: 'message', level: 'warning', text });
   }
-  return folders.map(({ path, problem }) => problemAt(source.path, path, problem));
+  return folders.map(({ path, problem }) => toVerifyProblem(source.path, path, problem));
 }
 
 /** Checks all files except the archives, which the workers hash while reading them. The returned paths are absolute. */
-async function fileProblems(
+async function findFileProblems(
   source: BackupSource,
   archives: VerifiedArchive[],
   signal: AbortSignal,
@@ -90,13 +91,13 @@ async function fileProblems(
   const { manifest } = source;
   if (manifest === undefined) return [];
   const set = setFolderOf(source);
-  const read = new Set(archives.map(({ path }) => path));
-  const only = ({ path }: { path: string }) => {
+  const archivePaths = new Set(archives.map(({ path }) => path));
+  const shouldCheckFile = ({ path }: { path: string }) => {
     const file = join(set, path);
-    return !read.has(file) && (source.kind === 'set' || dirname(file) === source.path);
+    return !archivePaths.has(file) && (source.kind === 'set' || dirname(file) === source.path);
   };
   try {
-    const found = await checkFiles(set, manifest, { only, signal });
+    const found = await checkFiles(set, manifest, { only: shouldCheckFile, signal });
     return found.map(({ path, problem }) => ({ path: join(set, path), problem }));
   } catch (error) {
     if (isCancelled(error)) return [{ path: source.path, problem: toBackupError(error) }];
@@ -104,12 +105,12 @@ async function fileProblems(
   }
 }
 
-function lostStreams({ manifest }: BackupSource): string[] {
+function findStreamsNotBackedUp({ manifest }: BackupSource): string[] {
   const lost = (manifest?.streams ?? []).filter(({ outcome }) => outcome === 'failed' || outcome === 'cancelled');
   return lost.map(({ name }) => name);
 }
 
-function gapsOf({ manifest }: BackupSource): string[] {
+function describeBackupGaps({ manifest }: BackupSource): string[] {
   const gaps = (manifest?.streams ?? []).flatMap(({ name, outcome, error, compared }) => {
     if (error !== undefined && isPartial({ outcome, error })) return error.message;
     if (outcome === 'configurationOnly' && error !== undefined)
@@ -119,8 +120,8 @@ function gapsOf({ manifest }: BackupSource): string[] {
   return manifest?.mayLackStreams === undefined ? gaps : [...gaps, manifest.mayLackStreams];
 }
 
-function incompleteness({ path, manifest }: BackupSource, notBackedUp: string[]): string {
+function describeIncompleteBackup({ path, manifest }: BackupSource, notBackedUp: string[]): string {
   const requestedCount = manifest?.streams.length ?? 0;
-  const held = requestedCount - notBackedUp.length;
-  return `${path} is incomplete: it contains ${held} of ${countOf(requestedCount, 'stream')}. Not backed up: ${notBackedUp.join(', ')}.`;
+  const backedUpCount = requestedCount - notBackedUp.length;
+  return `${path} is incomplete: it contains ${backedUpCount} of ${countOf(requestedCount, 'stream')}. Not backed up: ${notBackedUp.join(', ')}.`;
 }

@@ -7,19 +7,19 @@ import type { RunEvent } from '../../progress';
 import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results/runResults';
 import { formatBytes } from '../../util/formatBytes';
 import {
-  checkAgainstDeclared,
+  checkAgainstDeclaredState,
   checkAgainstFileName,
   checkAgainstManifest,
   checkAgainstState,
-  checkOddMessages,
+  checkMalformedMessages,
 } from './compareArchive';
-import { notRestorableField } from '../run/notRestorable';
-import { problemAt } from '../run/problemAt';
+import { buildNotRestorableField } from '../run/notRestorable';
+import { toVerifyProblem } from '../run/toVerifyProblem';
 import { RunMeter } from '../run/runMeter';
 import { WorkerPool } from '../../transfer/threads/workerPool';
 import { scheduleVerification } from './scheduleVerification';
 import type { VerifyRequest } from './verifyRequest';
-import { statisticsOf, emptyStatistics, verifyTaskOf } from './archiveFigures';
+import { statisticsOfArchive, emptyStatistics, buildVerifyTask } from './archiveStatistics';
 import { countOf } from '../../util/countOf';
 
 type Emit = (event: RunEvent<VerifyResult>) => void;
@@ -54,41 +54,41 @@ class ArchivesVerifier {
   ) {}
 
   async verify(stream: SourceStream, isSmall: boolean): Promise<VerifiedArchive> {
-    const at = stream.archivePath ?? stream.folder;
-    const base = { stream: stream.name, path: at };
+    const archiveLocation = stream.archivePath ?? stream.folder;
+    const base = { stream: stream.name, path: archiveLocation };
     try {
-      const summary = await this.read(stream, isSmall);
-      const { messages, bytes, firstSeq, lastSeq } = statisticsOf(summary);
-      const problems = this.compare(stream, summary);
+      const summary = await this.readArchive(stream, isSmall);
+      const { messages, bytes, firstSeq, lastSeq } = statisticsOfArchive(summary);
+      const problems = this.compareWithMetadata(stream, summary);
       const consumers = summary.consumers.length;
       if (problems.length === 0) this.reportIntact(stream, summary);
       const statistics = { format: summary.format, messages, bytes, firstSeq, lastSeq, consumers };
-      return { ...base, ...statistics, ...notRestorableField(stream.name, summary), problems };
+      return { ...base, ...statistics, ...buildNotRestorableField(stream.name, summary), problems };
     } catch (thrown) {
-      const error = isCancelled(thrown) ? notRead(stream.name) : toBackupError(thrown);
-      const problems = [problemAt(this.source.path, stream.problemPath ?? at, error)];
+      const error = isCancelled(thrown) ? verificationCanceledError(stream.name) : toBackupError(thrown);
+      const problems = [toVerifyProblem(this.source.path, stream.problemPath ?? archiveLocation, error)];
       return { ...base, ...emptyStatistics, problems };
     } finally {
       this.emit({ kind: 'progress', progress: this.meter.end(stream.name) });
     }
   }
 
-  private async read(stream: SourceStream, isSmall: boolean): Promise<ArchiveSummary> {
-    const report = (progress: Parameters<RunMeter['report']>[0]) =>
+  private async readArchive(stream: SourceStream, isSmall: boolean): Promise<ArchiveSummary> {
+    const reportProgress = (progress: Parameters<RunMeter['report']>[0]) =>
       this.emit({ kind: 'progress', progress: this.meter.report(progress) });
-    return (await this.pool.run({ ...verifyTaskOf(stream), isSmall }, report, this.signal)).summary;
+    return (await this.pool.run({ ...buildVerifyTask(stream), isSmall }, reportProgress, this.signal)).summary;
   }
 
   /** Checks that an intact archive matches its manifest entry and `backup.json`. */
-  private compare(stream: SourceStream, summary: ArchiveSummary): VerifyProblem[] {
+  private compareWithMetadata(stream: SourceStream, summary: ArchiveSummary): VerifyProblem[] {
     const { manifestEntry, state, name, folder } = stream;
     const checks: [file: string, check: () => void][] = [
       [stream.archivePath ?? folder, () => checkAgainstFileName(stream, summary)],
-      [stream.archivePath ?? folder, () => checkOddMessages(stream, summary)],
+      [stream.archivePath ?? folder, () => checkMalformedMessages(stream, summary)],
     ];
     if (state !== undefined) {
       const check = () => {
-        checkAgainstDeclared(name, state, summary);
+        checkAgainstDeclaredState(name, state, summary);
         checkAgainstState(name, state, summary);
       };
       checks.push([join(folder, backupJsonName), check]);
@@ -101,7 +101,7 @@ class ArchivesVerifier {
         check();
         return [];
       } catch (error) {
-        return [problemAt(this.source.path, file, toBackupError(error))];
+        return [toVerifyProblem(this.source.path, file, toBackupError(error))];
       }
     });
   }
@@ -111,7 +111,7 @@ class ArchivesVerifier {
     const statistics = `${countOf(messages, 'message')}, ${formatBytes(bytes)}, sequences ${firstSeq} to ${lastSeq}`;
     const text = `Stream ${name} is intact: ${statistics}, ${countOf(consumers.length, 'consumer')}`;
     this.emit({ kind: 'message', level: 'info', text });
-    const { notRestorable } = notRestorableField(name, summary);
+    const { notRestorable } = buildNotRestorableField(name, summary);
     if (notRestorable !== undefined) this.emit({ kind: 'message', level: 'warning', text: notRestorable });
     const announced = state?.['messages'];
     // A backup with a manifest was already compared with the live stream. Backups from other tools were not.
@@ -123,7 +123,7 @@ class ArchivesVerifier {
   }
 }
 
-function notRead(stream: string): BackupError {
+function verificationCanceledError(stream: string): BackupError {
   return new BackupError(
     'cancelled',
     `The archive of stream ${stream} was not verified because the verification was canceled.`,

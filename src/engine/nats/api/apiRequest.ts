@@ -39,22 +39,22 @@ export function isNameTaken(serverCode: number | undefined): boolean {
  * page of a listing, does not block the event loop.
  *
  * @param tokens Subject tokens after the API prefix, such as `STREAM`, `INFO`, `ORDERS`.
- * @param what Description of the request for error messages, such as `Reading stream ORDERS`.
+ * @param operation Description of the request for error messages, such as `Reading stream ORDERS`.
  * @throws BackupError `timeout`, `connectionLost`, `permissionDenied`, `jetStreamNotEnabled`, `streamNotFound`,
- * `streamExists`, `invalidOption` for an invalid token (nothing is sent), otherwise `serverError`
+ * `streamExists`, `invalidOptionError` for an invalid token (nothing is sent), otherwise `serverError`
  */
 export async function apiRequest(
   connection: ServerConnection,
   tokens: readonly string[],
-  what: string,
+  operation: string,
   body?: JsonObject,
   timeoutMs = 5000,
 ): Promise<JsonObject> {
-  const { buffer, byteOffset, length } = await sendRequest(connection, tokens, what, body, timeoutMs);
+  const { buffer, byteOffset, length } = await sendRequest(connection, tokens, operation, body, timeoutMs);
   const reply = await parseReplyInSlices(Buffer.from(buffer, byteOffset, length)).catch((cause: unknown) => {
-    throw invalidJsonError(what, cause);
+    throw invalidJsonError(operation, cause);
   });
-  return throwIfErrorReply(objectOf(reply), what);
+  return throwIfErrorReply(objectOf(reply), operation);
 }
 
 /**
@@ -63,7 +63,7 @@ export async function apiRequest(
  *
  * @throws BackupError as {@link apiRequest}
  */
-export async function changeRequest(...request: Parameters<typeof apiRequest>): Promise<JsonObject> {
+export async function sendChangeRequest(...request: Parameters<typeof apiRequest>): Promise<JsonObject> {
   try {
     return await apiRequest(...request);
   } catch (thrown) {
@@ -87,13 +87,13 @@ export interface ApiRejection {
  * @returns Undefined if the reply is not an error.
  * @throws BackupError as {@link apiRequest}, except for error replies
  */
-export async function requestRejection(
+export async function requestExpectingRejection(
   connection: ServerConnection,
   tokens: readonly string[],
-  what: string,
+  operation: string,
   body: JsonObject,
 ): Promise<ApiRejection | undefined> {
-  const reply = parseReply(await sendRequest(connection, tokens, what, body, 10_000), what);
+  const reply = parseReply(await sendRequest(connection, tokens, operation, body, 10_000), operation);
   const error = reply['error'];
   if (error === undefined) return undefined;
   return { code: numberOf(objectOf(error)['err_code']), text: textOf(objectOf(error)['description']) };
@@ -102,7 +102,7 @@ export async function requestRejection(
 async function sendRequest(
   connection: ServerConnection,
   tokens: readonly string[],
-  what: string,
+  operation: string,
   body: JsonObject | undefined,
   timeoutMs: number,
 ): Promise<Uint8Array> {
@@ -110,7 +110,7 @@ async function sendRequest(
   try {
     return await connection.request(connection.apiSubject(...tokens), payload, timeoutMs);
   } catch (error) {
-    throw toNatsError(error, what, connection.lost);
+    throw toNatsError(error, operation, connection.lostReason);
   }
 }
 
@@ -119,45 +119,46 @@ async function sendRequest(
  *
  * @throws BackupError if the reply contains an `error` or is not JSON
  */
-export function readReply(data: Uint8Array, what: string): JsonObject {
-  return throwIfErrorReply(parseReply(data, what), what);
+export function readReply(data: Uint8Array, operation: string): JsonObject {
+  return throwIfErrorReply(parseReply(data, operation), operation);
 }
 
-function throwIfErrorReply(reply: JsonObject, what: string): JsonObject {
+function throwIfErrorReply(reply: JsonObject, operation: string): JsonObject {
   if (reply['error'] === undefined) return reply;
-  throw toServerError(objectOf(reply['error']), what);
+  throw toServerError(objectOf(reply['error']), operation);
 }
 
-function parseReply(data: Uint8Array, what: string): JsonObject {
+function parseReply(data: Uint8Array, operation: string): JsonObject {
   try {
     return objectOf(parseReplyJson(new TextDecoder().decode(data)));
   } catch (cause) {
-    throw invalidJsonError(what, cause);
+    throw invalidJsonError(operation, cause);
   }
 }
 
-function invalidJsonError(what: string, cause: unknown): BackupError {
-  return new BackupError('serverError', `${what}: the server's reply is not JSON.`, { cause });
+function invalidJsonError(operation: string, cause: unknown): BackupError {
+  return new BackupError('serverError', `${operation}: the server's reply is not JSON.`, { cause });
 }
 
-function toServerError(error: JsonObject, what: string): BackupError {
+function toServerError(error: JsonObject, operation: string): BackupError {
   const serverCode = numberOf(error['err_code']);
   const text = textOf(error['description']) || `error ${numberOf(error['code'])}`;
-  if (serverCode === serverCodes.restoreFailed) return toRestoreError(text, what);
+  if (serverCode === serverCodes.restoreFailed) return toRestoreError(text, operation);
   const details = { serverCode };
-  if (isNameTaken(serverCode)) return new BackupError('streamExists', `${what}: ${text} (${serverCode}).`, details);
+  if (isNameTaken(serverCode))
+    return new BackupError('streamExists', `${operation}: ${text} (${serverCode}).`, details);
   switch (serverCode) {
     case serverCodes.streamNotFound:
-      return new BackupError('streamNotFound', `${what}: the stream does not exist.`, details);
+      return new BackupError('streamNotFound', `${operation}: the stream does not exist.`, details);
     case serverCodes.notEnabled:
     case serverCodes.notEnabledForAccount:
       return new BackupError(
         'jetStreamNotEnabled',
-        `${what}: ${text} (${serverCode}). Enable JetStream on the server or for this account.`,
+        `${operation}: ${text} (${serverCode}). Enable JetStream on the server or for this account.`,
         details,
       );
     default:
-      return new BackupError('serverError', `${what}: ${text} (${serverCode}).`, details);
+      return new BackupError('serverError', `${operation}: ${text} (${serverCode}).`, details);
   }
 }
 
@@ -165,8 +166,8 @@ function toServerError(error: JsonObject, what: string): BackupError {
  * Unwraps error 10062, which a server uses for any failure during a restore, including a name conflict. The underlying
  * code is at the end of the description.
  */
-function toRestoreError(text: string, what: string): BackupError {
+function toRestoreError(text: string, operation: string): BackupError {
   const serverCode = Number(/\((\d{5})\)[^()]*$/.exec(text)?.[1] ?? serverCodes.restoreFailed);
-  const message = `${what}: ${text} (${serverCodes.restoreFailed}).`;
+  const message = `${operation}: ${text} (${serverCodes.restoreFailed}).`;
   return new BackupError(isNameTaken(serverCode) ? 'streamExists' : 'serverError', message, { serverCode });
 }

@@ -1,8 +1,8 @@
 import { isBackupError } from '../../errors';
 import type { JsonObject, StreamInfo } from '../../model';
 import { inParallel } from '../../util/inParallel';
-import { isAtLeast, olderOf } from '../../util/serverVersion';
-import { unusedName } from '../connection/readOnly';
+import { isServerVersionAtLeast, olderVersionOf } from '../../util/serverVersion';
+import { generateUnusedName } from '../connection/readOnly';
 import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest, serverCodes } from './apiRequest';
 import { numberOf, objectOf, textOf } from './replies';
@@ -28,7 +28,7 @@ const generations = [
   [14, 0],
   [15, 0],
 ] as const;
-const newest = generations.length - 1;
+const newestGeneration = generations.length - 1;
 
 /**
  * The server that handles JetStream API requests on a connection, which determines the available features. It differs
@@ -41,7 +41,7 @@ const newest = generations.length - 1;
  */
 export class ApiServer {
   /** The oldest exact version that was reported. */
-  private exact: string | undefined;
+  private exactVersion: string | undefined;
 
   private constructor(
     private readonly connection: ServerConnection,
@@ -51,7 +51,7 @@ export class ApiServer {
     private generation: number | undefined,
     private inCluster: boolean | undefined,
   ) {
-    if (isConnected) this.exact = connection.info.version;
+    if (isConnected) this.exactVersion = connection.info.version;
   }
 
   /**
@@ -59,7 +59,7 @@ export class ApiServer {
    *
    * @throws BackupError `timeout` if a server other than the connected one should reply and does not
    */
-  static async of(connection: ServerConnection): Promise<ApiServer> {
+  static async detect(connection: ServerConnection): Promise<ApiServer> {
     const { jetstream, domain, clusterName, serverName } = connection.info;
     const isLocal = targetsConnectedServer(connection);
     if (isLocal && domain === undefined && clusterName === undefined) {
@@ -77,7 +77,7 @@ export class ApiServer {
 
   /** The version as reported by the server, or a value such as `2.14.0` if only the generation is known. */
   get version(): string {
-    const { exact, generation = exact === undefined ? 0 : newest } = this;
+    const { exactVersion: exact, generation = exact === undefined ? 0 : newestGeneration } = this;
     return exact !== undefined && generationOf(exact) <= generation ? exact : `2.${generations[generation]?.join('.')}`;
   }
 
@@ -94,9 +94,9 @@ export class ApiServer {
   async detectLeaderVersions(streams: readonly StreamInfo[]): Promise<void> {
     if (this.isConnected && this.inCluster === false) return;
     this.inCluster ??= streams[0] && streams.some(({ cluster }) => cluster !== undefined);
-    const available = streams.filter(({ cluster }) => cluster === undefined || cluster.leader !== undefined);
-    const byLeader = new Map(available.map((stream) => [stream.cluster?.leader, stream.config.name]));
-    await inParallel([...byLeader.values()], maxConcurrentLeaderQueries, async (name) => {
+    const availableStreams = streams.filter(({ cluster }) => cluster === undefined || cluster.leader !== undefined);
+    const streamNameByLeader = new Map(availableStreams.map((stream) => [stream.cluster?.leader, stream.config.name]));
+    await inParallel([...streamNameByLeader.values()], maxConcurrentLeaderQueries, async (name) => {
       const request = apiRequest(this.connection, ['STREAM', 'INFO', name], `Reading stream ${name}`, undefined, 2000);
       const reply = await request.catch(() => undefined);
       if (reply !== undefined) this.recordVersion(objectOf(reply['config']));
@@ -105,8 +105,9 @@ export class ApiServer {
 
   private recordVersion(config: JsonObject): void {
     const version = textOf(objectOf(config['metadata'])['_nats.ver']);
-    if (version !== '') this.exact = this.exact === undefined ? version : olderOf(this.exact, version);
-    else this.generation = Math.min(this.generation ?? newest, config['compression'] === undefined ? 0 : 1);
+    if (version !== '')
+      this.exactVersion = this.exactVersion === undefined ? version : olderVersionOf(this.exactVersion, version);
+    else this.generation = Math.min(this.generation ?? newestGeneration, config['compression'] === undefined ? 0 : 1);
   }
 }
 
@@ -134,7 +135,7 @@ async function readAccountInfo(
  * stream.
  */
 async function detectCluster(connection: ServerConnection, timeoutMs: number): Promise<boolean | undefined> {
-  const tokens = ['STREAM', 'LEADER', 'STEPDOWN', unusedName()];
+  const tokens = ['STREAM', 'LEADER', 'STEPDOWN', generateUnusedName()];
   try {
     await apiRequest(connection, tokens, 'Checking whether the server is clustered', undefined, timeoutMs);
   } catch (error) {
@@ -152,9 +153,9 @@ async function detectCluster(connection: ServerConnection, timeoutMs: number): P
 function generationOfAccount(account: JsonObject): number {
   const level = numberOf(objectOf(account['api'])['level']);
   if (level === 0 && account['reserved_memory'] === undefined) return 0;
-  return Math.min(level + 1, newest);
+  return Math.min(level + 1, newestGeneration);
 }
 
 function generationOf(version: string): number {
-  return generations.findLastIndex(([minor, patch]) => isAtLeast(version, minor, patch));
+  return generations.findLastIndex(([minor, patch]) => isServerVersionAtLeast(version, minor, patch));
 }

@@ -1,5 +1,5 @@
 import type { ServerConnection } from '../connection/serverConnection';
-import { changeRequest } from './apiRequest';
+import { sendChangeRequest } from './apiRequest';
 import type { JsonObject } from '../../model';
 
 /** Timeout for removing a peer. The meta leader replies only after it has reassigned every affected stream. */
@@ -18,12 +18,12 @@ export interface RaftGroupTarget {
  * Removes a peer from a stream. Another server replaces it.
  *
  * @param peer Name or ID of the server.
- * @throws BackupError as {@link changeRequest}; `serverError` with 10040 if the server has no replica of the stream, or
+ * @throws BackupError as {@link sendChangeRequest}; `serverError` with 10040 if the server has no replica of the stream, or
  * with 10075 if no replacement is available (up to 2.14 the peer is removed anyway)
  */
 export async function removeStreamPeer(connection: ServerConnection, stream: string, peer: string): Promise<void> {
-  const what = `Removing peer ${peer} from stream ${stream}`;
-  await changeRequest(connection, ['STREAM', 'PEER', 'REMOVE', stream], what, { peer }, removalTimeoutMs);
+  const operation = `Removing peer ${peer} from stream ${stream}`;
+  await sendChangeRequest(connection, ['STREAM', 'PEER', 'REMOVE', stream], operation, { peer }, removalTimeoutMs);
 }
 
 /**
@@ -31,11 +31,11 @@ export async function removeStreamPeer(connection: ServerConnection, stream: str
  * that server are recreated empty on another one.
  *
  * @param connection A system account connection.
- * @throws BackupError as {@link changeRequest}; `serverError` with 10044 if the server is not in the group
+ * @throws BackupError as {@link sendChangeRequest}; `serverError` with 10044 if the server is not in the group
  */
-export async function removeServer(connection: ServerConnection, peer: string, isId: boolean): Promise<void> {
-  const body = isId ? { peer: '', peer_id: peer } : { peer };
-  await changeRequest(
+export async function removeServer(connection: ServerConnection, peer: string, isPeerId: boolean): Promise<void> {
+  const body = isPeerId ? { peer: '', peer_id: peer } : { peer };
+  await sendChangeRequest(
     connection,
     ['SERVER', 'REMOVE'],
     `Removing peer ${peer} from the cluster`,
@@ -47,16 +47,23 @@ export async function removeServer(connection: ServerConnection, peer: string, i
 /**
  * Makes a leader step down, which triggers an election.
  *
- * @param preferred Name of the preferred new leader (2.11+).
- * @throws BackupError as {@link changeRequest}
+ * @param preferredLeader Name of the preferred new leader (2.11+).
+ * @throws BackupError as {@link sendChangeRequest}
  */
 export async function stepDown(
   connection: ServerConnection,
   { stream, consumer }: RaftGroupTarget,
-  preferred?: string,
+  preferredLeader?: string,
 ): Promise<void> {
-  const of = stream === undefined ? ['META'] : consumer === undefined ? ['STREAM'] : ['CONSUMER'];
+  const groupTokens = stream === undefined ? ['META'] : consumer === undefined ? ['STREAM'] : ['CONSUMER'];
   const names = [stream, consumer].flatMap((name) => name ?? []);
-  const body: JsonObject | undefined = preferred === undefined ? undefined : { placement: { preferred } };
-  await changeRequest(connection, [...of, 'LEADER', 'STEPDOWN', ...names], 'Stepping down the leader', body, 10_000);
+  const body: JsonObject | undefined =
+    preferredLeader === undefined ? undefined : { placement: { preferred: preferredLeader } };
+  await sendChangeRequest(
+    connection,
+    [...groupTokens, 'LEADER', 'STEPDOWN', ...names],
+    'Stepping down the leader',
+    body,
+    10_000,
+  );
 }

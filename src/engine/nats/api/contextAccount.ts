@@ -1,5 +1,5 @@
 import type { ServerConnection } from '../connection/serverConnection';
-import { parseSubject, subjectBelow } from '../connection/subject';
+import { parseSubject, appendSubjectTokens } from '../connection/subject';
 import { readReply } from './apiRequest';
 import { listOf, objectOf, textOf } from './replies';
 import { collectReplies } from './serverReports';
@@ -22,17 +22,17 @@ export async function findClientAccount(
   try {
     const { serverId, clientId } = client.info;
     if (clientId === undefined) return undefined;
-    const subject = subjectBelow(parseSubject('$SYS.REQ.SERVER'), serverId, 'CONNZ');
+    const subject = appendSubjectTokens(parseSubject('$SYS.REQ.SERVER'), serverId, 'CONNZ');
     const reply = await system.request(subject, JSON.stringify({ cid: clientId, auth: true }), replyTimeoutMs);
-    const [found] = listOf(objectOf(readReply(reply, 'Looking up a connection')['data'])['connections']);
-    return found === undefined ? undefined : textOf(objectOf(found)['account']) || globalAccount;
+    const [connectionInfo] = listOf(objectOf(readReply(reply, 'Looking up a connection')['data'])['connections']);
+    return connectionInfo === undefined ? undefined : textOf(objectOf(connectionInfo)['account']) || globalAccount;
   } catch {
     return undefined;
   }
 }
 
 /** A JetStream server that a client reaches, possibly across a leaf connection. */
-export interface ReachedServer {
+export interface ReachableServer {
   id: string;
   /** Id of the client's account on that server. A leaf connection can join accounts with different ids. */
   account: string;
@@ -43,8 +43,8 @@ export interface ReachedServer {
  *
  * @returns an empty list if the user may not send the request
  */
-export async function findReachedServers(client: ServerConnection, domain: string): Promise<ReachedServer[]> {
-  const servers: ReachedServer[] = [];
+export async function findReachableServers(client: ServerConnection, domain: string): Promise<ReachableServer[]> {
+  const servers: ReachableServer[] = [];
   const request = { include_unused: true };
   try {
     for await (const reply of collectReplies(

@@ -1,7 +1,7 @@
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
-import { unusedName } from '../connection/readOnly';
-import { requestRejection, serverCodes, type ApiRejection } from './apiRequest';
+import { generateUnusedName } from '../connection/readOnly';
+import { requestExpectingRejection, serverCodes, type ApiRejection } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { listOf, objectOf } from './replies';
 
@@ -9,7 +9,7 @@ import { listOf, objectOf } from './replies';
 export type DryRunResult = { valid: true } | ({ valid: false } & ApiRejection);
 
 /** Error code for an update of a consumer that does not exist. */
-const noSuchConsumer = 10149;
+const consumerDoesNotExistCode = 10149;
 
 /**
  * Checks whether the server accepts a stream configuration, without creating or changing anything. The request is an
@@ -21,14 +21,18 @@ const noSuchConsumer = 10149;
  * @throws BackupError as `apiRequest`: `permissionDenied`, `timeout`, `connectionLost`
  */
 export async function dryRunStream(api: JetStreamApi, config: StreamConfig): Promise<DryRunResult> {
-  const result = await sendUpdate(api, config);
+  const result = await sendDryRunUpdate(api, config);
   return result.valid && api.rules.minor === 10 ? await dryRunTransforms(api, config) : result;
 }
 
-async function sendUpdate(api: JetStreamApi, config: StreamConfig): Promise<DryRunResult> {
-  const tokens = ['STREAM', 'UPDATE', unusedName()];
-  const what = `Validating the configuration of stream ${config.name}`;
-  return toDryRunResult(await requestRejection(api.connection, tokens, what, config), serverCodes.streamMismatch, what);
+async function sendDryRunUpdate(api: JetStreamApi, config: StreamConfig): Promise<DryRunResult> {
+  const tokens = ['STREAM', 'UPDATE', generateUnusedName()];
+  const operation = `Validating the configuration of stream ${config.name}`;
+  return toDryRunResult(
+    await requestExpectingRejection(api.connection, tokens, operation, config),
+    serverCodes.streamMismatch,
+    operation,
+  );
 }
 
 /**
@@ -44,7 +48,11 @@ async function dryRunTransforms(api: JetStreamApi, { name, ...config }: StreamCo
   ];
   for (const { src = '', dest = '' } of transforms.map(objectOf)) {
     if (dest === '') continue;
-    const result = await sendUpdate(api, { name, mirror: { name: unusedName() }, republish: { src, dest } });
+    const result = await sendDryRunUpdate(api, {
+      name,
+      mirror: { name: generateUnusedName() },
+      republish: { src, dest },
+    });
     if (!result.valid) return { ...result, text: result.text.replace('republish with', 'subject') };
   }
   return { valid: true };
@@ -57,28 +65,32 @@ async function dryRunTransforms(api: JetStreamApi, { name, ...config }: StreamCo
  * @throws BackupError as {@link dryRunStream}, or `notSupported` if an older server may handle the request
  */
 export async function dryRunConsumer(api: JetStreamApi, stream: string, config: ConsumerConfig): Promise<DryRunResult> {
-  const what = `Validating a consumer configuration for stream ${stream}`;
-  if (!api.rules.consumerActions)
+  const operation = `Validating a consumer configuration for stream ${stream}`;
+  if (!api.rules.supportsConsumerActions)
     throw new BackupError(
       'notSupported',
-      `${what}: a server older than 2.10 would create the consumer instead of only validating it.`,
+      `${operation}: a server older than 2.10 would create the consumer instead of only validating it.`,
     );
-  const name = unusedName();
+  const name = generateUnusedName();
   // Servers before 2.12 reject a consumer whose name differs from its durable name, so preserve any mismatch.
-  const isSame = config.name === undefined || config.name === config.durable_name;
-  const durable = { name: isSame ? name : unusedName(), durable_name: name };
-  const named = { ...config, ...(config.durable_name === undefined ? { name } : durable) };
+  const doNamesMatch = config.name === undefined || config.name === config.durable_name;
+  const durableNames = { name: doNamesMatch ? name : generateUnusedName(), durable_name: name };
+  const renamedConfig = { ...config, ...(config.durable_name === undefined ? { name } : durableNames) };
   const tokens =
     config.durable_name === undefined
       ? ['CONSUMER', 'CREATE', stream, name]
       : ['CONSUMER', 'DURABLE', 'CREATE', stream, name];
-  const body = { stream_name: stream, config: named, action: 'update' };
-  return toDryRunResult(await requestRejection(api.connection, tokens, what, body), noSuchConsumer, what);
+  const body = { stream_name: stream, config: renamedConfig, action: 'update' };
+  return toDryRunResult(
+    await requestExpectingRejection(api.connection, tokens, operation, body),
+    consumerDoesNotExistCode,
+    operation,
+  );
 }
 
-function toDryRunResult(rejection: ApiRejection | undefined, valid: number, what: string): DryRunResult {
+function toDryRunResult(rejection: ApiRejection | undefined, valid: number, operation: string): DryRunResult {
   if (rejection === undefined) {
-    throw new BackupError('serverError', `${what}: the reply is not a valid JetStream reply.`);
+    throw new BackupError('serverError', `${operation}: the reply is not a valid JetStream reply.`);
   }
   return rejection.code === valid ? { valid: true } : { valid: false, ...rejection };
 }

@@ -20,7 +20,7 @@ const maxAttempts = 3;
  * @returns False also if this cannot be determined: the API is imported under the same subjects as the account's own,
  * the user lacks permission for those subjects, or there is no connection.
  */
-export async function isImported(connection: ServerConnection): Promise<boolean> {
+export async function isApiImported(connection: ServerConnection): Promise<boolean> {
   const { apiPrefix } = connection.settings;
   // Send no request for the default prefix: a cluster without a leader does not reply but still serves snapshots.
   if (apiPrefix === '$JS.API') return false;
@@ -29,9 +29,10 @@ export async function isImported(connection: ServerConnection): Promise<boolean>
     const ownPrefix = domain === '' ? '$JS.API' : `$JS.${domain}.API`;
     if (apiPrefix === ownPrefix) return false;
     for (let attempt = 1; attempt <= maxAttempts; attempt += 1) {
-      const before = await readOwnRequestCount(connection, ownPrefix);
-      const viaPrefix = requestCountOf(await readAccountInfo(connection));
-      if (before < viaPrefix && viaPrefix < (await readOwnRequestCount(connection, ownPrefix))) return false;
+      const countBefore = await readOwnRequestCount(connection, ownPrefix);
+      const countViaPrefix = requestCountOf(await readAccountInfo(connection));
+      if (countBefore < countViaPrefix && countViaPrefix < (await readOwnRequestCount(connection, ownPrefix)))
+        return false;
     }
     return true;
   } catch {
@@ -46,7 +47,7 @@ export async function isImported(connection: ServerConnection): Promise<boolean>
  * @throws BackupError `notSupported` if the JetStream API belongs to another account
  */
 export async function assertOwnAccount(connection: ServerConnection): Promise<void> {
-  if (!(await isImported(connection))) return;
+  if (!(await isApiImported(connection))) return;
   const { context, apiPrefix } = connection.settings;
   const text =
     `Context "${context}": cannot restore, because its JetStream API ${apiPrefix} is imported from another ` +
@@ -54,10 +55,10 @@ export async function assertOwnAccount(connection: ServerConnection): Promise<vo
   throw new BackupError('notSupported', `${text} Use a context with a user of the account that owns the streams.`);
 }
 
-const what = 'Reading the JetStream account';
+const accountInfoOperation = 'Reading the JetStream account';
 
 async function readAccountInfo(connection: ServerConnection): Promise<JsonObject> {
-  return await apiRequest(connection, ['INFO'], what);
+  return await apiRequest(connection, ['INFO'], accountInfoOperation);
 }
 
 /**
@@ -66,9 +67,9 @@ async function readAccountInfo(connection: ServerConnection): Promise<JsonObject
  */
 async function readOwnRequestCount(connection: ServerConnection, prefix: string): Promise<number> {
   try {
-    return requestCountOf(readReply(await connection.request(parseSubject(`${prefix}.INFO`)), what));
+    return requestCountOf(readReply(await connection.request(parseSubject(`${prefix}.INFO`)), accountInfoOperation));
   } catch (thrown) {
-    const error = toNatsError(thrown, what, connection.lost);
+    const error = toNatsError(thrown, accountInfoOperation, connection.lostReason);
     if (error.code === 'jetStreamNotEnabled') return Infinity;
     throw error;
   }

@@ -12,7 +12,7 @@ import type {
 import { inParallel } from '../../util/inParallel';
 import { EventLoopYielder } from '../../util/eventLoopYielder';
 import { ApiServer } from './apiServer';
-import { apiRequest, changeRequest, serverCodes } from './apiRequest';
+import { apiRequest, sendChangeRequest, serverCodes } from './apiRequest';
 import type { ServerConnection, ServerFacts } from '../connection/serverConnection';
 import { listOf, numberOf, objectOf, textOf, toAccountInfo, toConsumerInfo, toStreamInfo } from './replies';
 import { readNames, readPages } from './pages';
@@ -43,7 +43,7 @@ export class JetStreamApi {
 
   /** @throws BackupError as {@link ApiServer.of} */
   static async open(connection: ServerConnection): Promise<JetStreamApi> {
-    return new JetStreamApi(connection, await ApiServer.of(connection));
+    return new JetStreamApi(connection, await ApiServer.detect(connection));
   }
 
   /** Version rules of the server that handles the API, which may differ from the connected server. */
@@ -57,7 +57,7 @@ export class JetStreamApi {
   }
 
   /** Whether restores must run one at a time, with no concurrent stream creation or deletion. See `ServerRules`. */
-  get restoresAlone(): boolean {
+  get requiresExclusiveRestore(): boolean {
     return !this.clustered && this.rules.requiresExclusiveRestore;
   }
 
@@ -81,22 +81,28 @@ export class JetStreamApi {
   /**
    * Lists all streams of the account, sorted by name. Tolerates streams being created and deleted during the listing.
    *
-   * @param onFirst Called with the first page before further pages are requested, if there are any.
+   * @param onFirstPage Called with the first page before further pages are requested, if there are any.
    */
-  async listStreams(onFirst?: (first: FirstStreamPage) => void): Promise<StreamListing> {
+  async listStreams(onFirstPage?: (first: FirstStreamPage) => void): Promise<StreamListing> {
     const listing = { tokens: ['STREAM', 'LIST'], list: 'streams', what: 'Listing the streams' } as const;
-    const pages = await readPages(this.connection, listing, (page) => onFirst?.(toFirstStreamPage(page)));
-    const listed = await entriesOf(pages, 'streams', toStreamInfo);
+    const pages = await readPages(this.connection, listing, (page) => onFirstPage?.(toFirstStreamPage(page)));
+    const listed = await convertPageEntries(pages, 'streams', toStreamInfo);
     const nameOf = (stream: StreamInfo) => stream.config.name;
     const find = (name: string) => this.findStream(name);
-    const { entries, ...rest } = await this.completeListing(pages, listed, nameOf, () => this.allStreamNames(), find);
+    const { entries, ...rest } = await this.completeListing(
+      pages,
+      listed,
+      nameOf,
+      () => this.readAllStreamNames(),
+      find,
+    );
     const reasons = pages.flatMap((page) => Object.entries(objectOf(page['offline'])));
     const keptOffline = Object.fromEntries(reasons.map(([name, reason]) => [name, textOf(reason)]));
     return { streams: entries, ...rest, ...(reasons.length === 0 ? {} : { keptOffline }) };
   }
 
   async streamNames(): Promise<string[]> {
-    return [...(await this.allStreamNames()).names].sort(compareNames);
+    return [...(await this.readAllStreamNames()).names].sort(compareNames);
   }
 
   /**
@@ -119,15 +125,15 @@ export class JetStreamApi {
 
   /** Lists all consumers of a stream, sorted by name. */
   async listConsumers(stream: string): Promise<ConsumerInfo[]> {
-    return (await this.consumerListing(stream)).consumers;
+    return (await this.readConsumerListing(stream)).consumers;
   }
 
   /** Lists a stream's consumers and the names of those that did not respond, except those known to be ephemeral. */
-  async consumerListing(stream: string): Promise<ConsumerListing> {
+  async readConsumerListing(stream: string): Promise<ConsumerListing> {
     const listing = { list: 'consumers', what: `Listing the consumers of stream ${stream}` } as const;
     const pages = await readPages(this.connection, { tokens: ['CONSUMER', 'LIST', stream], ...listing });
-    const listed = await entriesOf(pages, 'consumers', toConsumerInfo);
-    const names = () => this.allConsumerNames(stream);
+    const listed = await convertPageEntries(pages, 'consumers', toConsumerInfo);
+    const names = () => this.readAllConsumerNames(stream);
     const find = (consumer: string) => this.findConsumer(stream, consumer);
     // A consumer whose servers are known to be offline is listed with its configuration, but without a name.
     const responded = listed.filter(({ name }) => name !== '');
@@ -135,8 +141,8 @@ export class JetStreamApi {
     const { entries, missing, unsure } = await this.completeListing(pages, responded, ({ name }) => name, names, find);
     const unresponsive = withoutEphemeral(missing, offline);
     // A consumer that is deleted during the listing does not respond either.
-    const assigned = unresponsive.length === 0 ? undefined : await names().catch(() => undefined);
-    const stillMissing = unresponsive.filter((name) => assigned?.names.has(name) ?? true);
+    const assignedConsumers = unresponsive.length === 0 ? undefined : await names().catch(() => undefined);
+    const stillMissing = unresponsive.filter((name) => assignedConsumers?.names.has(name) ?? true);
     return { consumers: entries, missing: stillMissing, ...(unsure && { unsure }) };
   }
 
@@ -144,9 +150,9 @@ export class JetStreamApi {
    * Lists the names of the assigned consumers, even if the stream's server has none of its data. Returns an empty list
    * if the stream is not found.
    */
-  async consumerNames(stream: string): Promise<string[]> {
+  async listConsumerNames(stream: string): Promise<string[]> {
     try {
-      return [...(await this.allConsumerNames(stream)).names].sort(compareNames);
+      return [...(await this.readAllConsumerNames(stream)).names].sort(compareNames);
     } catch (error) {
       if (isBackupError(error) && error.code === 'streamNotFound') return [];
       throw error;
@@ -169,13 +175,17 @@ export class JetStreamApi {
    */
   async createStream(config: StreamConfig): Promise<StreamInfo> {
     const tokens = ['STREAM', 'CREATE', config.name];
-    return toStreamInfo(await changeRequest(this.connection, tokens, `Creating stream ${config.name}`, config, 20_000));
+    return toStreamInfo(
+      await sendChangeRequest(this.connection, tokens, `Creating stream ${config.name}`, config, 20_000),
+    );
   }
 
   /** Replaces a stream's entire configuration. Omitted fields are reset to their defaults. */
   async updateStream(config: StreamConfig): Promise<StreamInfo> {
     const tokens = ['STREAM', 'UPDATE', config.name];
-    return toStreamInfo(await changeRequest(this.connection, tokens, `Updating stream ${config.name}`, config, 20_000));
+    return toStreamInfo(
+      await sendChangeRequest(this.connection, tokens, `Updating stream ${config.name}`, config, 20_000),
+    );
   }
 
   /**
@@ -193,11 +203,17 @@ export class JetStreamApi {
   /** Moves a consumer to a stream sequence. Requires {@link ServerRules.consumerResets}. */
   async resetConsumer(stream: string, consumer: string, seq: bigint): Promise<void> {
     const what = `Moving consumer ${consumer} of stream ${stream} to sequence ${seq}`;
-    await changeRequest(this.connection, ['CONSUMER', 'RESET', stream, consumer], what, { seq }, 20_000);
+    await sendChangeRequest(this.connection, ['CONSUMER', 'RESET', stream, consumer], what, { seq }, 20_000);
   }
 
   async deleteStream(stream: string): Promise<void> {
-    await changeRequest(this.connection, ['STREAM', 'DELETE', stream], `Deleting stream ${stream}`, undefined, 30_000);
+    await sendChangeRequest(
+      this.connection,
+      ['STREAM', 'DELETE', stream],
+      `Deleting stream ${stream}`,
+      undefined,
+      30_000,
+    );
   }
 
   /**
@@ -213,17 +229,19 @@ export class JetStreamApi {
       ...(before === undefined ? {} : { seq: before }),
     };
     const tokens = ['STREAM', 'PURGE', stream];
-    return numberOf((await changeRequest(this.connection, tokens, `Purging stream ${stream}`, body, 30_000))['purged']);
+    return numberOf(
+      (await sendChangeRequest(this.connection, tokens, `Purging stream ${stream}`, body, 30_000))['purged'],
+    );
   }
 
   async deleteMessage(stream: string, seq: bigint): Promise<void> {
     const what = `Deleting message ${seq} of stream ${stream}`;
-    await changeRequest(this.connection, ['STREAM', 'MSG', 'DELETE', stream], what, { seq });
+    await sendChangeRequest(this.connection, ['STREAM', 'MSG', 'DELETE', stream], what, { seq });
   }
 
   async deleteConsumer(stream: string, consumer: string): Promise<void> {
     const what = `Deleting consumer ${consumer} of stream ${stream}`;
-    await changeRequest(this.connection, ['CONSUMER', 'DELETE', stream, consumer], what);
+    await sendChangeRequest(this.connection, ['CONSUMER', 'DELETE', stream, consumer], what);
   }
 
   private async putConsumer(
@@ -232,18 +250,19 @@ export class JetStreamApi {
     action: 'create' | 'update',
   ): Promise<ConsumerInfo> {
     const name = config.durable_name ?? config.name ?? '';
-    const tokens = config.durable_name === undefined ? ['CONSUMER', 'CREATE', stream] : durableSubject(stream, name);
+    const tokens =
+      config.durable_name === undefined ? ['CONSUMER', 'CREATE', stream] : buildDurableCreateTokens(stream, name);
     const what = `${action === 'create' ? 'Creating' : 'Updating'} consumer ${name} of ${stream}`;
-    const body = { stream_name: stream, config, ...(this.rules.consumerActions ? { action } : {}) };
-    return toConsumerInfo(await changeRequest(this.connection, tokens, what, body, 20_000));
+    const body = { stream_name: stream, config, ...(this.rules.supportsConsumerActions ? { action } : {}) };
+    return toConsumerInfo(await sendChangeRequest(this.connection, tokens, what, body, 20_000));
   }
 
-  private async allConsumerNames(stream: string): ReturnType<typeof readNames> {
+  private async readAllConsumerNames(stream: string): ReturnType<typeof readNames> {
     const what = `Listing the consumers of stream ${stream}`;
     return await readNames(this.connection, { tokens: ['CONSUMER', 'NAMES', stream], list: 'consumers', what });
   }
 
-  private async allStreamNames(): ReturnType<typeof readNames> {
+  private async readAllStreamNames(): ReturnType<typeof readNames> {
     const what = 'Listing the stream names';
     return await readNames(this.connection, { tokens: ['STREAM', 'NAMES'], list: 'streams', what });
   }
@@ -263,10 +282,10 @@ export class JetStreamApi {
     const yielder = new EventLoopYielder();
     const missing = new Set(pages.flatMap((page) => listOf(page['missing']).map(textOf)));
     const entries = new Map(listed.map((entry) => [nameOf(entry), entry]));
-    const all = pages.length === 1 ? { names: [], settled: true } : await names().catch(ignorePermissionDenied);
+    const nameListing = pages.length === 1 ? { names: [], settled: true } : await names().catch(ignorePermissionDenied);
     await yielder.yieldIfDue();
-    const lost = [...all.names].filter((name) => !entries.has(name) && !missing.has(name));
-    await inParallel(lost, maxConcurrentApiRequests, async (name) => {
+    const skippedNames = [...nameListing.names].filter((name) => !entries.has(name) && !missing.has(name));
+    await inParallel(skippedNames, maxConcurrentApiRequests, async (name) => {
       try {
         const entry = await find(name);
         if (entry !== undefined) entries.set(name, entry);
@@ -277,11 +296,11 @@ export class JetStreamApi {
     });
     await yielder.yieldIfDue();
     const sorted = [...entries.values()].sort((a, b) => compareNames(nameOf(a), nameOf(b)));
-    const inListing = (isMissing: boolean) => sorted.filter((entry) => missing.has(nameOf(entry)) === isMissing);
-    const unsure = all.settled ? {} : { unsure: true as const };
+    const selectEntries = (isMissing: boolean) => sorted.filter((entry) => missing.has(nameOf(entry)) === isMissing);
+    const unsure = nameListing.settled ? {} : { unsure: true as const };
     return {
-      entries: inListing(false),
-      offline: inListing(true),
+      entries: selectEntries(false),
+      offline: selectEntries(true),
       missing: [...missing].sort(compareNames),
       ...unsure,
     };
@@ -293,9 +312,9 @@ export class JetStreamApi {
  * which case it can be identified only if every missing consumer is listed.
  */
 function withoutEphemeral(missing: string[], offline: readonly ConsumerConfig[]): string[] {
-  const durable = new Set(offline.map((config) => config.durable_name));
+  const durableNames = new Set(offline.map((config) => config.durable_name));
   const listed = new Set(offline.map((config) => config.name));
-  return missing.filter((name) => durable.has(name) || (offline.length < missing.length && !listed.has(name)));
+  return missing.filter((name) => durableNames.has(name) || (offline.length < missing.length && !listed.has(name)));
 }
 
 function toFirstStreamPage(page: JsonObject): FirstStreamPage {
@@ -307,7 +326,7 @@ function toFirstStreamPage(page: JsonObject): FirstStreamPage {
 /**
  * Converts the entries of all pages. Yields to the event loop between pages, because there can be thousands of entries.
  */
-async function entriesOf<T>(pages: JsonObject[], list: string, read: (entry: JsonObject) => T): Promise<T[]> {
+async function convertPageEntries<T>(pages: JsonObject[], list: string, read: (entry: JsonObject) => T): Promise<T[]> {
   const yielder = new EventLoopYielder();
   const entries: T[] = [];
   for (const page of pages) {
@@ -331,6 +350,6 @@ export function compareNames(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-function durableSubject(stream: string, name: string): string[] {
+function buildDurableCreateTokens(stream: string, name: string): string[] {
   return ['CONSUMER', 'DURABLE', 'CREATE', stream, name];
 }

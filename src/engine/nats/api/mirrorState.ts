@@ -21,10 +21,10 @@ export interface MirrorState {
 }
 
 /** @throws BackupError as `apiRequest` */
-export async function readMirror(api: JetStreamApi, stream: string): Promise<MirrorState> {
-  const what = `Reading stream ${stream}`;
+export async function readMirrorState(api: JetStreamApi, stream: string): Promise<MirrorState> {
+  const operation = `Reading stream ${stream}`;
   const body = { subjects_filter: '>' };
-  const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], what, body, 30_000);
+  const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], operation, body, 30_000);
   const mirror = objectOf(reply['mirror']);
   const inactiveNs = numberOf(mirror['active']);
   return {

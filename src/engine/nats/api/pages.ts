@@ -14,7 +14,7 @@ const maxConcurrentPages = 4;
 const maxPasses = 5;
 
 /** A paged JetStream API listing: its subject after the API prefix, and the reply field that contains the entries. */
-export interface Listing {
+export interface PagedListing {
   tokens: readonly string[];
   list: 'streams' | 'consumers';
   /** Description for error messages. */
@@ -26,12 +26,12 @@ export interface Listing {
  * listing changes during the read, an entry may appear on two pages or on none, so check a multi-page result with
  * {@link readNames}.
  *
- * @param onFirst Called with the first page if more pages follow.
+ * @param onFirstPage Called with the first page if more pages follow.
  */
 export async function readPages(
   connection: ServerConnection,
-  { tokens, list, what }: Listing,
-  onFirst?: (page: JsonObject) => void,
+  { tokens, list, what }: PagedListing,
+  onFirstPage?: (page: JsonObject) => void,
 ): Promise<JsonObject[]> {
   const page = (offset: number) => apiRequest(connection, tokens, what, { offset }, 20_000);
   const first = await page(0);
@@ -40,7 +40,7 @@ export async function readPages(
   const size = numberOf(first['limit']) || listOf(first[list]).length;
   const total = numberOf(first['total']);
   if (size === 0 || total <= size) return [first];
-  onFirst?.(first);
+  onFirstPage?.(first);
   const offsets = Array.from({ length: Math.ceil(total / size) - 1 }, (_, index) => (index + 1) * size);
   return [first, ...(await inParallel(offsets, maxConcurrentPages, page))];
 }
@@ -51,18 +51,19 @@ export async function readPages(
  */
 export async function readNames(
   connection: ServerConnection,
-  listing: Listing,
+  listing: PagedListing,
 ): Promise<{ names: Set<string>; settled: boolean }> {
-  const seen = new Set<string>();
-  let last: Set<string> | undefined;
+  const seenNames = new Set<string>();
+  let previousNames: Set<string> | undefined;
   for (let pass = 1; pass <= maxPasses; pass += 1) {
     const pages = await readPages(connection, listing);
     const names = new Set(pages.flatMap((page) => listOf(page[listing.list]).map(textOf)));
-    if (pages.length === 1 || (last !== undefined && areEqual(last, names))) return { names, settled: true };
-    for (const name of names) seen.add(name);
-    last = names;
+    if (pages.length === 1 || (previousNames !== undefined && areEqual(previousNames, names)))
+      return { names, settled: true };
+    for (const name of names) seenNames.add(name);
+    previousNames = names;
   }
-  return { names: seen, settled: false };
+  return { names: seenNames, settled: false };
 }
 
 function areEqual(a: ReadonlySet<string>, b: ReadonlySet<string>): boolean {

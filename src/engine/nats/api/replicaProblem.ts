@@ -21,7 +21,7 @@ export const unavailableStreamProblem: ReplicaProblem = {
  * Returns whether a stream looks like the leftover of a failed restore: it never had a message, it has no consumers,
  * and a replica is inactive. This is not conclusive, because an unreachable server looks the same for minutes.
  */
-export function mayBeLeftByRestore({ state, cluster }: StreamInfo): boolean {
+export function mayBeRestoreLeftover({ state, cluster }: StreamInfo): boolean {
   if (state.lastSeq > 0n || state.consumerCount > 0 || cluster?.leader === undefined) return false;
   return cluster.replicas.some((replica) => !replica.offline && isUnresponsiveReplica(replica));
 }
@@ -34,7 +34,7 @@ export function findStreamReplicaProblem(info: StreamInfo): ReplicaProblem | und
   const { config, cluster } = info;
   if (cluster === undefined) return undefined;
   const problem = findGroupReplicaProblem(cluster, config.num_replicas ?? 1);
-  if (problem === undefined || !mayBeLeftByRestore(info)) return problem;
+  if (problem === undefined || !mayBeRestoreLeftover(info)) return problem;
   return { ...problem, text: `${problem.text} The stream is empty and may have been left by a failed restore.` };
 }
 
@@ -48,16 +48,16 @@ export function findGroupReplicaProblem(
   const quorum = Math.floor(replicas / 2) + 1;
   const reachable = replicas - offline.length;
   if (reachable < quorum) {
-    const needed = quorum === 1 ? '1 is needed' : `${quorum} are needed`;
-    const text = `Quorum is lost: ${reachable} of ${countOf(replicas, 'replica')} can be reached, but ${needed}.`;
-    return { kind: 'lostQuorum', text: `${text} Offline: ${namesOf(offline)}.` };
+    const quorumText = quorum === 1 ? '1 is needed' : `${quorum} are needed`;
+    const text = `Quorum is lost: ${reachable} of ${countOf(replicas, 'replica')} can be reached, but ${quorumText}.`;
+    return { kind: 'lostQuorum', text: `${text} Offline: ${formatPeerNames(offline)}.` };
   }
   if (leader === undefined) return { kind: 'noLeader', text: 'There is no leader, so nothing can be written or read.' };
-  if (offline.length > 0) return { kind: 'offlineReplica', text: `Offline: ${namesOf(offline)}.` };
-  if (lagging.length > 0) return { kind: 'laggingReplica', text: `Not current: ${namesOf(lagging)}.` };
+  if (offline.length > 0) return { kind: 'offlineReplica', text: `Offline: ${formatPeerNames(offline)}.` };
+  if (lagging.length > 0) return { kind: 'laggingReplica', text: `Not current: ${formatPeerNames(lagging)}.` };
   return undefined;
 }
 
-function namesOf(peers: ClusterInfo['replicas']): string {
+function formatPeerNames(peers: ClusterInfo['replicas']): string {
   return peers.map((peer) => peer.name).join(', ');
 }

@@ -13,7 +13,7 @@ const replyTimeoutMs = 5000;
 /** Time to wait for further replies after all known online servers have replied. */
 const lateReplyGraceMs = 250;
 
-interface MetaSize {
+interface MetaGroupSize {
   /** Number of servers in the meta group. */
   size: number;
   /** Number of servers required for a quorum (2.15+). */
@@ -36,7 +36,7 @@ export interface ServerReport {
    * The meta group as this server sees it. Undefined on a standalone server. Up to 2.14 only the leader lists the other
    * peers.
    */
-  meta?: ClusterInfo & MetaSize;
+  meta?: ClusterInfo & MetaGroupSize;
   /** The server's own replicas, by account. In operator mode `id` is the public key and `name` is only a display name. */
   accounts: { id: string; name: string; streams: StreamInfo[] }[];
 }
@@ -46,11 +46,11 @@ export interface ServerReport {
  *
  * @returns Undefined before 2.10, or if the user lacks permission for the request.
  */
-export async function accountOfUser(connection: ServerConnection): Promise<string | undefined> {
-  const what = "Reading the user's account";
+export async function readUserAccount(connection: ServerConnection): Promise<string | undefined> {
+  const operation = "Reading the user's account";
   try {
     const reply = await connection.request(parseSubject('$SYS.REQ.USER.INFO'), '', 2000);
-    return textOf(objectOf(readReply(reply, what)['data'])['account']) || undefined;
+    return textOf(objectOf(readReply(reply, operation)['data'])['account']) || undefined;
   } catch {
     return undefined;
   }
@@ -93,27 +93,27 @@ async function collectReports(connection: ServerConnection, extraOptions: JsonOb
 
 /** Returns whether all servers that a meta leader considers active have replied. */
 function haveAllServersReplied(reports: readonly ServerReport[]): boolean {
-  const leading = reports.filter(({ name, meta }) => meta?.leader === name);
-  if (leading.length === 0) return reports.length > 0 && reports.every(({ meta }) => meta === undefined);
+  const leaderReports = reports.filter(({ name, meta }) => meta?.leader === name);
+  if (leaderReports.length === 0) return reports.length > 0 && reports.every(({ meta }) => meta === undefined);
   const names = new Set(reports.map(({ name }) => name));
   const isOnline = (replica: ReplicaInfo) => !replica.offline && !isUnresponsiveReplica(replica);
-  return leading.every(({ meta }) => meta?.replicas.every((each) => names.has(each.name) || !isOnline(each)));
+  return leaderReports.every(({ meta }) => meta?.replicas.every((each) => names.has(each.name) || !isOnline(each)));
 }
 
 function toReport({ server, data }: JsonObject): ServerReport | undefined {
-  const [facts, jetstream] = [objectOf(server), objectOf(data)];
+  const [serverInfo, jetstream] = [objectOf(server), objectOf(data)];
   if (data === undefined || jetstream['disabled'] === true) return undefined;
   const config = objectOf(jetstream['config']);
   const group = toClusterInfo(jetstream['meta_cluster']);
-  const cluster = textOf(facts['cluster']);
-  const name = textOf(facts['name']);
+  const cluster = textOf(serverInfo['cluster']);
+  const name = textOf(serverInfo['name']);
   return {
     name,
-    id: textOf(facts['id']),
-    version: textOf(facts['ver']),
+    id: textOf(serverInfo['id']),
+    version: textOf(serverInfo['ver']),
     ...(cluster === '' ? {} : { cluster }),
     domain: textOf(config['domain']),
-    tags: listOf(facts['tags']).map(textOf),
+    tags: listOf(serverInfo['tags']).map(textOf),
     storage: { used: numberOf(jetstream['storage']), limit: numberOf(config['max_storage']) },
     ...(group && {
       meta: { ...includeReportingServer(group, name), ...toMetaSize(objectOf(jetstream['meta_cluster'])) },
@@ -129,7 +129,7 @@ function toReport({ server, data }: JsonObject): ServerReport | undefined {
   };
 }
 
-function toMetaSize({ cluster_size: size, quorum_needed: needed, rescue }: JsonObject): MetaSize {
+function toMetaSize({ cluster_size: size, quorum_needed: needed, rescue }: JsonObject): MetaGroupSize {
   return {
     size: numberOf(size),
     ...(needed === undefined ? {} : { needed: numberOf(needed) }),
@@ -140,8 +140,8 @@ function toMetaSize({ cluster_size: size, quorum_needed: needed, rescue }: JsonO
 function toReplica(detail: JsonObject, server: string): StreamInfo {
   const stream = toStreamInfo(detail);
   const { cluster, config } = stream;
-  const named = { ...stream, config: { ...config, name: textOf(detail['name']) } };
-  return cluster === undefined ? named : { ...named, cluster: includeReportingServer(cluster, server) };
+  const namedStream = { ...stream, config: { ...config, name: textOf(detail['name']) } };
+  return cluster === undefined ? namedStream : { ...namedStream, cluster: includeReportingServer(cluster, server) };
 }
 
 /**
@@ -163,8 +163,8 @@ export async function* collectReplies(
   body: JsonObject,
   isComplete: () => boolean,
 ): AsyncGenerator<JsonObject, void> {
-  const what = 'Querying the JetStream state of the servers';
-  const waiting: ReceivedMessage[] = [];
+  const operation = 'Querying the JetStream state of the servers';
+  const queuedMessages: ReceivedMessage[] = [];
   let wake: () => void = () => undefined;
   let failure: unknown;
   const fail = (error: unknown) => {
@@ -174,30 +174,30 @@ export async function* collectReplies(
   const inbox = connection.newInbox();
   const unsubscribe = connection.subscribe(inbox, (error, message) => {
     if (error !== null) return fail(error);
-    waiting.push(message);
+    queuedMessages.push(message);
     wake();
   });
   const removeRejectionListener = connection.onPermissionError(fail);
-  void connection.closed.then((reason) => fail(reason ?? connection.lost));
+  void connection.closed.then((reason) => fail(reason ?? connection.lostReason));
   const deadline = performance.now() + replyTimeoutMs;
   try {
     connection.publish(parseSubject(subject), stringifyJson(body), inbox);
     for (;;) {
-      const message = waiting.shift();
+      const message = queuedMessages.shift();
       if (message !== undefined) {
         // No responders, so this is not the system account.
         if (message.status?.code === 503) return;
         yield objectOf(await parseReplyInSlices(Buffer.from(message.data)));
         continue;
       }
-      if (failure !== undefined) throw toNatsError(failure, what, connection.lost);
-      const left = Math.min(deadline - performance.now(), isComplete() ? lateReplyGraceMs : replyTimeoutMs);
-      const isOver = left <= 0 || !(await waitForWake(left, (resolve) => (wake = resolve)));
-      if (isOver && waiting.length === 0) return;
+      if (failure !== undefined) throw toNatsError(failure, operation, connection.lostReason);
+      const remainingMs = Math.min(deadline - performance.now(), isComplete() ? lateReplyGraceMs : replyTimeoutMs);
+      const hasTimedOut = remainingMs <= 0 || !(await waitForWake(remainingMs, (resolve) => (wake = resolve)));
+      if (hasTimedOut && queuedMessages.length === 0) return;
     }
   } finally {
     removeRejectionListener();
-    if (connection.lost === undefined) unsubscribe();
+    if (connection.lostReason === undefined) unsubscribe();
   }
 }
 

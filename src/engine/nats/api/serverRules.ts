@@ -1,5 +1,5 @@
 import type { ArchiveFormat } from '../../model';
-import { isAtLeast, minorOf } from '../../util/serverVersion';
+import { isServerVersionAtLeast, minorVersionOf } from '../../util/serverVersion';
 
 /**
  * Version-dependent server behavior that affects transfers. All of it is derived from the server version, and only in
@@ -16,7 +16,7 @@ export interface ServerRules {
   /** Whether snapshot requests may specify `window_size` (2.12.5+). Older servers ignore or reject it. */
   hasWindowSize: boolean;
   /** Whether memory streams support snapshots (2.15+). */
-  memorySnapshots: boolean;
+  supportsMemorySnapshots: boolean;
   /**
    * Whether limits and `max_age` are suspended during a snapshot (before 2.10). Purges and rollups still remove
    * messages.
@@ -33,7 +33,7 @@ export interface ServerRules {
    * Whether the server finds messages after a sequence gap in a block (2.9.21+). Older servers count records from the
    * start of the block and cannot read past a gap. Compaction creates such blocks on 2.4 and on 2.10 and later.
    */
-  readsGaps: boolean;
+  readsPastSequenceGaps: boolean;
   /** Newest `index.db` version that the server accepts in a V1 archive, or 0 if it accepts none (before 2.10). */
   streamIndexVersion: number;
   restoreWindow: RestoreWindow;
@@ -57,9 +57,9 @@ export interface ServerRules {
    */
   restoreCountsMaxBytes: boolean;
   /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */
-  consumerActions: boolean;
+  supportsConsumerActions: boolean;
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
-  consumerResets: boolean;
+  supportsConsumerReset: boolean;
   /** Whether the server reports the last sequence read from each source of a stream (2.15+). */
   reportsSourcePositions: boolean;
   /**
@@ -75,14 +75,14 @@ export interface ServerRules {
    */
   sourcesSkipReadSequences: boolean;
   /** Whether a mirror whose origin was rolled back misses only the sequences that it already has (2.14+). */
-  mirrorsKeepTheirPlace: boolean;
+  mirrorsKeepPositionAfterRollback: boolean;
   /**
    * Whether a peer removal that is rejected for lack of a replacement leaves the stream unchanged (2.15+). Older
    * servers remove the peer anyway.
    */
   refusedRemovalKeepsPeer: boolean;
   /** Whether a server that was removed from the meta group rejoins it when it comes back online (up to 2.14). */
-  removedServersReturn: boolean;
+  removedServersRejoin: boolean;
   /**
    * Whether an update can promote a mirror by removing its `mirror` field (2.12+). Older servers do not allow changes
    * to that field.
@@ -91,9 +91,9 @@ export interface ServerRules {
   /** Whether a step-down request can name the preferred new leader (2.11+). */
   supportsPreferredLeader: boolean;
   /** Whether a meta group that lost its quorum can be forced to continue with the remaining servers (2.15+). */
-  rescuesMeta: boolean;
+  supportsMetaRescue: boolean;
   /** Whether a single request can move all streams off a running server (2.15+). */
-  evacuatesServers: boolean;
+  supportsServerEvacuation: boolean;
   /** Whether an interrupted restore leaves a partial stream with the data received so far (2.15+). */
   failedRestoreLeavesPartialStream: boolean;
   /**
@@ -102,7 +102,7 @@ export interface ServerRules {
    */
   v2RestoreForgetsMessageIds: boolean;
   /** User-facing description of the operations that a running snapshot blocks. */
-  snapshotHoldsBack: string;
+  snapshotRestrictions: string;
 }
 
 /** Limits on the unacknowledged data of an upload. */
@@ -118,66 +118,66 @@ export interface RestoreWindow {
  * a capacity of one. With three chunks in flight, the server's read loop hangs indefinitely, so the maximum is two.
  * From 2.12.6 on, the chunk handler applies TCP backpressure.
  */
-const oldWindow: RestoreWindow = { chunks: 2, bytes: 2 * 1024 * 1024, chunkSize: 1024 * 1024 };
-const newWindow: RestoreWindow = { chunks: 64, bytes: 4 * 1024 * 1024, chunkSize: 256 * 1024 };
+const legacyRestoreWindow: RestoreWindow = { chunks: 2, bytes: 2 * 1024 * 1024, chunkSize: 1024 * 1024 };
+const currentRestoreWindow: RestoreWindow = { chunks: 64, bytes: 4 * 1024 * 1024, chunkSize: 256 * 1024 };
 
 /** Minor numbers of the 2.x releases that introduced a new `index.db` version, oldest first. */
-const indexMinors = [10, 11, 12, 14];
+const indexVersionMinors = [10, 11, 12, 14];
 
 /**
  * Returns the oldest server version that uses the given `index.db` version. Version 0 stands for servers without an
  * index.
  */
 export function minServerVersionForIndex(indexVersion: number): string {
-  return `2.${[9, ...indexMinors][indexVersion] ?? indexMinors.at(-1)}.0`;
+  return `2.${[9, ...indexVersionMinors][indexVersion] ?? indexVersionMinors.at(-1)}.0`;
 }
 
-let lastRules: ServerRules | undefined;
+let cachedRules: ServerRules | undefined;
 
 /**
  * Returns the rules for a server version. The last result is cached, because thousands of streams request the same
  * version.
  */
 export function serverRules(version: string): Readonly<ServerRules> {
-  if (lastRules?.version !== version) lastRules = buildRules(version);
-  return lastRules;
+  if (cachedRules?.version !== version) cachedRules = buildRules(version);
+  return cachedRules;
 }
 
 function buildRules(version: string): ServerRules {
-  const since = (minor: number, patch = 0) => isAtLeast(version, minor, patch);
+  const isVersionAtLeast = (minor: number, patch = 0) => isServerVersionAtLeast(version, minor, patch);
   return {
     version,
-    minor: minorOf(version),
-    archiveFormat: since(15) ? 'v2' : 'v1',
-    readsArchiveV2: since(15),
-    hasWindowSize: since(12, 5),
-    memorySnapshots: since(15),
-    bareErrorEndsSnapshot: since(12, 5) && !since(15),
-    readsTombstones: since(10),
-    snapshotSuspendsLimits: !since(10),
-    readsGaps: since(9, 21),
-    streamIndexVersion: indexMinors.filter((minor) => since(minor)).length,
-    discardNewKeepsAll: since(10),
-    requiresExclusiveRestore: since(10),
-    allowsEarlyRestoreRequest: since(15),
-    restoreCountsMaxBytes: (since(10, 27) && !since(11)) || since(11, 1),
-    consumerActions: since(10),
-    consumerResets: since(14),
-    reportsSourcePositions: since(15),
-    identifiesSourcesByCreationTime: since(15),
-    identifiesSourcesByFilter: since(10),
-    sourcesSkipReadSequences: since(12, 8),
-    mirrorsKeepTheirPlace: since(14),
-    refusedRemovalKeepsPeer: since(15),
-    removedServersReturn: !since(15),
-    supportsMirrorPromotion: since(12),
-    supportsPreferredLeader: since(11),
-    rescuesMeta: since(15),
-    evacuatesServers: since(15),
-    failedRestoreLeavesPartialStream: since(15),
-    v2RestoreForgetsMessageIds: since(15) && !since(15, 4),
-    restoreWindow: since(12, 6) ? newWindow : oldWindow,
-    snapshotHoldsBack: describeSnapshotRestrictions(version),
+    minor: minorVersionOf(version),
+    archiveFormat: isVersionAtLeast(15) ? 'v2' : 'v1',
+    readsArchiveV2: isVersionAtLeast(15),
+    hasWindowSize: isVersionAtLeast(12, 5),
+    supportsMemorySnapshots: isVersionAtLeast(15),
+    bareErrorEndsSnapshot: isVersionAtLeast(12, 5) && !isVersionAtLeast(15),
+    readsTombstones: isVersionAtLeast(10),
+    snapshotSuspendsLimits: !isVersionAtLeast(10),
+    readsPastSequenceGaps: isVersionAtLeast(9, 21),
+    streamIndexVersion: indexVersionMinors.filter((minor) => isVersionAtLeast(minor)).length,
+    discardNewKeepsAll: isVersionAtLeast(10),
+    requiresExclusiveRestore: isVersionAtLeast(10),
+    allowsEarlyRestoreRequest: isVersionAtLeast(15),
+    restoreCountsMaxBytes: (isVersionAtLeast(10, 27) && !isVersionAtLeast(11)) || isVersionAtLeast(11, 1),
+    supportsConsumerActions: isVersionAtLeast(10),
+    supportsConsumerReset: isVersionAtLeast(14),
+    reportsSourcePositions: isVersionAtLeast(15),
+    identifiesSourcesByCreationTime: isVersionAtLeast(15),
+    identifiesSourcesByFilter: isVersionAtLeast(10),
+    sourcesSkipReadSequences: isVersionAtLeast(12, 8),
+    mirrorsKeepPositionAfterRollback: isVersionAtLeast(14),
+    refusedRemovalKeepsPeer: isVersionAtLeast(15),
+    removedServersRejoin: !isVersionAtLeast(15),
+    supportsMirrorPromotion: isVersionAtLeast(12),
+    supportsPreferredLeader: isVersionAtLeast(11),
+    supportsMetaRescue: isVersionAtLeast(15),
+    supportsServerEvacuation: isVersionAtLeast(15),
+    failedRestoreLeavesPartialStream: isVersionAtLeast(15),
+    v2RestoreForgetsMessageIds: isVersionAtLeast(15) && !isVersionAtLeast(15, 4),
+    restoreWindow: isVersionAtLeast(12, 6) ? currentRestoreWindow : legacyRestoreWindow,
+    snapshotRestrictions: describeSnapshotRestrictions(version),
   };
 }
 
@@ -195,12 +195,12 @@ export function clampWindowSize(bytes: number): number {
 }
 
 function describeSnapshotRestrictions(version: string): string {
-  const since = (minor: number, patch = 0) => isAtLeast(version, minor, patch);
-  if (since(15)) return 'A snapshot does not block anything: publishing, deletes and limits work as usual.';
-  if ((since(11, 12) && !since(12)) || since(12, 3)) {
+  const isVersionAtLeast = (minor: number, patch = 0) => isServerVersionAtLeast(version, minor, patch);
+  if (isVersionAtLeast(15)) return 'A snapshot does not block anything: publishing, deletes and limits work as usual.';
+  if ((isVersionAtLeast(11, 12) && !isVersionAtLeast(12)) || isVersionAtLeast(12, 3)) {
     return 'Publishing, deletes and limits work as usual during a snapshot. A second snapshot of the same stream is rejected.';
   }
-  if (since(10)) {
+  if (isVersionAtLeast(10)) {
     return (
       'During a snapshot, the server rejects requests to delete individual messages from the stream. ' +
       'Everything else works as usual.'

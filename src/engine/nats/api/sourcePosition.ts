@@ -32,8 +32,10 @@ export async function readSourcePosition(
   if (api.rules.reportsSourcePositions) {
     const reply = await apiRequest(api.connection, ['STREAM', 'INFO', name], `Reading stream ${name}`);
     const index = sourceKeyOf(source);
-    const reported = listOf(reply['sources']).map(objectOf);
-    return bigintOf(reported.find((each) => each['name'] === source['name'] && sourceKeyOf(each) === index)?.['seq']);
+    const reportedSources = listOf(reply['sources']).map(objectOf);
+    return bigintOf(
+      reportedSources.find((each) => each['name'] === source['name'] && sourceKeyOf(each) === index)?.['seq'],
+    );
   }
   let position: bigint | undefined;
   for (const subject of storedSubjectsOf(source, subjects)) {
@@ -47,14 +49,14 @@ export async function readSourcePosition(
  * Returns the position that an archived stream had reached in a source, or undefined if the archive has no message from
  * that source.
  */
-export function positionInArchive(
+export function findArchivedSourcePosition(
   { sources = [] }: Pick<ArchiveSummary, 'sources'>,
   source: JsonObject,
 ): SourcePosition | undefined {
   const external = textOf(objectOf(source['external'])['api']);
   const name = `${textOf(source['name'])}${external === '' ? '' : `:${shortHash(external)}`}`;
-  const known = [`${name} ${sourceKeyOf(source)}`, name];
-  return sources.find((position) => known.includes(position.source));
+  const candidateKeys = [`${name} ${sourceKeyOf(source)}`, name];
+  return sources.find((position) => candidateKeys.includes(position.source));
 }
 
 /**
@@ -70,18 +72,20 @@ function sourceKeyOf(source: JsonObject): string {
 /** Returns the subjects under which the sourcing stream stores the origin's messages. */
 function storedSubjectsOf(source: JsonObject, subjects: readonly string[]): readonly string[] {
   const transforms = listOf(source['subject_transforms']).map(objectOf);
-  const changed = transforms.map(({ src, dest }) => (textOf(dest) || textOf(src)).replace(/\{\{.*?\}\}|\$\d+/g, '*'));
+  const transformedSubjects = transforms.map(({ src, dest }) =>
+    (textOf(dest) || textOf(src)).replace(/\{\{.*?\}\}|\$\d+/g, '*'),
+  );
   const filter = textOf(source['filter_subject']);
-  const stored = changed.length > 0 ? changed : filter === '' ? subjects : [filter];
-  return stored.length === 0 || stored.length > maxSubjects ? ['>'] : stored;
+  const storedSubjects = transformedSubjects.length > 0 ? transformedSubjects : filter === '' ? subjects : [filter];
+  return storedSubjects.length === 0 || storedSubjects.length > maxSubjects ? ['>'] : storedSubjects;
 }
 
 /** Reads the `Nats-Stream-Source` header of the last message on a subject. */
 async function readLastSourceHeader(api: JetStreamApi, stream: string, subject: string): Promise<string> {
-  const what = `Reading the last message of ${stream}`;
+  const operation = `Reading the last message of ${stream}`;
   try {
     const tokens = ['STREAM', 'MSG', 'GET', stream];
-    const reply = await apiRequest(api.connection, tokens, what, { last_by_subj: subject });
+    const reply = await apiRequest(api.connection, tokens, operation, { last_by_subj: subject });
     const headers = Buffer.from(textOf(objectOf(reply['message'])['hdrs']), 'base64').toString();
     return /^Nats-Stream-Source: *(.*?)\r?$/im.exec(headers)?.[1] ?? '';
   } catch (error) {

@@ -23,19 +23,19 @@ export interface RawMessage {
  *
  * @throws BackupError as `apiRequest`
  */
-export async function nextMessage(
+export async function readNextMessage(
   api: JetStreamApi,
   stream: string,
   from: bigint,
   subject = '>',
   maxBodyBytes = mostShownOfBody,
 ): Promise<StoredMessage | undefined> {
-  const message = await nextRawMessage(api.connection, stream, from, subject);
+  const message = await readNextRawMessage(api.connection, stream, from, subject);
   if (message === undefined) return undefined;
   const { headers, body } = message;
   // The copy lets the rest of a large body be freed.
-  const shown = new Uint8Array(body.subarray(0, maxBodyBytes));
-  return { ...message, headers: readMessageHeaders(headers), body: shown, bodySize: body.length };
+  const truncatedBody = new Uint8Array(body.subarray(0, maxBodyBytes));
+  return { ...message, headers: readMessageHeaders(headers), body: truncatedBody, bodySize: body.length };
 }
 
 /**
@@ -45,7 +45,7 @@ export async function nextMessage(
  * @returns undefined if there is none
  * @throws BackupError as `apiRequest`
  */
-export async function nextRawMessage(
+export async function readNextRawMessage(
   connection: ServerConnection,
   stream: string,
   from: bigint,
@@ -54,14 +54,14 @@ export async function nextRawMessage(
 ): Promise<RawMessage | undefined> {
   // The server treats sequence 0 as a request without a sequence.
   const seq = from > 0n ? from : 1n;
-  const what = `Reading messages of stream ${stream}`;
+  const operation = `Reading messages of stream ${stream}`;
   try {
     const tokens = ['STREAM', 'MSG', 'GET', stream];
-    const reply = await apiRequest(connection, tokens, what, { seq, next_by_subj: subject }, timeoutMs);
+    const reply = await apiRequest(connection, tokens, operation, { seq, next_by_subj: subject }, timeoutMs);
     const message = toRawMessage(objectOf(reply['message']));
     // A lower sequence would send the caller's search into an endless loop.
     if (message.seq >= seq && isServerTime(message.time)) return message;
-    throw new BackupError('serverError', `${what}: the reply is not a valid message at or after sequence ${seq}.`);
+    throw new BackupError('serverError', `${operation}: the reply is not a valid message at or after sequence ${seq}.`);
   } catch (error) {
     if (isBackupError(error) && error.serverCode === serverCodes.noMessage) return undefined;
     throw error;

@@ -1,7 +1,7 @@
 import type { ServerConnection } from '../connection/serverConnection';
 import { parseSubject } from '../connection/subject';
 
-const advisories = parseSubject('$JS.EVENT.ADVISORY.STREAM');
+const streamAdvisoryPrefix = parseSubject('$JS.EVENT.ADVISORY.STREAM');
 
 /**
  * Calls `onAdvisory` when an advisory reports that a stream of the account was created, updated, deleted or restored, or
@@ -11,7 +11,7 @@ const advisories = parseSubject('$JS.EVENT.ADVISORY.STREAM');
  * @returns A function that unsubscribes.
  */
 export function subscribeToStreamAdvisories(connection: ServerConnection, onAdvisory: () => void): () => void {
-  return connection.subscribeIfAllowed(advisories, (error) => {
+  return connection.subscribeIfAllowed(streamAdvisoryPrefix, (error) => {
     if (error === null) onAdvisory();
   });
 }

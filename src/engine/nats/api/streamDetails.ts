@@ -5,7 +5,7 @@ import type { JetStreamApi } from './jetstreamApi';
 import { bigintOf, listOf, numberOf, objectOf, textOf } from './replies';
 
 /** The server's `err_code` if there is no message at or above a sequence. */
-const noMessage = 10037;
+const noMessageErrorCode = 10037;
 
 /**
  * Counts the messages on each subject of a stream. Servers return up to 100,000 subjects per page, so the counts may be
@@ -13,7 +13,7 @@ const noMessage = 10037;
  *
  * @param throwIfCanceled Called before each page. Throws if the run is canceled.
  */
-export async function subjectTotals(
+export async function countMessagesBySubject(
   api: JetStreamApi,
   stream: string,
   throwIfCanceled: () => void,
@@ -38,13 +38,13 @@ export async function subjectTotals(
 
 /** Returns whether a stream has messages on a subject. The reply is small regardless of the size of those messages. */
 export async function hasSubject(connection: ServerConnection, stream: string, subject: string): Promise<boolean> {
-  const what = `Reading the subjects of stream ${stream}`;
-  const reply = await apiRequest(connection, ['STREAM', 'INFO', stream], what, { subjects_filter: subject });
+  const operation = `Reading the subjects of stream ${stream}`;
+  const reply = await apiRequest(connection, ['STREAM', 'INFO', stream], operation, { subjects_filter: subject });
   return Object.keys(objectOf(objectOf(reply['state'])['subjects'])).length > 0;
 }
 
 /** Reads the sequence and time of the first message at or above a sequence. Returns undefined if there is none. */
-export async function messageFrom(
+export async function findFirstMessageFrom(
   api: JetStreamApi,
   stream: string,
   sequence: bigint,
@@ -60,14 +60,20 @@ export async function messageFrom(
     const message = objectOf(reply['message']);
     return { sequence: bigintOf(message['seq']), time: textOf(message['time']) };
   } catch (error) {
-    if (isBackupError(error) && error.serverCode === noMessage) return undefined;
+    if (isBackupError(error) && error.serverCode === noMessageErrorCode) return undefined;
     throw error;
   }
 }
 
 /** Lists the sequences between a stream's first and last that have no message. */
-export async function deletedSequences(api: JetStreamApi, stream: string): Promise<bigint[]> {
-  const what = `Reading the deleted sequences of ${stream}`;
-  const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], what, { deleted_details: true }, 30_000);
+export async function listDeletedSequences(api: JetStreamApi, stream: string): Promise<bigint[]> {
+  const operation = `Reading the deleted sequences of ${stream}`;
+  const reply = await apiRequest(
+    api.connection,
+    ['STREAM', 'INFO', stream],
+    operation,
+    { deleted_details: true },
+    30_000,
+  );
   return listOf(objectOf(reply['state'])['deleted']).map(bigintOf);
 }

@@ -5,7 +5,7 @@ import { apiRequest, serverCodes } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { bigintOf, objectOf } from './replies';
 
-const digits = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
+const base62Digits = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
 /**
  * Returns the ID by which servers 2.15 and later distinguish a stream from another with the same name. It also appears
@@ -20,7 +20,7 @@ export function streamIdentity(created: string): string {
 /** Returns the eight-character hash that servers use to abbreviate a string in stored data. */
 export function shortHash(text: string): string {
   const hash = createHash('sha256').update(text).digest().subarray(0, 8);
-  return Array.from(hash, (byte) => digits[byte % digits.length]).join('');
+  return Array.from(hash, (byte) => base62Digits[byte % base62Digits.length]).join('');
 }
 
 /**

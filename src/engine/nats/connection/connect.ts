@@ -4,10 +4,10 @@ import type { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { rememberSecrets } from '../../redact';
 import { onAbort, throwIfAborted } from '../../util/abort';
-import { toAllFailedError, toConnectError } from './connectErrors';
+import { toAllServersFailedError, toConnectError } from './connectErrors';
 import { ServerConnection, type ConnectionStatus } from './serverConnection';
 import type { DialOptions } from './serverTransport';
-import { prefixesOf } from './subject';
+import { parseSubjectPrefixes } from './subject';
 
 /**
  * The purpose of a connection. A `shared` connection serves the tree view, reconnects indefinitely, and detects a dead
@@ -46,10 +46,10 @@ const maxPingsOut = 2;
  * or a prefix that is not a valid subject, `cancelled`
  */
 export async function connectServer(settings: ConnectionSettings, options: ConnectOptions): Promise<ServerConnection> {
-  const what = `Connecting to context "${settings.context}"`;
-  throwIfAborted(options.signal, what);
+  const operation = `Connecting to context "${settings.context}"`;
+  throwIfAborted(options.signal, operation);
   // Validate the prefixes before creating the client, which uses the inbox prefix in its own subscriptions.
-  prefixesOf(settings);
+  parseSubjectPrefixes(settings);
   registerSecrets(settings);
   const lifetime = new AbortController();
   const removeAttemptListener = onAbort(options.signal, () => lifetime.abort());
@@ -57,23 +57,23 @@ export async function connectServer(settings: ConnectionSettings, options: Conne
   for (const server of settings.servers) {
     try {
       const { dial } = await import('./dial.js');
-      const nc = await dial(dialOptions(server, settings, options, lifetime.signal), settings.credentials);
+      const nc = await dial(buildDialOptions(server, settings, options, lifetime.signal), settings.credentials);
       if (options.purpose === 'shared') enableReconnect(nc, settings.servers, server);
       const connection = new ServerConnection(nc, settings, lifetime, options.onStatus);
       removeAttemptListener();
       const removeCancelListener = onAbort(options.signal, () => void connection.cancel());
       void connection.closed.then(removeCancelListener);
-      throwIfAborted(options.signal, what);
+      throwIfAborted(options.signal, operation);
       if (options.outlivesAbort === true) removeCancelListener();
       return connection;
     } catch (error) {
-      throwIfAborted(options.signal, what);
+      throwIfAborted(options.signal, operation);
       failures.push(toConnectError(error, settings, server));
     }
   }
   removeAttemptListener();
   lifetime.abort();
-  throw toAllFailedError(failures, settings);
+  throw toAllServersFailedError(failures, settings);
 }
 
 /**
@@ -86,14 +86,14 @@ function registerSecrets({ context, servers, credentials, tls }: ConnectionSetti
   rememberSecrets([password, token, jwt, seed, tls?.key], [context, user, ...hosts]);
 }
 
-function dialOptions(
+function buildDialOptions(
   server: string,
   { tls, inboxPrefix }: ConnectionSettings,
   options: ConnectOptions,
   lifetime: AbortSignal,
 ): DialOptions {
   return {
-    life: lifetime,
+    lifetimeSignal: lifetime,
     servers: [server],
     name: options.name ?? 'JetStream Backup',
     timeout: options.timeoutMs ?? defaultTimeoutMs,
@@ -111,9 +111,9 @@ function dialOptions(
 }
 
 /** Enables reconnecting to all servers of the context and to those that they advertise. */
-function enableReconnect(nc: NatsConnection, servers: readonly string[], connected: string): void {
+function enableReconnect(nc: NatsConnection, servers: readonly string[], connectedServer: string): void {
   const { protocol, options } = nc as NatsConnectionImpl;
-  for (const server of servers) if (server !== connected) protocol.servers.addServer(server);
+  for (const server of servers) if (server !== connectedServer) protocol.servers.addServer(server);
   options.reconnect = true;
 }
 

@@ -14,13 +14,13 @@ export class NoGreetingError extends Error {
 interface Diagnosis {
   code: ErrorCode;
   cause: string;
-  next: string;
+  advice: string;
 }
 
 /** Creates the error for a failed connection attempt to a server of a context. The message contains no secrets. */
 export function toConnectError(error: unknown, settings: ConnectionSettings, server: string): BackupError {
   if (isBackupError(error)) return error;
-  const { code, cause, next } = diagnose(error, settings);
+  const { code, cause, advice: next } = diagnose(error, settings);
   const message = `Context "${settings.context}": cannot connect to ${server}: ${cause}. ${next}`;
   return new BackupError(code, message, { cause: error, context: settings.context });
 }
@@ -29,11 +29,14 @@ export function toConnectError(error: unknown, settings: ConnectionSettings, ser
  * Creates the error for an established connection that was lost. `error` is the client's error, which is often
  * undefined.
  */
-export function toLostError(error: unknown, settings: ConnectionSettings, server: string): BackupError {
-  const { code, cause, next } =
-    error === undefined || error === null
-      ? { code: undefined, cause: 'the server closed it or became unreachable', next: '' }
-      : diagnose(error, settings);
+export function toConnectionLostError(error: unknown, settings: ConnectionSettings, server: string): BackupError {
+  const {
+    code,
+    cause,
+    advice: next,
+  } = error === undefined || error === null
+    ? { code: undefined, cause: 'the server closed it or became unreachable', advice: '' }
+    : diagnose(error, settings);
   const errorCode = code === 'unauthorized' || code === 'timeout' ? code : 'connectionLost';
   const advice = errorCode === 'unauthorized' ? next : 'Check the server and the network, then try again.';
   const message = `Context "${settings.context}": the connection to ${server} was lost: ${cause}. ${advice}`;
@@ -41,7 +44,7 @@ export function toLostError(error: unknown, settings: ConnectionSettings, server
 }
 
 /** Combines the failures of all servers into one error, with the most informative first. */
-export function toAllFailedError(failures: readonly BackupError[], settings: ConnectionSettings): BackupError {
+export function toAllServersFailedError(failures: readonly BackupError[], settings: ConnectionSettings): BackupError {
   const { context } = settings;
   const priority: ErrorCode[] = ['unauthorized', 'tlsFailed', 'invalidContext', 'timeout'];
   const ranked = [...failures].sort((a, b) => rank(priority, a.code) - rank(priority, b.code));
@@ -51,48 +54,48 @@ export function toAllFailedError(failures: readonly BackupError[], settings: Con
   }
   if (failures.length === 1) return first;
   const prefix = `Context "${context}": `;
-  const each = ranked.map((failure) => failure.message.replace(prefix, ''));
-  const message = `${prefix}could not connect to any of its ${failures.length} servers. ${each.join(' ')}`;
+  const failureMessages = ranked.map((failure) => failure.message.replace(prefix, ''));
+  const message = `${prefix}could not connect to any of its ${failures.length} servers. ${failureMessages.join(' ')}`;
   return new BackupError(first.code, message, { cause: first, context });
 }
 
 function rank(order: readonly ErrorCode[], code: ErrorCode): number {
-  const place = order.indexOf(code);
-  return place < 0 ? order.length : place;
+  const position = order.indexOf(code);
+  return position < 0 ? order.length : position;
 }
 
 function diagnose(error: unknown, settings: ConnectionSettings): Diagnosis {
   const code = codeOf(error);
-  return natsDiagnoses[code]?.(error, settings) ?? systemDiagnosis(code, error, settings);
+  return natsDiagnoses[code]?.(error, settings) ?? diagnoseSystemError(code, error, settings);
 }
 
 /** Diagnoses for errors from the NATS client or server, by the client's error code. */
 const natsDiagnoses: Partial<Record<string, (error: unknown, settings: ConnectionSettings) => Diagnosis>> = {
-  [NatsCode.AuthorizationViolation]: unauthorized,
-  [NatsCode.AuthenticationExpired]: unauthorized,
-  [NatsCode.AccountExpired]: unauthorized,
+  [NatsCode.AuthorizationViolation]: diagnoseUnauthorized,
+  [NatsCode.AuthenticationExpired]: diagnoseUnauthorized,
+  [NatsCode.AccountExpired]: diagnoseUnauthorized,
   [NatsCode.AuthenticationTimeout]: () => ({
     code: 'timeout',
     cause: 'authentication timed out',
-    next: 'Try again.',
+    advice: 'Try again.',
   }),
   [NatsCode.Timeout]: (_, { tls }) => ({
     code: 'timeout',
     cause: 'the connection timed out',
-    next: `Check the address, the network and whether the server is stalled.${tls?.handshakeFirst ? '' : ' If the server expects the TLS handshake first, set "tls_first".'}`,
+    advice: `Check the address, the network and whether the server is stalled.${tls?.handshakeFirst ? '' : ' If the server expects the TLS handshake first, set "tls_first".'}`,
   }),
-  [NatsCode.ServerOptionNotAvailable]: (_, { tls }) => (tls?.handshakeFirst ? tlsTerminatedByProxy : noTls),
+  [NatsCode.ServerOptionNotAvailable]: (_, { tls }) => (tls?.handshakeFirst ? tlsTerminatedByProxy : tlsNotOffered),
   [NatsCode.ProtocolError]: (error) => ({
     code: 'connectionRefused',
-    cause: `the server reported ${serverText(error)}`,
-    next: "Check the server's limits and log.",
+    cause: `the server reported ${quoteServerMessage(error)}`,
+    advice: "Check the server's limits and log.",
   }),
 };
 
-const noTls: Diagnosis = {
+const tlsNotOffered: Diagnosis = {
   code: 'tlsFailed',
   cause: 'the context requires TLS, but the server does not offer it; no credentials were sent',
-  next: 'Use a server with TLS, or remove tls://, "ca" and "cert" from the context.',
+  advice: 'Use a server with TLS, or remove tls://, "ca" and "cert" from the context.',
 };
 
 /**
@@ -103,26 +106,26 @@ const tlsTerminatedByProxy: Diagnosis = {
   code: 'tlsFailed',
   cause:
     'a load balancer or proxy terminates TLS, and the server behind it does not offer TLS; no credentials were sent',
-  next:
+  advice:
     'Configure TLS passthrough to a server that has TLS, or add a "tls" block and "allow_non_tls: true" to ' +
     "the server's configuration.",
 };
 
-function unauthorized(error: unknown, settings: ConnectionSettings): Diagnosis {
+function diagnoseUnauthorized(error: unknown, settings: ConnectionSettings): Diagnosis {
   const expiry = settings.credentials.jwt === undefined ? undefined : expiryOfJwt(settings.credentials.jwt);
   const expired = expiry !== undefined && expiry.getTime() <= Date.now();
   if (expired) {
     const cause = `the credentials expired on ${expiry.toISOString()}`;
-    return { code: 'unauthorized', cause, next: 'Update the context with new credentials.' };
+    return { code: 'unauthorized', cause, advice: 'Update the context with new credentials.' };
   }
   const cause =
     codeOf(error) === (NatsCode.AuthorizationViolation as string)
-      ? `the server rejected ${kindOfCredentials(settings)} (${serverText(error)})`
-      : `the server reported ${serverText(error)}`;
-  return { code: 'unauthorized', cause, next: "Check the context's credentials." };
+      ? `the server rejected ${describeCredentials(settings)} (${quoteServerMessage(error)})`
+      : `the server reported ${quoteServerMessage(error)}`;
+  return { code: 'unauthorized', cause, advice: "Check the context's credentials." };
 }
 
-function kindOfCredentials({ credentials }: ConnectionSettings): string {
+function describeCredentials({ credentials }: ConnectionSettings): string {
   if (credentials.jwt !== undefined) return 'these credentials';
   if (credentials.seed !== undefined) return 'this NKEY';
   // Omit the user name, because a token may have been entered in its place by mistake.
@@ -131,25 +134,25 @@ function kindOfCredentials({ credentials }: ConnectionSettings): string {
 }
 
 /** Diagnoses an error from the operating system, the resolver or the TLS library. */
-function systemDiagnosis(code: string, error: unknown, settings: ConnectionSettings): Diagnosis {
+function diagnoseSystemError(code: string, error: unknown, settings: ConnectionSettings): Diagnosis {
   const text = messageOf(error);
   if (error instanceof NoGreetingError) {
     const next =
       'Check that it is a NATS server. If it expects the TLS handshake first, set "tls_first" in the context.';
-    return { code: settings.tls === undefined ? 'connectionRefused' : 'tlsFailed', cause: text, next };
+    return { code: settings.tls === undefined ? 'connectionRefused' : 'tlsFailed', cause: text, advice: next };
   }
   if (code === 'ECONNREFUSED' || code === (NatsCode.ConnectionRefused as string)) {
     return {
       code: 'connectionRefused',
       cause: 'connection refused',
-      next: 'Start the server or correct the address.',
+      advice: 'Start the server or correct the address.',
     };
   }
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') {
     return {
       code: 'connectionRefused',
       cause: 'the host name could not be resolved',
-      next: 'Check the address and the network.',
+      advice: 'Check the address and the network.',
     };
   }
   if (error === undefined || code === 'EPIPE' || code === 'ECONNRESET') {
@@ -160,20 +163,20 @@ function systemDiagnosis(code: string, error: unknown, settings: ConnectionSetti
       return {
         code: 'tlsFailed',
         cause,
-        next: 'Check "ca", "cert" and "key" in the context, and see the server log for the reason.',
+        advice: 'Check "ca", "cert" and "key" in the context, and see the server log for the reason.',
       };
     }
     const next = 'The server may be at its connection limit or shutting down. Check its log.';
-    return { code: 'connectionRefused', cause: 'the server closed the connection', next };
+    return { code: 'connectionRefused', cause: 'the server closed the connection', advice: next };
   }
   if (code === 'ETIMEDOUT') {
-    return { code: 'timeout', cause: 'the connection timed out', next: 'Check the address and the network.' };
+    return { code: 'timeout', cause: 'the connection timed out', advice: 'Check the address and the network.' };
   }
   if (error instanceof Error && error.name === 'NKeysError') {
-    return { code: 'invalidContext', cause: 'the NKEY seed is invalid', next: 'Replace the seed in the context.' };
+    return { code: 'invalidContext', cause: 'the NKEY seed is invalid', advice: 'Replace the seed in the context.' };
   }
-  if (isTlsCode(code)) return { code: 'tlsFailed', cause: tlsText(code, text), next: tlsAdvice(code) };
-  return { code: 'connectionRefused', cause: text, next: 'Check the address and the network.' };
+  if (isTlsCode(code)) return { code: 'tlsFailed', cause: describeTlsError(code, text), advice: getTlsAdvice(code) };
+  return { code: 'connectionRefused', cause: text, advice: 'Check the address and the network.' };
 }
 
 function isTlsCode(code: string): boolean {
@@ -182,7 +185,7 @@ function isTlsCode(code: string): boolean {
   );
 }
 
-function tlsText(code: string, text: string): string {
+function describeTlsError(code: string, text: string): string {
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return "the server's certificate is for another name or address";
   if (code === 'CERT_HAS_EXPIRED') return "the server's certificate has expired";
   if (/SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_/.test(code)) return "the server's certificate is not trusted";
@@ -191,7 +194,7 @@ function tlsText(code: string, text: string): string {
   return `TLS failed (${reason.trim()})`;
 }
 
-function tlsAdvice(code: string): string {
+function getTlsAdvice(code: string): string {
   if (/SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_/.test(code)) {
     return 'Set "ca" in the context to the certificate authority that signed it.';
   }
@@ -203,7 +206,7 @@ function tlsAdvice(code: string): string {
 }
 
 /** Returns the server's message in double quotes, replacing the single quotes that the client passes on. */
-function serverText(error: unknown): string {
+function quoteServerMessage(error: unknown): string {
   return `"${messageOf(error).replace(/^'|'$/g, '')}"`;
 }
 

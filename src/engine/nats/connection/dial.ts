@@ -17,10 +17,10 @@ import { ServerTransport, type DialOptions } from './serverTransport';
 export async function dial(options: DialOptions, credentials: Credentials): Promise<NatsConnection> {
   // Set the factory every time, because the client's own connect() replaces it for the whole process.
   setTransportFactory({ factory: () => new ServerTransport() });
-  return await NatsConnectionImpl.connect({ ...options, authenticator: authenticators(credentials) });
+  return await NatsConnectionImpl.connect({ ...options, authenticator: createAuthenticators(credentials) });
 }
 
-function authenticators({ user, password, token, jwt, seed }: Credentials): Authenticator[] {
+function createAuthenticators({ user, password, token, jwt, seed }: Credentials): Authenticator[] {
   const key = seed === undefined ? undefined : new TextEncoder().encode(seed);
   return [
     ...(user === undefined ? [] : [usernamePasswordAuthenticator(user, password ?? '')]),

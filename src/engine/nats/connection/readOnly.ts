@@ -22,7 +22,7 @@ const readOnlyRequests: readonly (readonly string[])[] = [
 const unusedNamePrefix = `dry-run-${crypto.randomUUID().slice(0, 8)}-`;
 
 /** Returns a name that no stream or consumer will ever have, so that a request for it has no effect. */
-export function unusedName(): string {
+export function generateUnusedName(): string {
   return `${unusedNamePrefix}${crypto.randomUUID()}`;
 }
 
@@ -36,7 +36,7 @@ export function unusedName(): string {
 export function assertReadOnlyRequest(context: string, tokens: readonly string[]): void {
   if (readOnlyRequests.some((known) => known.every((token, index) => tokens[index] === token))) return;
   if (tokens.some((token) => token.startsWith(unusedNamePrefix))) return;
-  throw readOnlyContext(context);
+  throw readOnlyContextError(context);
 }
 
 /**
@@ -45,11 +45,11 @@ export function assertReadOnlyRequest(context: string, tokens: readonly string[]
  * @throws BackupError `readOnlyContext`
  */
 export function assertWritable({ context, readOnly }: ConnectionSettings): void {
-  if (readOnly === true) throw readOnlyContext(context);
+  if (readOnly === true) throw readOnlyContextError(context);
 }
 
 /** Creates the error for a write to a read-only context, with advice on how to change the setting. */
-export function readOnlyContext(context: string): BackupError {
-  const next = 'Use another context, or remove this one from the user setting "jetstream.readOnlyContexts".';
-  return new BackupError('readOnlyContext', `Context "${context}" is read-only, so changes are not allowed. ${next}`);
+export function readOnlyContextError(context: string): BackupError {
+  const advice = 'Use another context, or remove this one from the user setting "jetstream.readOnlyContexts".';
+  return new BackupError('readOnlyContext', `Context "${context}" is read-only, so changes are not allowed. ${advice}`);
 }

@@ -3,11 +3,11 @@ import { ErrorCode, NatsError } from 'nats/lib/nats-base-client/core';
 import type { NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod';
 import { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
-import { toLostError } from './connectErrors';
+import { toConnectionLostError } from './connectErrors';
 import { assertReadOnlyRequest } from './readOnly';
 import { toNatsError } from './requestErrors';
 import type { ServerTransport } from './serverTransport';
-import { prefixesOf, subjectBelow, type Subject } from './subject';
+import { parseSubjectPrefixes, appendSubjectTokens, type Subject } from './subject';
 
 /** Information that the server reports about itself. After a reconnect it may describe a different server. */
 export interface ServerFacts {
@@ -67,13 +67,13 @@ export class ServerConnection {
   private readonly prefixes;
   readonly #client: NatsConnection;
   /** Subjects of optional subscriptions, whose permission errors are ignored. */
-  private readonly optional = new Set<string>();
+  private readonly optionalSubjects = new Set<string>();
   private readonly permissionErrorListeners = new Set<PermissionErrorListener>();
   /** Callbacks that fail the pending requests on a disconnect. */
   private readonly pendingRequests = new Set<() => void>();
-  private ended: BackupError | undefined;
-  private cancelled: BackupError | undefined;
-  private closing = false;
+  private closeReason: BackupError | undefined;
+  private cancellationError: BackupError | undefined;
+  private isClosing = false;
 
   /** @param lifetime Aborted when the connection closes, which also stops a dial in progress. */
   constructor(
@@ -83,16 +83,18 @@ export class ServerConnection {
     private readonly onStatus: (status: ConnectionStatus) => void = () => undefined,
   ) {
     this.#client = client;
-    this.prefixes = prefixesOf(settings);
-    void this.watch();
-    this.closed = client.closed().then((error) => this.end(error));
+    this.prefixes = parseSubjectPrefixes(settings);
+    void this.watchStatus();
+    this.closed = client.closed().then((error) => this.handleClosed(error));
   }
 
   get info(): ServerFacts {
     // The client's type omits the fields that the client does not use.
     const info: (ServerInfo & { domain?: string }) | undefined = this.#client.info;
     if (info === undefined)
-      throw this.lost ?? new BackupError('connectionLost', `Context "${this.settings.context}" is not connected.`);
+      throw (
+        this.lostReason ?? new BackupError('connectionLost', `Context "${this.settings.context}" is not connected.`)
+      );
     return {
       serverName: info.server_name,
       serverId: info.server_id,
@@ -116,24 +118,24 @@ export class ServerConnection {
    * The reason why the connection is unusable: it was lost, or its operation was canceled. Undefined while it is open
    * and after {@link close}.
    */
-  get lost(): BackupError | undefined {
-    return this.cancelled ?? this.ended;
+  get lostReason(): BackupError | undefined {
+    return this.cancellationError ?? this.closeReason;
   }
 
   /**
    * Builds the subject of a JetStream API request from tokens such as `STREAM`, `INFO`, `ORDERS`.
    *
-   * @throws BackupError `invalidOption`; `readOnlyContext` for a request that could change something in a read-only
+   * @throws BackupError `invalidOptionError`; `readOnlyContextError` for a request that could change something in a read-only
    * context
    */
   apiSubject(...tokens: readonly string[]): Subject {
     if (this.settings.readOnly === true) assertReadOnlyRequest(this.settings.context, tokens);
-    return subjectBelow(this.prefixes.api, ...tokens);
+    return appendSubjectTokens(this.prefixes.api, ...tokens);
   }
 
   /** Returns a unique subject for replies. */
   newInbox(): Subject {
-    return subjectBelow(this.prefixes.inbox, crypto.randomUUID());
+    return appendSubjectTokens(this.prefixes.inbox, crypto.randomUUID());
   }
 
   /** @throws BackupError `connectionLost` if the connection is closed, `limitExceeded` */
@@ -186,8 +188,8 @@ export class ServerConnection {
    * Messages may be delivered before earlier messages of other subscriptions. Returns a function that unsubscribes.
    */
   subscribeInPlace(subject: Subject, handler: MessageHandler): () => void {
-    const subscription = this.listenTo(subject, handler);
-    const { inPlace } = this.protocol.transport as ServerTransport;
+    const subscription = this.createSubscription(subject, handler);
+    const { interceptor: inPlace } = this.protocol.transport as ServerTransport;
     const id = subscription.getID();
     inPlace.add(id, (subject, reply, data) => handler(null, { subject, reply, data, status: undefined }));
     return () => {
@@ -197,7 +199,7 @@ export class ServerConnection {
   }
 
   /** Subscribes to `<subject>.*`. Returns a function that unsubscribes. */
-  subscribeBelow(subject: Subject, handler: MessageHandler): () => void {
+  subscribeToChildSubjects(subject: Subject, handler: MessageHandler): () => void {
     return this.listen(`${subject}.*`, handler);
   }
 
@@ -206,9 +208,9 @@ export class ServerConnection {
    * unsubscribes.
    */
   subscribeIfAllowed(subject: Subject, handler: MessageHandler): () => void {
-    const all = `${subject}.>`;
-    this.optional.add(all);
-    return this.listen(all, handler);
+    const wildcardSubject = `${subject}.>`;
+    this.optionalSubjects.add(wildcardSubject);
+    return this.listen(wildcardSubject, handler);
   }
 
   /** Resolves when the server has received everything sent so far. */
@@ -239,13 +241,13 @@ export class ServerConnection {
 
   /** Closes the connection and fails all pending and future requests with the given reason. */
   closeWithError(reason: BackupError): void {
-    this.ended ??= reason;
+    this.closeReason ??= reason;
     void this.close();
   }
 
   /** Closes the connection immediately. Published data that was not flushed may be lost. Safe to call twice. */
   async close(): Promise<void> {
-    this.closing = true;
+    this.isClosing = true;
     this.lifetime.abort();
     await this.#client.close();
     await this.closed;
@@ -253,7 +255,10 @@ export class ServerConnection {
 
   /** Closes the connection because its operation was canceled. Requests on it then fail with `cancelled`. */
   async cancel(): Promise<void> {
-    this.cancelled ??= new BackupError('cancelled', `Context "${this.settings.context}": the operation was canceled.`);
+    this.cancellationError ??= new BackupError(
+      'cancelled',
+      `Context "${this.settings.context}": the operation was canceled.`,
+    );
     await this.close();
   }
 
@@ -262,34 +267,34 @@ export class ServerConnection {
     try {
       return body();
     } catch (error) {
-      throw toNatsError(error, `Context "${this.settings.context}"`, this.ended);
+      throw toNatsError(error, `Context "${this.settings.context}"`, this.closeReason);
     }
   }
 
   private listen(subject: string, handler: MessageHandler): () => void {
-    const subscription = this.listenTo(subject, handler);
+    const subscription = this.createSubscription(subject, handler);
     return () => subscription.unsubscribe();
   }
 
-  private listenTo(subject: string, handler: MessageHandler): Subscription {
+  private createSubscription(subject: string, handler: MessageHandler): Subscription {
     const callback = (error: Error | null, message: Msg) => handler(error, toReceivedMessage(message));
     return this.callClient(() => this.#client.subscribe(subject, { callback }));
   }
 
-  private end(error: unknown): BackupError | undefined {
+  private handleClosed(error: unknown): BackupError | undefined {
     this.lifetime.abort();
-    if (!this.closing) this.ended = this.lostError(error);
-    this.onStatus({ kind: 'closed', ...(this.ended === undefined ? {} : { error: this.ended }) });
-    return this.ended;
+    if (!this.isClosing) this.closeReason = this.lostError(error);
+    this.onStatus({ kind: 'closed', ...(this.closeReason === undefined ? {} : { error: this.closeReason }) });
+    return this.closeReason;
   }
 
   private get protocol(): NatsConnectionImpl['protocol'] {
     return (this.#client as NatsConnectionImpl).protocol;
   }
 
-  private async watch(): Promise<void> {
+  private async watchStatus(): Promise<void> {
     for await (const status of this.#client.status()) {
-      if (!this.closing) this.handleStatus(status);
+      if (!this.isClosing) this.handleStatus(status);
     }
   }
 
@@ -313,7 +318,7 @@ export class ServerConnection {
 
   private handlePermissionError(status: Status): void {
     const subject = status.permissionContext?.subject;
-    if (subject === undefined || this.optional.has(subject)) return;
+    if (subject === undefined || this.optionalSubjects.has(subject)) return;
     this.emitPermissionError(this.toPermissionError(status), subject);
   }
 
@@ -325,7 +330,7 @@ export class ServerConnection {
   private lostError(error: unknown): BackupError {
     // The client disconnects after an authentication error, which is more informative than the disconnect.
     const { lastError } = this.protocol;
-    return toLostError(lastError?.isAuthError() ? lastError : error, this.settings, this.server);
+    return toConnectionLostError(lastError?.isAuthError() ? lastError : error, this.settings, this.server);
   }
 
   private toPermissionError({ permissionContext }: Status): BackupError {

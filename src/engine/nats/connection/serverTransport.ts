@@ -9,7 +9,7 @@ import { ErrorCode, NatsError, type ConnectionOptions, type ServerInfo } from 'n
 import { NodeTransport } from 'nats/lib/src/node_transport';
 import { onAbort } from '../../util/abort';
 import { NoGreetingError } from './connectErrors';
-import { MessagesInPlace } from './messagesInPlace';
+import { MessageInterceptor } from './messageInterceptor';
 
 /** The error for a server that did not respond to two pings. */
 class DeadConnectionError extends Error {
@@ -21,7 +21,7 @@ class DeadConnectionError extends Error {
 /** Connection options, which the client passes to each transport that it creates for the connection. */
 export interface DialOptions extends ConnectionOptions {
   /** Signal that destroys the transport, even during a dial. */
-  life: AbortSignal;
+  lifetimeSignal: AbortSignal;
 }
 
 /** Size of the socket read buffer in bytes. */
@@ -39,17 +39,17 @@ interface Endpoint {
  * - A dial that times out leaks its socket, and a dial in progress cannot be aborted.
  * - It insists on TLS if the server offers it, even if it is neither requested nor required. The NATS CLI does not.
  *
- * Incoming data passes through {@link MessagesInPlace} before it reaches the client.
+ * Incoming data passes through {@link MessageInterceptor} before it reaches the client.
  */
 export class ServerTransport extends NodeTransport {
-  readonly inPlace = new MessagesInPlace((bytes) => this.yields.push(new Uint8Array(bytes)));
+  readonly interceptor = new MessageInterceptor((bytes) => this.yields.push(new Uint8Array(bytes)));
   private endpoint: Endpoint | undefined;
   private readonly sockets = new Set<Socket>();
   private removeAbortListener: () => void = () => undefined;
 
   override async connect(endpoint: Endpoint, options: ConnectionOptions): Promise<void> {
     this.endpoint = endpoint;
-    const { life } = options as DialOptions;
+    const { lifetimeSignal: life } = options as DialOptions;
     life.throwIfAborted();
     this.removeAbortListener = onAbort(life, () => this.destroy());
     // With null, the client uses TLS only if the server requires it. With undefined, it also uses TLS if the server
@@ -71,7 +71,7 @@ export class ServerTransport extends NodeTransport {
       return socket.emit('data', this.connected ? bytes : Buffer.from(bytes)) || true;
     };
     const options = { port: endpoint.port, host: endpoint.hostname, onread: { buffer, callback } };
-    const socket: Socket = this.track(connectSocket(options));
+    const socket: Socket = this.trackSocket(connectSocket(options));
     socket.setNoDelay(true);
     return waitForSocketEvent(socket, 'connect');
   }
@@ -89,7 +89,7 @@ export class ServerTransport extends NodeTransport {
     super.setupHandlers();
     this.socket.removeAllListeners('data').on('data', (bytes: Buffer) => {
       try {
-        this.inPlace.write(bytes);
+        this.interceptor.write(bytes);
       } catch (error) {
         // An uncaught error would terminate the thread, along with all other transfers on it.
         void this.close(error as Error);
@@ -145,11 +145,11 @@ export class ServerTransport extends NodeTransport {
       checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
       rejectUnauthorized: true,
     });
-    this.track(socket).setNoDelay(true);
+    this.trackSocket(socket).setNoDelay(true);
     return waitForSocketEvent(socket, 'secureConnect');
   }
 
-  private track<T extends Socket>(socket: T): T {
+  private trackSocket<T extends Socket>(socket: T): T {
     this.sockets.add(socket);
     return socket;
   }
@@ -168,13 +168,13 @@ export class ServerTransport extends NodeTransport {
 function waitForSocketEvent<T extends Socket>(socket: T, event: 'connect' | 'secureConnect'): Promise<T> {
   return new Promise((resolve, reject) => {
     let reason = new Error('the connection was closed');
-    const failed = (error: Error) => (reason = error);
+    const onError = (error: Error) => (reason = error);
     const finish = (end: () => void) => () => {
-      socket.off('error', failed).off('close', closed).off(event, done);
+      socket.off('error', onError).off('close', onClose).off(event, onEvent);
       end();
     };
-    const closed = finish(() => reject(reason));
-    const done = finish(() => resolve(socket));
-    socket.on('error', failed).on('close', closed).on(event, done);
+    const onClose = finish(() => reject(reason));
+    const onEvent = finish(() => resolve(socket));
+    socket.on('error', onError).on('close', onClose).on(event, onEvent);
   });
 }

@@ -1,6 +1,6 @@
 import { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
-import { tokenProblem } from '../../util/token';
+import { findTokenProblem } from '../../util/token';
 
 declare const validated: unique symbol;
 
@@ -16,8 +16,8 @@ export type Subject = string & { readonly [validated]: true };
  *
  * @throws BackupError `invalidOption` if a string is not a single valid token
  */
-export function subjectBelow(prefix: Subject, ...tokens: readonly string[]): Subject {
-  return joined([prefix, ...tokens.map(validateToken)]);
+export function appendSubjectTokens(prefix: Subject, ...tokens: readonly string[]): Subject {
+  return joinTokens([prefix, ...tokens.map(validateToken)]);
 }
 
 /**
@@ -26,16 +26,16 @@ export function subjectBelow(prefix: Subject, ...tokens: readonly string[]): Sub
  * @throws BackupError `invalidOption`
  */
 export function parseSubject(text: string): Subject {
-  return joined(text.split('.').map(validateToken));
+  return joinTokens(text.split('.').map(validateToken));
 }
 
-function joined(tokens: readonly string[]): Subject {
+function joinTokens(tokens: readonly string[]): Subject {
   // eslint-disable-next-line no-restricted-syntax -- both callers have proved each token
   return tokens.join('.') as Subject;
 }
 
 function validateToken(token: string): string {
-  const problem = tokenProblem(token);
+  const problem = findTokenProblem(token);
   if (problem === undefined) return token;
   const text = `${JSON.stringify(token)} cannot be part of a subject, because it ${problem}. Nothing was sent.`;
   throw new BackupError('invalidOption', text);
@@ -50,12 +50,12 @@ export interface SubjectPrefixes {
 }
 
 /** @throws BackupError `invalidContext` */
-export function prefixesOf({ context, apiPrefix, inboxPrefix }: ConnectionSettings): SubjectPrefixes {
-  const prefix = (what: string, text: string) => {
+export function parseSubjectPrefixes({ context, apiPrefix, inboxPrefix }: ConnectionSettings): SubjectPrefixes {
+  const prefix = (description: string, text: string) => {
     try {
       return parseSubject(text);
     } catch (cause) {
-      const message = `Context "${context}": ${what} ${JSON.stringify(text)} is not a valid subject. Edit the context.`;
+      const message = `Context "${context}": ${description} ${JSON.stringify(text)} is not a valid subject. Edit the context.`;
       throw new BackupError('invalidContext', message, { cause, context });
     }
   };
@@ -72,17 +72,18 @@ export function prefixesOf({ context, apiPrefix, inboxPrefix }: ConnectionSettin
  *
  * @throws BackupError `serverError` if it is not a snapshot subject
  */
-export function snapshotSubject(text: string, kind: 'ACK' | 'RESTORE', what: string): Subject {
+export function parseSnapshotSubject(text: string, kind: 'ACK' | 'RESTORE', description: string): Subject {
   const withoutGatewayPrefix = text.replace(/^_GR_\.[^.]+\.[^.]+\./, '');
   if (
     withoutGatewayPrefix.startsWith(`$JS.SNAPSHOT.${kind}.`) &&
-    text.split('.').every((token) => tokenProblem(token) === undefined)
+    text.split('.').every((token) => findTokenProblem(token) === undefined)
   ) {
     return parseSubject(text);
   }
-  const next = 'Nothing was sent to that subject. Check whether another program is replying to JetStream API requests.';
+  const advice =
+    'Nothing was sent to that subject. Check whether another program is replying to JetStream API requests.';
   throw new BackupError(
     'serverError',
-    `${what}: the server specified an unexpected subject for the transfer, ${JSON.stringify(text)}. ${next}`,
+    `${description}: the server specified an unexpected subject for the transfer, ${JSON.stringify(text)}. ${advice}`,
   );
 }

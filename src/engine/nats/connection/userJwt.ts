@@ -7,19 +7,19 @@ import { parseJson } from '../../util/json/losslessJson';
  * verified.
  */
 export function expiryOfJwt(jwt: string): Date | undefined {
-  const { exp } = claimsOf(jwt);
+  const { exp } = parseClaims(jwt);
   return typeof exp === 'number' && exp > 0 ? new Date(exp * 1000) : undefined;
 }
 
 /** Returns the public key of the account of a user JWT, or undefined if the JWT cannot be parsed. */
 export function accountOfJwt(jwt: string): string | undefined {
-  const { iss, nats } = claimsOf(jwt);
+  const { iss, nats } = parseClaims(jwt);
   // If the JWT was signed with a signing key, the account is in `issuer_account`.
   const account = (isObject(nats) && nats['issuer_account']) || iss;
   return typeof account === 'string' ? account : undefined;
 }
 
-function claimsOf(jwt: string): JsonObject {
+function parseClaims(jwt: string): JsonObject {
   try {
     const claims = parseJson(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString('utf8'));
     return isObject(claims) ? claims : {};

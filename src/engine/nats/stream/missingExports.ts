@@ -10,8 +10,8 @@ export function missingExportsError(
   { apiPrefix, inboxPrefix = '_INBOX' }: ConnectionSettings,
 ): BackupError {
   const cause = `the snapshot data did not arrive in full, because the JetStream API ${apiPrefix} is imported from another account`;
-  const next =
+  const advice =
     `That account must also export the stream "${inboxPrefix}.>" and the service "$JS.SNAPSHOT.ACK.>", and this ` +
     'account must import both. Alternatively, use a context with a user of the exporting account.';
-  return new BackupError('notSupported', `Stream ${stream}: ${cause}. ${next}`);
+  return new BackupError('notSupported', `Stream ${stream}: ${cause}. ${advice}`);
 }

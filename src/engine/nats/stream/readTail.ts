@@ -13,7 +13,7 @@ const [minWindow, maxWindow] = [16, 1024];
  */
 const maxWindowBytes = 8 * 1024 * 1024;
 /** Number of rounds that must reach the end of the stream if each of them skipped messages. See {@link readTail}. */
-const endsToConfirm = 3;
+const maxConfirmationRounds = 3;
 
 export interface TailRequest {
   stream: string;
@@ -38,25 +38,32 @@ export interface TailRequest {
  */
 export async function* readTail(request: TailRequest, signal: AbortSignal): AsyncGenerator<RawMessage[], void> {
   const deadline = performance.now() + request.timeLimitMs;
-  let next = request.after + 1n;
+  let nextSeq = request.after + 1n;
   let window = minWindow;
-  let largest = 1;
-  for (let ends = 0; ;) {
+  let largestMessageBytes = 1;
+  for (let roundsAtEnd = 0; ;) {
     throwIfAborted(signal, `The backup of stream ${request.stream}`);
-    if (performance.now() > deadline) throw tooBusy(request);
-    const start = next;
+    if (performance.now() > deadline) throw streamTooBusyError(request);
+    const start = nextSeq;
     const replies = await readRound(request, start, window);
     const messages: RawMessage[] = [];
-    for (let message = replies[0]; message !== undefined; message = replies[Number(next - start)]) {
+    for (let message = replies[0]; message !== undefined; message = replies[Number(nextSeq - start)]) {
       messages.push(message);
-      next = message.seq + 1n;
-      largest = Math.max(largest, message.headers.length + message.body.length);
+      nextSeq = message.seq + 1n;
+      largestMessageBytes = Math.max(largestMessageBytes, message.headers.length + message.body.length);
     }
     yield messages;
-    const advanced = Number(next - start);
-    if (advanced < window && (advanced === messages.length || ++ends === endsToConfirm)) return;
+    const advancedSequences = Number(nextSeq - start);
+    if (
+      advancedSequences < window &&
+      (advancedSequences === messages.length || ++roundsAtEnd === maxConfirmationRounds)
+    )
+      return;
     // The window has to span what is published during one round trip, or it never reaches the end.
-    window = Math.max(minWindow, Math.min(2 * advanced, maxWindow, Math.floor(maxWindowBytes / largest)));
+    window = Math.max(
+      minWindow,
+      Math.min(2 * advancedSequences, maxWindow, Math.floor(maxWindowBytes / largestMessageBytes)),
+    );
   }
 }
 
@@ -78,7 +85,7 @@ async function readRound(
   return await Promise.all(Array.from({ length: size }, (_, index) => read(start + BigInt(index))));
 }
 
-function tooBusy({ timeLimitMs }: TailRequest): BackupError {
+function streamTooBusyError({ timeLimitMs }: TailRequest): BackupError {
   const text =
     `The stream is written faster than it can be read, and its end was not reached in ${Math.ceil(timeLimitMs / 1000)} seconds. ` +
     `Back it up at a quieter time or from a machine closer to the server.`;

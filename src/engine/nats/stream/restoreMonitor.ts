@@ -1,6 +1,6 @@
 import { BackupError } from '../../errors';
 import type { ServerConnection } from '../connection/serverConnection';
-import { parseSubject, subjectBelow } from '../connection/subject';
+import { parseSubject, appendSubjectTokens } from '../connection/subject';
 
 /** Reports the streams for which a restore chunk has been seen since monitoring started. */
 export interface RestoreMonitor {
@@ -18,8 +18,8 @@ export function listenForRestores(connection: ServerConnection, streams: readonl
   const activeStreams = new Set<string>();
   let permissionError: Error | undefined;
   const unsubscribers = streams.map((stream) => {
-    const subject = subjectBelow(parseSubject('$JS.SNAPSHOT.RESTORE'), stream);
-    const unsubscribe = connection.subscribeBelow(subject, (error) => {
+    const subject = appendSubjectTokens(parseSubject('$JS.SNAPSHOT.RESTORE'), stream);
+    const unsubscribe = connection.subscribeToChildSubjects(subject, (error) => {
       if (error !== null) permissionError = error;
       else activeStreams.add(stream);
       // Unsubscribe immediately: one chunk is enough, and chunks are large.

@@ -8,7 +8,7 @@ import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
 import { objectOf, textOf, toStreamState } from '../api/replies';
 import type { ServerRules } from '../api/serverRules';
-import { snapshotSubject, type Subject } from '../connection/subject';
+import { parseSnapshotSubject, type Subject } from '../connection/subject';
 import { UploadWindow } from './uploadWindow';
 
 export interface RestoreUpload {
@@ -106,11 +106,11 @@ export async function restoreStream(
   listener: RestoreListener,
   signal?: AbortSignal,
 ): Promise<{ state: StreamState; time: string }> {
-  const what = `Restoring stream ${upload.stream}`;
-  const failure = new FailureTracker(connection, what, signal);
+  const operation = `Restoring stream ${upload.stream}`;
+  const failure = new FailureTracker(connection, operation, signal);
   const idleTimeoutMs = upload.idleTimeoutMs ?? defaultIdleTimeoutMs;
   const abortReplyTimeoutMs = upload.abortReplyTimeoutMs ?? defaultAbortReplyTimeoutMs;
-  const window = new UploadWindow(connection, { ...rules.restoreWindow, idleTimeoutMs }, what);
+  const window = new UploadWindow(connection, { ...rules.restoreWindow, idleTimeoutMs }, operation);
   failure.watchSubjects(window.replySubject);
   const pending: { answer?: Promise<Subject>; subject?: Subject | undefined } = {};
   let step: RestoreStep = 'asked';
@@ -118,8 +118,10 @@ export async function restoreStream(
   const sendRequest = async () => {
     reached('asked');
     pending.subject = undefined;
-    pending.answer = requestRestore(connection, upload, what, failure);
-    const subject = await failure.race(withTimeout(pending.answer, requestTimeoutMs, () => requestTimeoutError(what)));
+    pending.answer = requestRestore(connection, upload, operation, failure);
+    const subject = await failure.race(
+      withTimeout(pending.answer, requestTimeoutMs, () => requestTimeoutError(operation)),
+    );
     failure.watchSubjects(subject);
     pending.subject = subject;
     reached('accepted');
@@ -130,10 +132,10 @@ export async function restoreStream(
     if (!rules.allowsEarlyRestoreRequest) await turn();
     let subject = await sendRequest();
     if (rules.allowsEarlyRestoreRequest) {
-      const since = performance.now();
+      const waitStartedAt = performance.now();
       await turn();
-      if (performance.now() - since > maxEarlyRequestAgeMs) {
-        await abortRestore(connection, subject, step, what, abortReplyTimeoutMs);
+      if (performance.now() - waitStartedAt > maxEarlyRequestAgeMs) {
+        await abortRestore(connection, subject, step, operation, abortReplyTimeoutMs);
         subject = await sendRequest();
       }
     }
@@ -141,7 +143,7 @@ export async function restoreStream(
     source.checkSent();
     reached('last');
     if (last !== undefined) await failure.race(window.send(subject, last.piece, last.acknowledged));
-    const reply = readReply(await failure.race(window.sendEnd(subject, recoverTimeoutMs)), what);
+    const reply = readReply(await failure.race(window.sendEnd(subject, recoverTimeoutMs)), operation);
     return { state: toStreamState(objectOf(reply['state'])), time: textOf(reply['ts']) };
   } catch (thrown) {
     const error = toBackupError(thrown);
@@ -154,7 +156,7 @@ export async function restoreStream(
       }
     }
     if (pending.subject !== undefined) {
-      const rejection = await abortRestore(connection, pending.subject, step, what, abortReplyTimeoutMs);
+      const rejection = await abortRestore(connection, pending.subject, step, operation, abortReplyTimeoutMs);
       if (rejection !== undefined) listener.refused(rejection);
     }
     throw explainRestoreError(error, upload.stream);
@@ -176,12 +178,12 @@ async function abortRestore(
   connection: ServerConnection,
   subject: Subject,
   step: RestoreStep,
-  what: string,
+  operation: string,
   timeoutMs: number,
 ): Promise<BackupError | undefined> {
   try {
     if (step === 'made') {
-      readReply(await connection.request(subject, new Uint8Array(0), timeoutMs), what);
+      readReply(await connection.request(subject, new Uint8Array(0), timeoutMs), operation);
       return undefined;
     }
     if (step === 'last') connection.publish(subject, new Uint8Array(0), connection.newInbox());
@@ -226,7 +228,7 @@ export function uploadChunkSize({ info }: ServerConnection, { restoreWindow }: S
 function requestRestore(
   connection: ServerConnection,
   upload: RestoreUpload,
-  what: string,
+  operation: string,
   failure: FailureTracker,
 ): Promise<Subject> {
   const request = connection.apiSubject('STREAM', 'RESTORE', upload.stream);
@@ -235,14 +237,16 @@ function requestRestore(
   const reply = new Promise<Subject>((resolve, reject) => {
     const unsubscribe = connection.subscribe(inbox, (error, message) => {
       try {
-        if (error !== null) throw toNatsError(error, what);
+        if (error !== null) throw toNatsError(error, operation);
         if (message.status?.code === 503) {
           throw new BackupError(
             'jetStreamNotEnabled',
-            `${what}: no server responds to JetStream requests in this account.`,
+            `${operation}: no server responds to JetStream requests in this account.`,
           );
         }
-        resolve(snapshotSubject(textOf(readReply(message.data, what)['deliver_subject']), 'RESTORE', what));
+        resolve(
+          parseSnapshotSubject(textOf(readReply(message.data, operation)['deliver_subject']), 'RESTORE', operation),
+        );
       } catch (thrown) {
         reject(toBackupError(thrown));
         failure.fail(toBackupError(thrown));
@@ -255,9 +259,9 @@ function requestRestore(
   return reply;
 }
 
-function requestTimeoutError(what: string): BackupError {
+function requestTimeoutError(operation: string): BackupError {
   const text =
-    `${what}: no reply to the request within ${requestTimeoutMs / 1000} s. The cluster may have no meta leader, ` +
+    `${operation}: no reply to the request within ${requestTimeoutMs / 1000} s. The cluster may have no meta leader, ` +
     'or may have assigned the stream to a server that just went down. ' +
     'Wait three minutes, check the recovery status, then restore the stream again.';
   return new BackupError('timeout', text);
@@ -275,9 +279,9 @@ async function sendAllButLast(
   listener: RestoreListener,
   failure: FailureTracker,
 ): Promise<{ piece: Uint8Array; acknowledged: (size: number) => void } | undefined> {
-  const { streamCreatedAfterBytes: madeAfter = Infinity, probe } = source;
+  const { streamCreatedAfterBytes: creationThresholdBytes = Infinity, probe } = source;
   if (probe !== undefined) await failure.race(window.probeUntilAcknowledged(subject, probe));
-  let sent = 0;
+  let sentBytes = 0;
   let bytes = 0;
   let chunks = 0;
   const acknowledged = (size: number) => {
@@ -285,38 +289,39 @@ async function sendAllButLast(
     chunks += 1;
     listener.uploaded(bytes, chunks);
   };
-  let held = await failure.race(source.next());
-  while (held !== undefined) {
+  let heldChunk = await failure.race(source.next());
+  while (heldChunk !== undefined) {
     const next = await failure.race(source.next());
     if (next === undefined) break;
-    if (sent < madeAfter && sent + held.length >= madeAfter) listener.reached('made');
-    sent += held.length;
-    await failure.race(window.send(subject, held, acknowledged));
-    held = next;
+    if (sentBytes < creationThresholdBytes && sentBytes + heldChunk.length >= creationThresholdBytes)
+      listener.reached('made');
+    sentBytes += heldChunk.length;
+    await failure.race(window.send(subject, heldChunk, acknowledged));
+    heldChunk = next;
   }
-  await failure.race(window.drained());
-  return held === undefined ? undefined : { piece: held, acknowledged };
+  await failure.race(window.waitUntilDrained());
+  return heldChunk === undefined ? undefined : { piece: heldChunk, acknowledged };
 }
 
 /** Tracks the first failure of a restore: cancellation, a closed connection, or a late error from the server. */
 class FailureTracker {
   private readonly cleanUps: (() => void)[] = [];
   private readonly waiting = new Set<(error: BackupError) => void>();
-  private readonly own = new Set<string>();
+  private readonly watchedSubjects = new Set<string>();
   private error: BackupError | undefined;
 
-  constructor(connection: ServerConnection, what: string, signal: AbortSignal | undefined) {
-    this.addCleanup(onAbort(signal, () => this.fail(new BackupError('cancelled', `${what} was canceled.`))));
+  constructor(connection: ServerConnection, operation: string, signal: AbortSignal | undefined) {
+    this.addCleanup(onAbort(signal, () => this.fail(new BackupError('cancelled', `${operation} was canceled.`))));
     this.addCleanup(
       connection.onPermissionError((rejection, subject) => {
         // Other transfers may share the connection.
-        if (!this.own.has(subject)) return;
-        this.fail(new BackupError('permissionDenied', `${what}: ${rejection.message}`, { cause: rejection }));
+        if (!this.watchedSubjects.has(subject)) return;
+        this.fail(new BackupError('permissionDenied', `${operation}: ${rejection.message}`, { cause: rejection }));
       }),
     );
     this.addCleanup(
       connection.onClosed((cause) => {
-        const text = `${what}: the connection to ${connection.server} was lost. A restore cannot be resumed; start it again.`;
+        const text = `${operation}: the connection to ${connection.server} was lost. A restore cannot be resumed; start it again.`;
         this.fail(new BackupError('connectionLost', text, { cause }));
       }),
     );
@@ -324,7 +329,7 @@ class FailureTracker {
 
   /** Registers subjects whose permission errors fail this restore. */
   watchSubjects(...subjects: readonly string[]): void {
-    for (const subject of subjects) this.own.add(subject);
+    for (const subject of subjects) this.watchedSubjects.add(subject);
   }
 
   fail(error: BackupError): void {
@@ -337,14 +342,14 @@ class FailureTracker {
    * with it every chunk, until the restore ends.
    */
   async race<T>(work: Promise<T>): Promise<T> {
-    let lose: (error: BackupError) => void = () => undefined;
-    const failed = new Promise<never>((_, reject) => (lose = reject));
-    this.waiting.add(lose);
-    if (this.error !== undefined) lose(this.error);
+    let rejectRace: (error: BackupError) => void = () => undefined;
+    const failed = new Promise<never>((_, reject) => (rejectRace = reject));
+    this.waiting.add(rejectRace);
+    if (this.error !== undefined) rejectRace(this.error);
     try {
       return await Promise.race([failed, work]);
     } finally {
-      this.waiting.delete(lose);
+      this.waiting.delete(rejectRace);
     }
   }
 
@@ -361,13 +366,13 @@ class FailureTracker {
 function explainRestoreError(error: BackupError, stream: string): BackupError {
   if (error.code !== 'serverError') return error;
   const { serverCode, message, cause } = error;
-  const advice = adviceFor(serverCode, message);
+  const advice = findRestoreAdvice(serverCode, message);
   if (advice === undefined) return error;
   const details = { cause, ...(serverCode === undefined ? {} : { serverCode }) };
   return new BackupError(error.code, `${message} ${advice.replaceAll('{stream}', stream)}`, details);
 }
 
-function adviceFor(code: number | undefined, text: string): string | undefined {
+function findRestoreAdvice(code: number | undefined, text: string): string | undefined {
   switch (code) {
     case 10065:
       return 'Another stream listens on the same subjects. Restore {stream} with different subjects, or remove the overlap.';

@@ -7,9 +7,9 @@ import { toNatsError } from '../connection/requestErrors';
 import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
 import { objectOf } from '../api/replies';
 import { clampWindowSize, type ServerRules } from '../api/serverRules';
-import { snapshotSubject, type Subject } from '../connection/subject';
+import { parseSnapshotSubject, type Subject } from '../connection/subject';
 import { missingExportsError } from './missingExports';
-import { sendingWindow, SnapshotPace, type ChunkReceiverState } from './snapshotPace';
+import { computeSendingWindow, SnapshotAckPacer, type ChunkReceiverState } from './snapshotAckPacer';
 import { SuspendDetector } from './suspendDetector';
 
 export interface SnapshotRequest {
@@ -92,18 +92,18 @@ class SnapshotReceiver {
   readonly finished: Promise<number>;
   private readonly stream: string;
   /** Functions that each remove one subscription or listener. */
-  private readonly subscriptions: (() => void)[] = [];
+  private readonly unsubscribers: (() => void)[] = [];
   private resolve: (chunks: number) => void = () => undefined;
   private reject: (error: BackupError) => void = () => undefined;
-  private ended = false;
-  private announced = false;
-  private complete = false;
+  private hasEnded = false;
+  private hasReceivedReply = false;
+  private hasReceivedEndMarker = false;
   private chunks = 0;
   /** Subject prefix of this snapshot's acknowledgments. */
   private ackPrefix = '';
   private lastActivity = performance.now();
   private idleTimer: NodeJS.Timeout | undefined;
-  private readonly pace: SnapshotPace;
+  private readonly pace: SnapshotAckPacer;
   private readonly suspendDetector = new SuspendDetector();
 
   constructor(
@@ -113,7 +113,9 @@ class SnapshotReceiver {
     private readonly sink: SnapshotSink,
   ) {
     this.stream = request.stream;
-    this.pace = new SnapshotPace(sendingWindow(rules, request), sink, (subject) => connection.publish(subject));
+    this.pace = new SnapshotAckPacer(computeSendingWindow(rules, request), sink, (subject) =>
+      connection.publish(subject),
+    );
     this.finished = new Promise((resolve, reject) => {
       this.resolve = resolve;
       this.reject = reject;
@@ -121,41 +123,41 @@ class SnapshotReceiver {
   }
 
   start(): void {
-    if (this.ended) return;
+    if (this.hasEnded) return;
     const request = this.connection.apiSubject('STREAM', 'SNAPSHOT', this.stream);
     const reply = this.connection.newInbox();
     const deliver = this.connection.newInbox();
     this.listen(reply, (message) => this.handleReply(message));
     this.listen(deliver, (message) => this.handleChunk(message), true);
-    this.subscriptions.push(this.connection.onClosed((cause) => this.fail(this.toConnectionLostError(cause))));
+    this.unsubscribers.push(this.connection.onClosed((cause) => this.fail(this.toConnectionLostError(cause))));
     void this.sink.failed.then((error) => this.fail(error));
     // A request or acknowledgment that is denied gets no reply. The server reports the permission error separately.
-    const own: string[] = [request, reply, deliver];
+    const ownSubjects: string[] = [request, reply, deliver];
     const removeRejectionListener = this.connection.onPermissionError((rejection, subject) => {
       // Other transfers may share the connection.
-      const isOwn = own.includes(subject) || (this.ackPrefix !== '' && subject.startsWith(this.ackPrefix));
+      const isOwn = ownSubjects.includes(subject) || (this.ackPrefix !== '' && subject.startsWith(this.ackPrefix));
       if (isOwn) this.fail(this.toPermissionError(rejection));
     });
-    this.subscriptions.push(removeRejectionListener);
+    this.unsubscribers.push(removeRejectionListener);
     this.idleTimer = setInterval(() => this.checkIdle(), 500);
-    this.connection.publish(request, this.requestBody(deliver), reply);
+    this.connection.publish(request, this.buildRequestBody(deliver), reply);
   }
 
   stop(): void {
     clearInterval(this.idleTimer);
     this.pace.stop();
-    for (const end of this.subscriptions) end();
+    for (const unsubscribe of this.unsubscribers) unsubscribe();
   }
 
   fail(error: BackupError): void {
-    if (this.ended) return;
-    this.ended = true;
+    if (this.hasEnded) return;
+    this.hasEnded = true;
     this.reject(error);
   }
 
   private listen(subject: Subject, handler: (message: ReceivedMessage) => void, inPlace = false): void {
     const callback = (error: Error | null, message: ReceivedMessage) => {
-      if (this.ended) return;
+      if (this.hasEnded) return;
       if (error !== null) return this.fail(toNatsError(error, `Backing up stream ${this.stream}`));
       try {
         handler(message);
@@ -165,31 +167,33 @@ class SnapshotReceiver {
       this.lastActivity = performance.now();
     };
     const { connection } = this;
-    const end = inPlace ? connection.subscribeInPlace(subject, callback) : connection.subscribe(subject, callback);
-    this.subscriptions.push(end);
+    const unsubscribe = inPlace
+      ? connection.subscribeInPlace(subject, callback)
+      : connection.subscribe(subject, callback);
+    this.unsubscribers.push(unsubscribe);
   }
 
-  private requestBody(deliver: string): string {
+  private buildRequestBody(deliver: string): string {
     const { noConsumers, checkMessages, windowSize } = this.request;
     return stringifyJson({
       deliver_subject: deliver,
       no_consumers: noConsumers,
-      chunk_size: sendingWindow(this.rules, this.request).chunk,
+      chunk_size: computeSendingWindow(this.rules, this.request).chunk,
       jsck: checkMessages,
       ...(this.rules.hasWindowSize && windowSize !== undefined ? { window_size: clampWindowSize(windowSize) } : {}),
     });
   }
 
   private handleReply(message: ReceivedMessage): void {
-    const what = `Backing up stream ${this.stream}`;
+    const operation = `Backing up stream ${this.stream}`;
     if (message.status?.code === 503) {
       throw new BackupError(
         'jetStreamNotEnabled',
-        `${what}: no server responds to JetStream requests in this account.`,
+        `${operation}: no server responds to JetStream requests in this account.`,
       );
     }
-    const reply = readReply(message.data, what);
-    this.announced = true;
+    const reply = readReply(message.data, operation);
+    this.hasReceivedReply = true;
     this.sink.announce({ config: objectOf(reply['config']) as StreamConfig, state: objectOf(reply['state']) });
     this.finishIfComplete();
   }
@@ -197,25 +201,25 @@ class SnapshotReceiver {
   private handleChunk(message: ReceivedMessage): void {
     if (message.data.length === 0) return this.handleEnd(message);
     this.chunks += 1;
-    this.checkOrder(message.reply);
+    this.checkChunkOrder(message.reply);
     this.suspendDetector.check();
     this.sink.chunk(message.data);
     // The sink may have blocked on the disk, which does not count as a suspension.
     this.suspendDetector.skipElapsed();
     // The last, short chunk has no reply subject and must not be acknowledged.
-    if (message.reply) this.pace.recordChunk(this.acknowledgement(message.reply), message.data.length);
+    if (message.reply) this.pace.recordChunk(this.parseAckSubject(message.reply), message.data.length);
   }
 
-  private acknowledgement(reply: string): Subject {
+  private parseAckSubject(reply: string): Subject {
     this.ackPrefix ||= reply.slice(0, reply.lastIndexOf('.') + 1);
-    return snapshotSubject(reply, 'ACK', `Backing up stream ${this.stream}`);
+    return parseSnapshotSubject(reply, 'ACK', `Backing up stream ${this.stream}`);
   }
 
   /**
    * Checks that no chunk was lost. Each chunk carries its number, starting at 1, as the last token of the reply
    * subject.
    */
-  private checkOrder(reply: string | undefined): void {
+  private checkChunkOrder(reply: string | undefined): void {
     if (!reply) return;
     const number = Number(reply.slice(reply.lastIndexOf('.') + 1));
     if (number === this.chunks) return;
@@ -233,8 +237,8 @@ class SnapshotReceiver {
   private handleEnd(message: ReceivedMessage): void {
     const code = message.status?.code ?? 0;
     const text = message.status?.text ?? '';
-    if (code !== 0 && code !== 204 && !this.isBareError(code, text)) throw this.toAbortError(code, text);
-    this.complete = true;
+    if (code !== 0 && code !== 204 && !this.isSpuriousEndError(code, text)) throw this.toAbortError(code, text);
+    this.hasReceivedEndMarker = true;
     this.finishIfComplete();
   }
 
@@ -243,12 +247,12 @@ class SnapshotReceiver {
    * small stream the reply may arrive last (seen on 2.9.10).
    */
   private finishIfComplete(): void {
-    if (!this.announced || !this.complete || this.ended) return;
-    this.ended = true;
+    if (!this.hasReceivedReply || !this.hasReceivedEndMarker || this.hasEnded) return;
+    this.hasEnded = true;
     this.resolve(this.chunks);
   }
 
-  private isBareError(code: number, text: string): boolean {
+  private isSpuriousEndError(code: number, text: string): boolean {
     return code === 500 && text.trim() === '' && this.rules.bareErrorEndsSnapshot;
   }
 
@@ -269,24 +273,24 @@ class SnapshotReceiver {
    * although no acknowledgment was delayed locally.
    */
   private areExportsMissing(): boolean {
-    const { chunk, bytes } = sendingWindow(this.rules, this.request);
+    const { chunk, bytes } = computeSendingWindow(this.rules, this.request);
     const hasSentFewChunks = this.chunks * chunk <= bytes + chunk;
     return this.request.imported === true && hasSentFewChunks && this.pace.secondsBehind < 2;
   }
 
   /** Returns the likely cause of late acknowledgments, based on local observations. */
   private explainLateAcks(): string {
-    const slept = this.explainSuspension();
-    if (slept !== undefined) return slept;
+    const suspensionNote = this.explainSuspension();
+    if (suspensionNote !== undefined) return suspensionNote;
     // A delay of less than 2 s does not make a server abort.
-    const behind = Math.round(this.pace.secondsBehind);
-    return behind < 2
+    const stalledSeconds = Math.round(this.pace.secondsBehind);
+    return stalledSeconds < 2
       ? 'The network may be too slow.'
-      : `Disk writes stalled for ${behind} s. Check the disk, or use another one.`;
+      : `Disk writes stalled for ${stalledSeconds} s. Check the disk, or use another one.`;
   }
 
   private explainSuspension(): string | undefined {
-    const { seconds } = this.suspendDetector;
+    const { longestSuspensionSeconds: seconds } = this.suspendDetector;
     return seconds === 0
       ? undefined
       : `This computer was suspended for ${seconds} s. Prevent it from sleeping during a backup.`;
@@ -296,14 +300,18 @@ class SnapshotReceiver {
     // Data that arrived while this thread was suspended has not been processed yet.
     if (this.suspendDetector.check()) this.lastActivity = performance.now();
     const { checkMessages, idleTimeoutMs } = this.request;
-    const first = checkMessages ? checkMessagesTimeoutMs : firstReplyTimeoutMs;
-    const lacksExports = this.announced && this.areExportsMissing();
-    const allowed = lacksExports ? Math.min(idleTimeoutMs, importedTimeoutMs) : this.announced ? idleTimeoutMs : first;
-    if (performance.now() - this.lastActivity < allowed) return;
+    const replyTimeoutMs = checkMessages ? checkMessagesTimeoutMs : firstReplyTimeoutMs;
+    const lacksExports = this.hasReceivedReply && this.areExportsMissing();
+    const allowedIdleMs = lacksExports
+      ? Math.min(idleTimeoutMs, importedTimeoutMs)
+      : this.hasReceivedReply
+        ? idleTimeoutMs
+        : replyTimeoutMs;
+    if (performance.now() - this.lastActivity < allowedIdleMs) return;
     if (lacksExports) return this.fail(missingExportsError(this.stream, this.connection.settings));
-    const seconds = Math.round(allowed / 1000);
+    const seconds = Math.round(allowedIdleMs / 1000);
     this.fail(
-      this.announced
+      this.hasReceivedReply
         ? new BackupError(
             'stalled',
             `Stream ${this.stream}: the server sent nothing for ${seconds} s in the middle of the snapshot. ` +
@@ -325,11 +333,11 @@ class SnapshotReceiver {
 
   private toConnectionLostError(cause: BackupError | undefined): BackupError {
     const text = `Stream ${this.stream}: the connection to ${this.connection.server} was lost in the middle of the snapshot.`;
-    const slept = this.explainSuspension();
-    const next =
-      slept === undefined
+    const suspensionNote = this.explainSuspension();
+    const advice =
+      suspensionNote === undefined
         ? 'Back up the stream again when the server is available.'
-        : `${slept} Back up the stream again.`;
-    return new BackupError('connectionLost', `${text} ${next}`, { cause });
+        : `${suspensionNote} Back up the stream again.`;
+    return new BackupError('connectionLost', `${text} ${advice}`, { cause });
   }
 }

@@ -6,30 +6,30 @@ const minSuspensionMs = 2000;
  * so the server may have timed out. Must be polled regularly. Uses the system time, which keeps advancing during sleep.
  */
 export class SuspendDetector {
-  private last: number;
-  private longest = 0;
+  private lastCheckTime: number;
+  private longestSuspensionMs = 0;
 
   constructor(private readonly now: () => number = Date.now) {
-    this.last = now();
+    this.lastCheckTime = now();
   }
 
   /** Returns whether the thread was suspended since the last check. */
   check(): boolean {
-    const gap = this.now() - this.last;
-    this.last += gap;
+    const gap = this.now() - this.lastCheckTime;
+    this.lastCheckTime += gap;
     if (gap < minSuspensionMs) return false;
-    this.longest = Math.max(this.longest, gap);
+    this.longestSuspensionMs = Math.max(this.longestSuspensionMs, gap);
     return true;
   }
 
   /** Discards the time since the last check, because it was spent working. */
   skipElapsed(): void {
-    this.last = this.now();
+    this.lastCheckTime = this.now();
   }
 
   /** Length of the longest suspension in whole seconds, or 0 if there was none. */
-  get seconds(): number {
+  get longestSuspensionSeconds(): number {
     this.check();
-    return Math.round(this.longest / 1000);
+    return Math.round(this.longestSuspensionMs / 1000);
   }
 }

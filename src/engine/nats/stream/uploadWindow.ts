@@ -5,7 +5,7 @@ import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
 import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
 import type { RestoreWindow } from '../api/serverRules';
-import { subjectBelow, type Subject } from '../connection/subject';
+import { appendSubjectTokens, type Subject } from '../connection/subject';
 
 /** The window that the server's version allows, and the timeout for an acknowledgment while chunks are in flight. */
 export interface UploadLimit extends Pick<RestoreWindow, 'chunks' | 'bytes'> {
@@ -19,7 +19,7 @@ const errorReplyGraceMs = 2000;
  * reply. A server waits `waitsMs` for its first chunk, so if the window allows only two chunks, the second probe is
  * delayed until `latestMs`.
  */
-const probes = { afterRefusalMs: 20, afterSilenceMs: 1000, latestMs: 3500, waitsMs: 5000 };
+const probeTiming = { afterRefusalMs: 20, afterSilenceMs: 1000, latestMs: 3500, waitsMs: 5000 };
 
 interface PendingChunk {
   size: number;
@@ -36,11 +36,11 @@ export class UploadWindow {
   private readonly waiting = new Map<string, PendingChunk>();
   private readonly idleTimer: NodeJS.Timeout;
   private lastActivity = performance.now();
-  private bytesWaiting = 0;
+  private pendingBytes = 0;
   private sequence = 0;
   private isProbing = false;
   private failure: BackupError | undefined;
-  private changed: () => void = () => undefined;
+  private notifyWaiter: () => void = () => undefined;
   private resolveEnd: ((data: Uint8Array) => void) | undefined;
   /**
    * Timer that runs if a chunk or the end marker had no responders while earlier chunks are still unacknowledged.
@@ -51,10 +51,12 @@ export class UploadWindow {
   constructor(
     private readonly connection: ServerConnection,
     private readonly limit: UploadLimit,
-    private readonly what: string,
+    private readonly operation: string,
   ) {
     this.inbox = connection.newInbox();
-    this.unsubscribe = connection.subscribeBelow(this.inbox, (error, message) => this.handleReply(error, message));
+    this.unsubscribe = connection.subscribeToChildSubjects(this.inbox, (error, message) =>
+      this.handleReply(error, message),
+    );
     this.idleTimer = setInterval(() => this.checkIdle(), Math.min(500, limit.idleTimeoutMs));
   }
 
@@ -76,38 +78,38 @@ export class UploadWindow {
     this.isProbing = true;
     while (!isAcknowledged()) {
       await this.send(subject, probe, () => (this.isProbing = false));
-      const acknowledged = this.until(() => isAcknowledged() || this.waiting.size === 0);
-      await settledWithin(acknowledged, this.limit.chunks > 2 ? probes.afterSilenceMs : probes.latestMs);
+      const acknowledged = this.waitUntil(() => isAcknowledged() || this.waiting.size === 0);
+      await settledWithin(acknowledged, this.limit.chunks > 2 ? probeTiming.afterSilenceMs : probeTiming.latestMs);
       if (isAcknowledged() || this.waiting.size > 0) continue;
-      if (performance.now() - begin > probes.waitsMs) this.fail(this.abandonedError());
-      await delay(probes.afterRefusalMs);
+      if (performance.now() - begin > probeTiming.waitsMs) this.fail(this.abandonedError());
+      await delay(probeTiming.afterRefusalMs);
     }
   }
 
   /** Publishes one chunk as soon as the window has room for it. */
   async send(subject: Subject, chunk: Uint8Array, acknowledged: (size: number) => void): Promise<void> {
-    await this.until(() => this.hasCapacityFor(chunk.length));
+    await this.waitUntil(() => this.hasCapacityFor(chunk.length));
     const token = String(++this.sequence);
     if (this.waiting.size === 0) this.lastActivity = performance.now();
     this.waiting.set(token, { size: chunk.length, acknowledged });
-    this.bytesWaiting += chunk.length;
-    this.connection.publishInPlace(subject, chunk, subjectBelow(this.inbox, token));
+    this.pendingBytes += chunk.length;
+    this.connection.publishInPlace(subject, chunk, appendSubjectTokens(this.inbox, token));
   }
 
   /** Resolves when every chunk is acknowledged. */
-  drained(): Promise<void> {
-    return this.until(() => this.waiting.size === 0);
+  waitUntilDrained(): Promise<void> {
+    return this.waitUntil(() => this.waiting.size === 0);
   }
 
   /** Sends the end marker after the chunks in flight, and resolves with the server's reply. */
   async sendEnd(subject: Subject, timeoutMs: number): Promise<Uint8Array> {
     const reply = new Promise<Uint8Array>((resolve) => (this.resolveEnd = resolve));
-    this.connection.publish(subject, new Uint8Array(0), subjectBelow(this.inbox, 'end'));
-    const late = () => {
-      const text = `${this.what}: the server did not finish the restore within ${Math.round(timeoutMs / 60_000)} min.`;
+    this.connection.publish(subject, new Uint8Array(0), appendSubjectTokens(this.inbox, 'end'));
+    const createTimeoutError = () => {
+      const text = `${this.operation}: the server did not finish the restore within ${Math.round(timeoutMs / 60_000)} min.`;
       return new BackupError('timeout', text);
     };
-    return withTimeout(Promise.race([reply, this.failed()]), timeoutMs, late);
+    return withTimeout(Promise.race([reply, this.waitForFailure()]), timeoutMs, createTimeoutError);
   }
 
   /** Fails the upload. Chunks that are waiting for space in the window are never sent. */
@@ -124,14 +126,15 @@ export class UploadWindow {
   private hasCapacityFor(size: number): boolean {
     if (this.errorReplyTimer !== undefined) return false;
     if (this.waiting.size === 0) return true;
-    return this.waiting.size < this.limit.chunks && this.bytesWaiting + size <= this.limit.bytes;
+    return this.waiting.size < this.limit.chunks && this.pendingBytes + size <= this.limit.bytes;
   }
 
   private handleReply(error: Error | null, message: ReceivedMessage): void {
-    if (error !== null) return this.fail(toNatsError(error, this.what));
+    if (error !== null) return this.fail(toNatsError(error, this.operation));
     const token = message.subject.slice(message.subject.lastIndexOf('.') + 1);
-    if (this.isProbing) this.forgetBefore(token);
-    if (message.status?.code === 503) return this.isProbing ? this.forget(token) : this.handleNoResponders(token);
+    if (this.isProbing) this.discardEarlierProbes(token);
+    if (message.status?.code === 503)
+      return this.isProbing ? this.removePendingChunk(token) : this.handleNoResponders(token);
     if (token === 'end') return this.handleEndReply(message.data);
     if (message.data.length > 0) return this.fail(this.toChunkError(message.data));
     this.acknowledge(token);
@@ -158,33 +161,33 @@ export class UploadWindow {
     if (entry === undefined) return;
     this.lastActivity = performance.now();
     entry.acknowledged(entry.size);
-    this.forget(token);
+    this.removePendingChunk(token);
   }
 
   /**
    * Discards earlier probes. The restoring server replies in order, so any probe before one that has a reply was
    * dropped.
    */
-  private forgetBefore(token: string): void {
-    for (const each of this.waiting.keys()) if (Number(each) < Number(token)) this.forget(each);
+  private discardEarlierProbes(token: string): void {
+    for (const each of this.waiting.keys()) if (Number(each) < Number(token)) this.removePendingChunk(each);
   }
 
-  private forget(token: string): void {
-    this.bytesWaiting -= this.waiting.get(token)?.size ?? 0;
+  private removePendingChunk(token: string): void {
+    this.pendingBytes -= this.waiting.get(token)?.size ?? 0;
     this.waiting.delete(token);
-    this.changed();
+    this.notifyWaiter();
   }
 
   private fail(error: BackupError): void {
     this.failure ??= error;
-    this.changed();
+    this.notifyWaiter();
   }
 
   private checkIdle(): void {
     if (this.waiting.size === 0 || performance.now() - this.lastActivity < this.limit.idleTimeoutMs) return;
     const seconds = Math.round(this.limit.idleTimeoutMs / 1000);
     const text =
-      `${this.what}: the server sent no acknowledgment for ${seconds} s. It may be overloaded or down. ` +
+      `${this.operation}: the server sent no acknowledgment for ${seconds} s. It may be overloaded or down. ` +
       'Restore the stream again.';
     this.fail(new BackupError('stalled', text));
   }
@@ -192,7 +195,7 @@ export class UploadWindow {
   private abandonedError(): BackupError {
     return new BackupError(
       'stalled',
-      `${this.what}: the server stopped accepting data. A server aborts a restore if it receives no chunk for 5 s, ` +
+      `${this.operation}: the server stopped accepting data. A server aborts a restore if it receives no chunk for 5 s, ` +
         'if the leader is lost, or if it shuts down. Restore the stream again.',
     );
   }
@@ -205,28 +208,28 @@ export class UploadWindow {
     const text = new TextDecoder().decode(data);
     if (text.startsWith('-ERR')) {
       const cause = text.replace(/^-ERR\s*/, '').replaceAll("'", '');
-      return new BackupError('serverError', `${this.what}: ${cause}. Check whether the server's disk is full.`);
+      return new BackupError('serverError', `${this.operation}: ${cause}. Check whether the server's disk is full.`);
     }
     try {
-      readReply(data, this.what);
+      readReply(data, this.operation);
     } catch (error) {
       return toBackupError(error);
     }
     return new BackupError(
       'serverError',
-      `${this.what}: the server sent an unexpected reply to a chunk: ${text.slice(0, 200)}`,
+      `${this.operation}: the server sent an unexpected reply to a chunk: ${text.slice(0, 200)}`,
     );
   }
 
-  private async failed(): Promise<never> {
-    for (;;) await this.until(() => false);
+  private async waitForFailure(): Promise<never> {
+    for (;;) await this.waitUntil(() => false);
   }
 
   /** Waits until `condition` is true. Supports only one waiter at a time. */
-  private async until(condition: () => boolean): Promise<void> {
+  private async waitUntil(condition: () => boolean): Promise<void> {
     while (!condition()) {
       if (this.failure !== undefined) throw this.failure;
-      await new Promise<void>((resolve) => (this.changed = resolve));
+      await new Promise<void>((resolve) => (this.notifyWaiter = resolve));
     }
     if (this.failure !== undefined) throw this.failure;
   }

@@ -2,12 +2,12 @@ import type { BackupError } from '../../errors';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { serverRules } from '../../nats/api/serverRules';
 import { takeSnapshot, type SnapshotSink } from '../../nats/stream/snapshot';
-import { bytesAhead, sendingWindow } from '../../nats/stream/snapshotPace';
+import { computeMaxBacklogBytes, computeSendingWindow } from '../../nats/stream/snapshotAckPacer';
 import type { TransferProgress } from '../../progress';
-import { throwIfAborted, untilAborted } from '../../util/abort';
+import { throwIfAborted, raceWithAbort } from '../../util/abort';
 import { Semaphore } from '../../util/semaphore';
-import { AnnouncedSink } from './announcedSink';
-import { CollectedArchive } from './collectedArchive';
+import { AnnouncementSink } from './announcementSink';
+import { InMemoryArchiveSink } from './inMemoryArchiveSink';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import type { Spool, SpoolThread } from './spoolThread';
 import type { BackupTask, BackupTaskResult } from '../threads/transferTasks';
@@ -15,7 +15,7 @@ import type { BackupTask, BackupTaskResult } from '../threads/transferTasks';
 /** Maximum number of small archives queued for the spool thread. More would only wait and double their memory use. */
 const maxQueuedWrites = 8;
 
-type Emit = (progress: TransferProgress) => void;
+type EmitProgress = (progress: TransferProgress) => void;
 
 /**
  * Writes snapshots to disk and verifies them as they arrive. The calling thread receives and hashes the data. A spool
@@ -23,14 +23,14 @@ type Emit = (progress: TransferProgress) => void;
  */
 export class BackupReceiver {
   /** Limits the spool thread to one streamed archive at a time. */
-  private readonly spools = new Semaphore(1);
+  private readonly spoolSemaphore = new Semaphore(1);
   /** Limits the queued in-memory archives, so that cancellation has few writes to wait for. */
-  private readonly writes = new Semaphore(maxQueuedWrites);
+  private readonly writeSemaphore = new Semaphore(maxQueuedWrites);
   /**
    * Streams that have grown beyond the small size. They are remembered because their task is retried if the server
    * rejects a new snapshot while it is still ending the aborted one.
    */
-  private readonly grown = new Set<string>();
+  private readonly overflowedStreams = new Set<string>();
 
   constructor(
     private readonly connections: TransferConnectionPool,
@@ -42,56 +42,57 @@ export class BackupReceiver {
    *
    * @throws BackupError, in which case the caller must remove the folder's contents
    */
-  async receive(task: BackupTask, emit: Emit, signal: AbortSignal): Promise<BackupTaskResult> {
+  async receive(task: BackupTask, emit: EmitProgress, signal: AbortSignal): Promise<BackupTaskResult> {
     this.thread.start();
-    const begin = performance.now();
+    const startedAt = performance.now();
     const result =
-      (task.isSmall === true && !this.grown.has(task.stream) ? await this.collect(task, emit, signal) : undefined) ??
-      (await this.stream(task, emit, signal));
-    return { ...result, seconds: (performance.now() - begin) / 1000 };
+      (task.isSmall === true && !this.overflowedStreams.has(task.stream)
+        ? await this.receiveIntoMemory(task, emit, signal)
+        : undefined) ?? (await this.streamToDisk(task, emit, signal));
+    return { ...result, seconds: (performance.now() - startedAt) / 1000 };
   }
 
   /** Receives a small stream into memory and then writes it. Returns undefined if the stream has grown too large. */
-  private async collect(task: BackupTask, emit: Emit, signal: AbortSignal) {
+  private async receiveIntoMemory(task: BackupTask, emit: EmitProgress, signal: AbortSignal) {
     const { stream, expectedBytes: total } = task;
-    const archive = new CollectedArchive(stream, () => {
+    const archive = new InMemoryArchiveSink(stream, () => {
       emit({ stream, phase: 'backup', bytes: 0, total, archiveBytes: 0, chunks: 0 });
     });
     try {
-      await this.snapshot(task, archive, signal);
+      await this.runSnapshot(task, archive, signal);
     } catch (error) {
       if (!archive.hasOverflowed) throw error;
-      this.grown.add(task.stream);
+      this.overflowedStreams.add(task.stream);
       return undefined;
     }
-    const announced = archive.announced();
-    return await this.writes.run(async () => {
+    const announcement = archive.requireAnnouncement();
+    return await this.writeSemaphore.run(async () => {
       throwIfAborted(signal, `The backup of stream ${stream}`);
-      const buffered = { stream, folder: task.folder, bytes: archive.toBytes(), announced };
+      const buffered = { stream, folder: task.folder, bytes: archive.toBytes(), announced: announcement };
       const { summary, files } = await this.thread.write(buffered, signal);
-      return { summary, ...announced, chunks: archive.chunkCount, files, isFlushed: false };
+      return { summary, ...announcement, chunks: archive.chunkCount, files, isFlushed: false };
     });
   }
 
-  private async stream(task: BackupTask, emit: Emit, signal: AbortSignal) {
-    const ringBytes = bytesAhead(sendingWindow(serverRules(task.serverVersion), task));
-    const fill = (sink: SpoolSink) => this.snapshot(task, sink, signal);
-    return await this.spools.run(() => this.spool(task, ringBytes, emit, signal, fill));
+  private async streamToDisk(task: BackupTask, emit: EmitProgress, signal: AbortSignal) {
+    const ringBytes = computeMaxBacklogBytes(computeSendingWindow(serverRules(task.serverVersion), task));
+    const fillSink = (sink: SpoolSink) => this.runSnapshot(task, sink, signal);
+    return await this.spoolSemaphore.run(() => this.spoolArchive(task, ringBytes, emit, signal, fillSink));
   }
 
-  private async snapshot(task: BackupTask, sink: SnapshotSink, signal: AbortSignal): Promise<void> {
-    const take = (connection: ServerConnection) =>
+  private async runSnapshot(task: BackupTask, sink: SnapshotSink, signal: AbortSignal): Promise<void> {
+    const snapshotOverConnection = (connection: ServerConnection) =>
       takeSnapshot(connection, serverRules(task.serverVersion), task, sink, signal);
-    await this.connections.use(task.settings, signal, take);
+    await this.connections.use(task.settings, signal, snapshotOverConnection);
   }
 
-  /** @param fill Writes the complete archive to the sink. */
-  private async spool(
+  /** @param fillSink Writes the complete archive to the sink. */
+  private async spoolArchive(
     task: BackupTask,
     ringBytes: number,
-    emit: Emit,
+    emit: EmitProgress,
     signal: AbortSignal,
-    fill: (sink: SpoolSink) => Promise<void>,
+    fillSink: (sink: SpoolSink) => Promise<void>,
   ): Promise<Omit<BackupTaskResult, 'seconds'>> {
     const { stream, folder, expectedBytes } = task;
     let chunks = 0;
@@ -100,10 +101,14 @@ export class BackupReceiver {
     );
     try {
       const sink = new SpoolSink(stream, spool, () => (chunks += 1));
-      await fill(sink);
-      const announced = sink.announced();
-      const { summary, files } = await untilAborted(spool.finish(announced), signal, `The backup of stream ${stream}`);
-      return { summary, ...announced, chunks, files, isFlushed: true };
+      await fillSink(sink);
+      const announcement = sink.requireAnnouncement();
+      const { summary, files } = await raceWithAbort(
+        spool.finish(announcement),
+        signal,
+        `The backup of stream ${stream}`,
+      );
+      return { summary, ...announcement, chunks, files, isFlushed: true };
     } catch (error) {
       await spool.abort();
       throw error;
@@ -111,13 +116,13 @@ export class BackupReceiver {
   }
 }
 
-class SpoolSink extends AnnouncedSink implements SnapshotSink {
+class SpoolSink extends AnnouncementSink implements SnapshotSink {
   readonly failed: Promise<BackupError>;
 
   constructor(
     stream: string,
     private readonly spool: Spool,
-    private readonly count: () => void,
+    private readonly onChunk: () => void,
   ) {
     super(stream);
     this.failed = spool.failed;
@@ -132,7 +137,7 @@ class SpoolSink extends AnnouncedSink implements SnapshotSink {
   }
 
   chunk(bytes: Uint8Array): void {
-    this.count();
+    this.onChunk();
     this.spool.write(bytes);
   }
 }

@@ -9,7 +9,7 @@ import type { BackupError } from '../../errors';
 const bytesPerFlush = 64 * 1024 * 1024;
 
 /** States of a flush request. A negative value is also final: it is the system's error number. */
-const [done, requested, started] = [0, 1, 2];
+const [flushDone, flushRequested, flushStarted] = [0, 1, 2];
 
 interface FlushRequest {
   path: string;
@@ -20,7 +20,7 @@ interface FlushRequest {
 /** Entry point of the flush thread. */
 export function serveFlushes(port: MessagePort): void {
   port.on('message', ({ path, state }: FlushRequest) => {
-    if (Atomics.compareExchange(state, 0, requested, started) !== requested) return;
+    if (Atomics.compareExchange(state, 0, flushRequested, flushStarted) !== flushRequested) return;
     Atomics.store(state, 0, tryFlush(path));
     Atomics.notify(state, 0);
   });
@@ -29,11 +29,11 @@ export function serveFlushes(port: MessagePort): void {
 function tryFlush(path: string): number {
   try {
     flushSync(path);
-    return done;
+    return flushDone;
   } catch (error) {
-    const { errno = done, syscall } = error as NodeJS.ErrnoException;
+    const { errno = flushDone, syscall } = error as NodeJS.ErrnoException;
     // A failure to reopen the file does not mean that the written data is affected.
-    return syscall === 'open' ? done : errno;
+    return syscall === 'open' ? flushDone : errno;
   }
 }
 
@@ -43,7 +43,7 @@ function tryFlush(path: string): number {
  */
 export class FlushThread {
   private worker: Worker | undefined;
-  private order: FlushRequest | undefined;
+  private pendingRequest: FlushRequest | undefined;
   private flushedBytes = 0;
 
   /** @param workerFile Script that the thread runs. */
@@ -56,13 +56,13 @@ export class FlushThread {
    */
   recordWrite(path: string, bytes: number): void {
     if (bytes < this.flushedBytes + bytesPerFlush) return;
-    if (this.order !== undefined && Atomics.load(this.order.state, 0) > done) return;
+    if (this.pendingRequest !== undefined && Atomics.load(this.pendingRequest.state, 0) > flushDone) return;
     const failure = this.end();
     if (failure !== undefined) throw failure;
     this.flushedBytes = bytes;
-    this.order = { path, state: new Int32Array(new SharedArrayBuffer(4)).fill(requested) };
+    this.pendingRequest = { path, state: new Int32Array(new SharedArrayBuffer(4)).fill(flushRequested) };
     this.worker ??= this.start();
-    this.worker.postMessage(this.order);
+    this.worker.postMessage(this.pendingRequest);
   }
 
   /**
@@ -72,16 +72,17 @@ export class FlushThread {
    * @returns The error of the last flush, if any. Not every operating system reports it again on the final flush.
    */
   end(): BackupError | undefined {
-    const { order } = this;
-    this.order = undefined;
+    const { pendingRequest: request } = this;
+    this.pendingRequest = undefined;
     this.flushedBytes = 0;
-    if (order === undefined) return undefined;
+    if (request === undefined) return undefined;
     // Withdraw a request that has not started, because the thread may never start.
-    if (Atomics.compareExchange(order.state, 0, requested, done) === started) Atomics.wait(order.state, 0, started);
-    const result = Atomics.load(order.state, 0);
-    if (result === done) return undefined;
+    if (Atomics.compareExchange(request.state, 0, flushRequested, flushDone) === flushStarted)
+      Atomics.wait(request.state, 0, flushStarted);
+    const result = Atomics.load(request.state, 0);
+    if (result === flushDone) return undefined;
     const code = getSystemErrorName(result);
-    return fileError(Object.assign(new Error(code), { code }), 'flush the archive', order.path);
+    return fileError(Object.assign(new Error(code), { code }), 'flush the archive', request.path);
   }
 
   private start(): Worker {

@@ -10,7 +10,14 @@ import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 import { RateLimiter } from '../../progress';
 import { ByteRing } from '../threads/byteRing';
 import { FlushThread } from './flushThread';
-import type { FromSpool, SpooledArchive, SpoolRequest, SpoolProgress, ToSpool, BufferedArchive } from './spoolProtocol';
+import type {
+  FromSpoolMessage,
+  SpooledArchive,
+  SpoolRequest,
+  SpoolProgress,
+  ToSpoolMessage,
+  BufferedArchive,
+} from './spoolProtocol';
 import { progressIntervalMs } from '../threads/workerProtocol';
 
 /**
@@ -20,15 +27,15 @@ import { progressIntervalMs } from '../threads/workerProtocol';
  */
 export function serveSpool(port: MessagePort, workerFile: string): void {
   loadWasm();
-  const flushes = new FlushThread(workerFile);
-  const send = (message: FromSpool) => port.postMessage(message);
+  const flushThread = new FlushThread(workerFile);
+  const send = (message: FromSpoolMessage) => port.postMessage(message);
   const fail = (error: unknown) => send({ type: 'failed', error: toPlainError(error) });
   let spool: ArchiveSpool | undefined;
   let finished: Promise<void> = Promise.resolve();
-  port.on('message', (message: ToSpool) => {
+  port.on('message', (message: ToSpoolMessage) => {
     switch (message.type) {
       case 'begin':
-        spool = new ArchiveSpool(message.order, flushes, (progress) => send({ type: 'progress', progress }));
+        spool = new ArchiveSpool(message.order, flushThread, (progress) => send({ type: 'progress', progress }));
         spool.received.catch(fail);
         break;
       case 'finish':
@@ -44,9 +51,9 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
     }
   });
 
-  async function finish(announced: SnapshotAnnouncement, sha256: string): Promise<void> {
+  async function finish(announcement: SnapshotAnnouncement, sha256: string): Promise<void> {
     try {
-      if (spool !== undefined) send({ type: 'done', archive: await spool.finish(announced, sha256) });
+      if (spool !== undefined) send({ type: 'done', archive: await spool.finish(announcement, sha256) });
     } catch (error) {
       fail(error);
     }
@@ -54,12 +61,15 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
 }
 
 /** Verifies and writes an archive that was received into memory. */
-function writeBufferedArchive(id: number, { stream, folder, bytes, announced }: BufferedArchive): FromSpool {
+function writeBufferedArchive(
+  id: number,
+  { stream, folder, bytes, announced: announcement }: BufferedArchive,
+): FromSpoolMessage {
   try {
     const verifier = createArchiveVerifier({ stream });
     verifier.write(bytes);
     const summary = verifier.end();
-    const files = [writeArchive(folder, summary.format, bytes), writeBackupJson(folder, announced, false)];
+    const files = [writeArchive(folder, summary.format, bytes), writeBackupJson(folder, announcement, false)];
     return { type: 'written', id, archive: { summary, files } };
   } catch (error) {
     return { type: 'refused', id, error: toPlainError(error) };
@@ -72,18 +82,18 @@ class ArchiveSpool {
   private file: ArchiveSink | undefined;
 
   constructor(
-    private readonly order: SpoolRequest,
-    private readonly flushes: FlushThread,
+    private readonly request: SpoolRequest,
+    private readonly flushThread: FlushThread,
     private readonly emit: (progress: SpoolProgress) => void,
   ) {
-    this.received = new Promise((resolve) => resolve(this.receive(new ByteRing(order.memory))));
+    this.received = new Promise((resolve) => resolve(this.receive(new ByteRing(request.memory))));
   }
 
-  async finish(announced: SnapshotAnnouncement, sha256: string): Promise<SpooledArchive> {
+  async finish(announcement: SnapshotAnnouncement, sha256: string): Promise<SpooledArchive> {
     const summary = await this.received;
     if (this.file === undefined) throw new Error('the archive was aborted');
     const archive = await this.file.finish(summary.format, sha256);
-    return { summary, files: [archive, writeBackupJson(this.order.folder, announced)] };
+    return { summary, files: [archive, writeBackupJson(this.request.folder, announcement)] };
   }
 
   async abort(): Promise<void> {
@@ -92,7 +102,7 @@ class ArchiveSpool {
   }
 
   private receive(ring: ByteRing): ArchiveSummary {
-    const { stream, folder, expectedBytes } = this.order;
+    const { stream, folder, expectedBytes } = this.request;
     const limiter = new RateLimiter(this.emit, progressIntervalMs);
     const verifier = createArchiveVerifier({ stream });
     try {
@@ -101,7 +111,7 @@ class ArchiveSpool {
       for (let bytes = ring.next(); bytes !== undefined; bytes = ring.next()) {
         verifier.write(bytes);
         file.write(bytes);
-        this.flushes.recordWrite(file.path, file.bytes);
+        this.flushThread.recordWrite(file.path, file.bytes);
         const { uncompressedBytes } = verifier;
         limiter.push({
           stream,
@@ -112,12 +122,12 @@ class ArchiveSpool {
         });
       }
       const summary = verifier.end();
-      const failure = this.flushes.end();
+      const failure = this.flushThread.end();
       if (failure !== undefined) throw failure;
       return summary;
     } catch (error) {
       ring.drop();
-      this.flushes.end();
+      this.flushThread.end();
       this.file?.abort();
       throw error;
     } finally {

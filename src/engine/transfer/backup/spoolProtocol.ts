@@ -33,7 +33,7 @@ export interface SpooledArchive {
 /** Progress of the spool thread. It omits the chunk count, which the receiving thread tracks. */
 export type SpoolProgress = Omit<TransferProgress, 'chunks'>;
 
-export type ToSpool =
+export type ToSpoolMessage =
   | { type: 'begin'; order: SpoolRequest }
   /** Sent after the ring has ended, with the hash of all data that passed through it. */
   | { type: 'finish'; announced: SnapshotAnnouncement; sha256: string }
@@ -42,7 +42,7 @@ export type ToSpool =
   /** An in-memory archive to write. Several may be queued. */
   | { type: 'whole'; id: number; archive: BufferedArchive };
 
-export type FromSpool =
+export type FromSpoolMessage =
   | { type: 'progress'; progress: SpoolProgress }
   | { type: 'done'; archive: SpooledArchive }
   | { type: 'failed'; error: PlainError }

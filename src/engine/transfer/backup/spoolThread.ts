@@ -2,12 +2,19 @@ import { createHash } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError } from '../../errors';
 import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
-import { untilAborted } from '../../util/abort';
+import { raceWithAbort } from '../../util/abort';
 import { settledWithin } from '../../util/withTimeout';
 import { ByteRing } from '../threads/byteRing';
-import type { FromSpool, SpooledArchive, SpoolRequest, SpoolProgress, ToSpool, BufferedArchive } from './spoolProtocol';
+import type {
+  FromSpoolMessage,
+  SpooledArchive,
+  SpoolRequest,
+  SpoolProgress,
+  ToSpoolMessage,
+  BufferedArchive,
+} from './spoolProtocol';
 import { startThread } from '../threads/startThread';
-import { BufferedArchiveWriter } from './wholeArchives';
+import { BufferedArchiveWriter } from './bufferedArchiveWriter';
 
 /**
  * Grace period for a write in progress after cancellation. A write that takes longer is abandoned, along with its
@@ -29,9 +36,9 @@ export class SpoolThread {
   constructor(private readonly workerFile: string) {}
 
   /** Starts spooling one archive. Call `finish` or `abort` on the result before starting the next one. */
-  begin(order: Omit<SpoolRequest, 'memory'>, ringBytes: number, emit: (progress: SpoolProgress) => void): Spool {
+  begin(request: Omit<SpoolRequest, 'memory'>, ringBytes: number, emit: (progress: SpoolProgress) => void): Spool {
     const worker = this.start();
-    return new Spool(worker, { ...order, memory: ByteRing.memory(ringBytes) }, emit, () => this.abandon(worker));
+    return new Spool(worker, { ...request, memory: ByteRing.memory(ringBytes) }, emit, () => this.abandon(worker));
   }
 
   /**
@@ -42,11 +49,11 @@ export class SpoolThread {
    */
   async write(archive: BufferedArchive, signal: AbortSignal): Promise<SpooledArchive> {
     const worker = this.start();
-    const archives = this.bufferedWriters.get(worker) ?? new BufferedArchiveWriter(worker);
-    this.bufferedWriters.set(worker, archives);
-    const written = archives.write(archive);
+    const writer = this.bufferedWriters.get(worker) ?? new BufferedArchiveWriter(worker);
+    this.bufferedWriters.set(worker, writer);
+    const written = writer.write(archive);
     try {
-      return await untilAborted(written, signal, `The backup of stream ${archive.stream}`);
+      return await raceWithAbort(written, signal, `The backup of stream ${archive.stream}`);
     } catch (error) {
       if (!(await settledWithin(written, abortGraceMs))) this.abandon(worker);
       throw error;
@@ -57,18 +64,18 @@ export class SpoolThread {
   start(): Worker {
     if (this.worker !== undefined) return this.worker;
     const worker = startThread(this.workerFile, 'spool');
-    const forget = () => this.forget(worker);
+    const forget = () => this.forgetWorker(worker);
     // These listeners also cover a thread that dies while idle. An unhandled error event would terminate this thread
     // too.
     return (this.worker = worker.on('error', forget).on('exit', forget));
   }
 
   private abandon(worker: Worker): void {
-    this.forget(worker);
+    this.forgetWorker(worker);
     void worker.terminate();
   }
 
-  private forget(worker: Worker): void {
+  private forgetWorker(worker: Worker): void {
     if (this.worker === worker) this.worker = undefined;
   }
 }
@@ -89,16 +96,16 @@ export class Spool {
   /** @param abandon Terminates the thread, so that it is not used for another archive. */
   constructor(
     private readonly worker: Worker,
-    private readonly order: SpoolRequest,
+    private readonly request: SpoolRequest,
     private readonly emit: (progress: SpoolProgress) => void,
     private readonly abandon: () => void,
   ) {
-    this.ring = new ByteRing(order.memory);
+    this.ring = new ByteRing(request.memory);
     this.failed = new Promise((resolve) => (this.resolveFailed = resolve));
     this.done = new Promise((resolve) => (this.resolveDone = resolve));
     this.aborted = new Promise((resolve) => (this.resolveAborted = resolve));
     worker.on('message', this.handleMessage).on('error', this.handleExit).on('exit', this.handleExit);
-    this.post({ type: 'begin', order });
+    this.post({ type: 'begin', order: request });
   }
 
   /** Bytes waiting to be written to disk. */
@@ -119,7 +126,7 @@ export class Spool {
   write(bytes: Uint8Array): void {
     this.hash.update(bytes);
     if (this.ring.write(bytes, fullRingTimeoutMs)) return;
-    const text = `Stream ${this.order.stream}: writing to ${this.order.folder} stalled for ${fullRingTimeoutMs / 1000} s.`;
+    const text = `Stream ${this.request.stream}: writing to ${this.request.folder} stalled for ${fullRingTimeoutMs / 1000} s.`;
     throw new BackupError('stalled', `${text} Check the disk, then back up the stream again.`);
   }
 
@@ -128,9 +135,9 @@ export class Spool {
    *
    * @throws BackupError if any of these steps fails
    */
-  async finish(announced: SnapshotAnnouncement): Promise<SpooledArchive> {
+  async finish(announcement: SnapshotAnnouncement): Promise<SpooledArchive> {
     this.ring.end();
-    this.post({ type: 'finish', announced, sha256: this.hash.digest('hex') });
+    this.post({ type: 'finish', announced: announcement, sha256: this.hash.digest('hex') });
     const archive = await Promise.race([this.done, this.failed]);
     if (archive instanceof BackupError) throw archive;
     this.stopListening();
@@ -149,7 +156,7 @@ export class Spool {
     if (!hasReplied) this.abandon();
   }
 
-  private readonly handleMessage = (message: FromSpool): void => {
+  private readonly handleMessage = (message: FromSpoolMessage): void => {
     switch (message.type) {
       case 'progress':
         return this.emit(message.progress);
@@ -168,7 +175,7 @@ export class Spool {
 
   private readonly handleExit = (cause: unknown): void => {
     const reason = cause instanceof Error ? `: ${cause.message}` : '.';
-    const text = `Stream ${this.order.stream}: the thread that writes its archive exited unexpectedly${reason}`;
+    const text = `Stream ${this.request.stream}: the thread that writes its archive exited unexpectedly${reason}`;
     this.resolveFailed(new BackupError('internal', text, { cause }));
     this.resolveAborted();
   };
@@ -177,7 +184,7 @@ export class Spool {
     this.worker.off('message', this.handleMessage).off('error', this.handleExit).off('exit', this.handleExit);
   }
 
-  private post(message: ToSpool): void {
+  private post(message: ToSpoolMessage): void {
     this.worker.postMessage(message);
   }
 }

@@ -2,7 +2,7 @@ import { mergeMessages } from '../../archive/merge/mergeMessages';
 import { filterEntries, type MessageSource } from '../../archive/merge/messageSource';
 import { reconcileObjects } from '../../archive/merge/reconcileObjects';
 import { readEntries, type EntryBatches } from '../../archive/v2/readEntries';
-import { measureState } from '../../archive/write/measureState';
+import { computeStreamState } from '../../archive/write/computeStreamState';
 import { writeBackupJson } from '../../backupSet/read/backupJson';
 import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
 import { removeSnapshot } from '../../backupSet/write/removeSnapshot';
@@ -57,16 +57,16 @@ async function buildArchive(
   try {
     const last = await spoolTail(task, connection, spool, signal);
     if (last === undefined) return undefined;
-    const original = (): EntryBatches => readEntries(readChunks(task.archivePath, { signal }));
-    const snapshot: MessageSource = () => filterEntries(original(), ({ seq }) => seq > 0n);
+    const readOriginalEntries = (): EntryBatches => readEntries(readChunks(task.archivePath, { signal }));
+    const snapshot: MessageSource = () => filterEntries(readOriginalEntries(), ({ seq }) => seq > 0n);
     const tail: MessageSource = () => readEntries(readChunks(spool.path, { signal }));
     const merged = await mergeMessages(task.config, snapshot, tail);
     const messages = task.stream.startsWith('OBJ_')
       ? await withCompleteObjects(task, connection, merged, tail)
       : merged;
-    const measured = await measureState(messages(), last, task.config.storage);
-    assertWithinLimits(task.config, measured);
-    return await rewriteArchive(task, original(), messages(), measured);
+    const measuredState = await computeStreamState(messages(), last, task.config.storage);
+    assertWithinLimits(task.config, measuredState);
+    return await rewriteArchive(task, readOriginalEntries(), messages(), measuredState);
   } finally {
     spool.abort();
   }

@@ -23,13 +23,15 @@ export async function rewriteArchive(
   { stream, state, folder }: TailTask,
   original: EntryBatches,
   messages: EntryBatches,
-  measured: JsonObject,
+  measuredState: JsonObject,
 ): Promise<RewrittenArchive> {
   async function* entries(): AsyncGenerator<readonly ArchiveEntry[], void> {
     for await (const batch of original) {
-      const leading = batch.filter(({ seq }) => seq === 0n);
-      yield leading.map((entry) => (entry.name === 'state.json' ? withFields(entry, measured) : entry));
-      if (leading.length < batch.length) break;
+      const metadataEntries = batch.filter(({ seq }) => seq === 0n);
+      yield metadataEntries.map((entry) =>
+        entry.name === 'state.json' ? mergeJsonFields(entry, measuredState) : entry,
+      );
+      if (metadataEntries.length < batch.length) break;
     }
     yield* messages;
   }
@@ -40,14 +42,14 @@ export async function rewriteArchive(
       verifier.write(chunk);
       file.write(chunk);
     }
-    return { file, summary: verifier.end(), state: { ...state, ...measured } };
+    return { file, summary: verifier.end(), state: { ...state, ...measuredState } };
   } catch (error) {
     file.abort();
     throw error;
   }
 }
 
-function withFields(entry: ArchiveEntry, fields: JsonObject): ArchiveEntry {
+function mergeJsonFields(entry: ArchiveEntry, fields: JsonObject): ArchiveEntry {
   const json = objectOf(parseJson(new TextDecoder().decode(entry.body)));
   return { ...entry, body: Buffer.from(stringifyJson({ ...json, ...fields })) };
 }

@@ -3,10 +3,10 @@ import { writeArchiveV2 } from '../../archive/write/writeArchiveV2';
 import type { ArchiveSink } from '../../backupSet/write/openArchiveFile';
 import { BackupError } from '../../errors';
 import { apiRequest } from '../../nats/api/apiRequest';
-import { nextRawMessage, type RawMessage } from '../../nats/api/storedMessages';
+import { readNextRawMessage, type RawMessage } from '../../nats/api/storedMessages';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { readTail } from '../../nats/stream/readTail';
-import { nanosecondsOf } from '../../util/serverTime';
+import { parseTimeToNanoseconds } from '../../util/serverTime';
 import type { TailTask } from '../threads/transferTasks';
 
 /** Reply timeout. It is long because a reply may be queued behind all others of its round. */
@@ -23,7 +23,7 @@ export async function spoolTail(
   file: ArchiveSink,
   signal: AbortSignal,
 ): Promise<ArchiveEntry | undefined> {
-  const nextMessage = (from: bigint) => nextRawMessage(connection, task.stream, from, '>', replyTimeoutMs);
+  const nextMessage = (from: bigint) => readNextRawMessage(connection, task.stream, from, '>', replyTimeoutMs);
   let last: ArchiveEntry | undefined;
   async function* entries(): AsyncGenerator<ArchiveEntry[], void> {
     for await (const messages of readTail({ ...task, nextMessage }, signal)) {
@@ -50,5 +50,5 @@ function toEntry({ seq, time, subject, headers, body }: RawMessage): ArchiveEntr
     const text = `The subject of message ${seq} is not valid UTF-8. Back up the stream while nothing writes to it.`;
     throw new BackupError('notSupported', text);
   }
-  return { name: Buffer.from(subject).toString('latin1'), time: nanosecondsOf(time), seq, headers, body };
+  return { name: Buffer.from(subject).toString('latin1'), time: parseTimeToNanoseconds(time), seq, headers, body };
 }

@@ -1,9 +1,9 @@
 /** Indexes into the shared header. */
-const [signal, usedBytes, state] = [0, 1, 2];
+const [changeCounterIndex, usedBytesIndex, stateIndex] = [0, 1, 2];
 const headerBytes = 16;
 
 /** States of the ring. */
-const [open, ended, dropped] = [0, 1, 2];
+const [ringOpen, ringEnded, ringDropped] = [0, 1, 2];
 
 /** Maximum bytes per copy, and per result of {@link ByteRing.next}. */
 const sliceBytes = 256 * 1024;
@@ -21,7 +21,7 @@ export class ByteRing {
   private readonly header: Int32Array;
   private readonly data: Buffer;
   /** This thread's next read or write position. */
-  private at = 0;
+  private position = 0;
   private readonly slice = Buffer.allocUnsafeSlow(sliceBytes + wordBytes);
 
   /** @param memory Shared memory from {@link ByteRing.memory}. Each thread creates its own instance on it. */
@@ -40,7 +40,7 @@ export class ByteRing {
 
   /** Bytes that were written and not yet read. */
   get used(): number {
-    return Atomics.load(this.header, usedBytes);
+    return Atomics.load(this.header, usedBytesIndex);
   }
 
   /**
@@ -49,28 +49,28 @@ export class ByteRing {
    * @returns False if the reader consumed nothing for `timeoutMs`.
    */
   write(bytes: Uint8Array, timeoutMs: number): boolean {
-    for (let done = 0; done < bytes.length;) {
-      if (!this.waitUntil(() => this.used < this.capacity || this.is(dropped), timeoutMs)) return false;
-      if (this.is(dropped)) return true;
-      const freeBytes = Math.min(this.capacity - this.used, this.capacity - this.at, sliceBytes);
-      const piece = bytes.subarray(done, done + freeBytes);
-      const start = this.at % wordBytes;
+    for (let bytesWritten = 0; bytesWritten < bytes.length;) {
+      if (!this.waitUntil(() => this.used < this.capacity || this.hasState(ringDropped), timeoutMs)) return false;
+      if (this.hasState(ringDropped)) return true;
+      const freeBytes = Math.min(this.capacity - this.used, this.capacity - this.position, sliceBytes);
+      const piece = bytes.subarray(bytesWritten, bytesWritten + freeBytes);
+      const start = this.position % wordBytes;
       this.slice.set(piece, start);
-      this.slice.copy(this.data, this.at, start, start + piece.length);
+      this.slice.copy(this.data, this.position, start, start + piece.length);
       this.advance(piece.length, piece.length);
-      done += piece.length;
+      bytesWritten += piece.length;
     }
     return true;
   }
 
   /** Marks the end of the data. */
   end(): void {
-    this.setState(ended);
+    this.setState(ringEnded);
   }
 
   /** Discards the buffered data and all later writes. Either thread may call this. */
   drop(): void {
-    this.setState(dropped);
+    this.setState(ringDropped);
   }
 
   /**
@@ -78,34 +78,34 @@ export class ByteRing {
    * dropped.
    */
   next(): Uint8Array | undefined {
-    this.waitUntil(() => this.used > 0 || !this.is(open), Infinity);
-    if (this.is(dropped) || this.used === 0) return undefined;
-    const length = Math.min(this.used, this.capacity - this.at, sliceBytes);
+    this.waitUntil(() => this.used > 0 || !this.hasState(ringOpen), Infinity);
+    if (this.hasState(ringDropped) || this.used === 0) return undefined;
+    const length = Math.min(this.used, this.capacity - this.position, sliceBytes);
     // Copy the bytes, because not every API accepts shared memory, and their space in the ring is freed immediately.
-    const start = this.at % wordBytes;
-    this.data.copy(this.slice, start, this.at, this.at + length);
+    const start = this.position % wordBytes;
+    this.data.copy(this.slice, start, this.position, this.position + length);
     this.advance(length, -length);
     return this.slice.subarray(start, start + length);
   }
 
-  private is(which: number): boolean {
-    return Atomics.load(this.header, state) === which;
+  private hasState(ringState: number): boolean {
+    return Atomics.load(this.header, stateIndex) === ringState;
   }
 
-  private setState(which: number): void {
-    Atomics.store(this.header, state, which);
+  private setState(ringState: number): void {
+    Atomics.store(this.header, stateIndex, ringState);
     this.notify();
   }
 
-  private advance(length: number, more: number): void {
-    this.at = (this.at + length) % this.capacity;
-    Atomics.add(this.header, usedBytes, more);
+  private advance(length: number, usedBytesDelta: number): void {
+    this.position = (this.position + length) % this.capacity;
+    Atomics.add(this.header, usedBytesIndex, usedBytesDelta);
     this.notify();
   }
 
   private notify(): void {
-    Atomics.add(this.header, signal, 1);
-    Atomics.notify(this.header, signal);
+    Atomics.add(this.header, changeCounterIndex, 1);
+    Atomics.notify(this.header, changeCounterIndex);
   }
 
   /**
@@ -114,9 +114,9 @@ export class ByteRing {
    */
   private waitUntil(condition: () => boolean, timeoutMs: number): boolean {
     for (;;) {
-      const seen = Atomics.load(this.header, signal);
+      const changeCount = Atomics.load(this.header, changeCounterIndex);
       if (condition()) return true;
-      if (Atomics.wait(this.header, signal, seen, timeoutMs) === 'timed-out') return condition();
+      if (Atomics.wait(this.header, changeCounterIndex, changeCount, timeoutMs) === 'timed-out') return condition();
     }
   }
 }

@@ -41,15 +41,16 @@ export async function createThreadedHash(workerFile: string): Promise<Sha256> {
   const memory = ByteRing.memory(ringBytes);
   const ring = new ByteRing(memory);
   const thread = startThread(workerFile, 'hash');
-  const ended = once(thread, 'exit').then(() => fail());
-  const nextReply = async () => String((await Promise.race([once(thread, 'message'), ended]).catch(fail))[0]);
+  const threadExited = once(thread, 'exit').then(() => throwThreadExitedError());
+  const nextReply = async () =>
+    String((await Promise.race([once(thread, 'message'), threadExited]).catch(throwThreadExitedError))[0]);
   thread.postMessage(memory);
   await nextReply();
   const digest = nextReply();
   // Prevent an unhandled rejection. The caller still receives the error when it awaits the digest.
   digest.catch(() => undefined);
   return {
-    update: (bytes) => void (ring.write(bytes, fullRingTimeoutMs) || fail()),
+    update: (bytes) => void (ring.write(bytes, fullRingTimeoutMs) || throwThreadExitedError()),
     digest: () => {
       ring.end();
       return digest;
@@ -68,6 +69,6 @@ export function serveHash(port: MessagePort): void {
   });
 }
 
-function fail(cause?: unknown): never {
+function throwThreadExitedError(cause?: unknown): never {
   throw new BackupError('internal', 'The thread that hashes the archive exited unexpectedly. Try again.', { cause });
 }

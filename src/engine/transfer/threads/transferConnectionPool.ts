@@ -1,7 +1,7 @@
 import { connectServer } from '../../nats/connection/connect';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { ConnectionSettings } from '../../model';
-import { untilAborted } from '../../util/abort';
+import { raceWithAbort } from '../../util/abort';
 
 /** A pooled connection and the number of transfers that use it. */
 interface PoolEntry {
@@ -37,7 +37,7 @@ export class TransferConnectionPool {
     const entry = this.findOrDial(settings);
     entry.users += 1;
     try {
-      return await body(await untilAborted(entry.opening, signal, `Connecting to context "${settings.context}"`));
+      return await body(await raceWithAbort(entry.opening, signal, `Connecting to context "${settings.context}"`));
     } catch (error) {
       this.entries.delete(entry);
       throw error;
@@ -57,8 +57,8 @@ export class TransferConnectionPool {
     const opening = connectServer(settings, { purpose: 'transfer', signal: lifetime.signal });
     const entry = { key, opening, life: lifetime, users: 0 };
     this.entries.add(entry);
-    const forget = () => void this.entries.delete(entry);
-    opening.then((connection) => connection.closed).then(forget, forget);
+    const removeEntry = () => void this.entries.delete(entry);
+    opening.then((connection) => connection.closed).then(removeEntry, removeEntry);
     return entry;
   }
 }

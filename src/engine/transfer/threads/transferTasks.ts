@@ -8,7 +8,7 @@ import type {
   StreamState,
 } from '../../model';
 import type { ArchiveAdjustments } from '../../archive/adaptArchiveForServer';
-import type { StreamChanges } from '../../archive/v1/renamedTar';
+import type { StreamChanges } from '../../archive/v1/tarRewriter';
 import type { FileIdentity } from '../../disk/archiveFile';
 import type { PlainError } from '../../errors';
 import type { MessagePage, MessageQuery } from '../../results/messageResults';
@@ -28,7 +28,7 @@ export interface BackupTask extends SnapshotRequest {
   expectedBytes: number;
   /**
    * Whether the archive is received into memory before it is written, concurrently with other small streams. See
-   * `CollectedArchive`.
+   * `InMemoryArchiveSink`.
    */
   isSmall?: boolean;
 }
@@ -152,7 +152,7 @@ export interface ExtractTask {
   kind: 'extract';
   archivePath: string;
   stream: string;
-  form: StreamChanges;
+  streamChanges: StreamChanges;
   /** Hash of the verified archive. */
   sha256: string;
   identity: FileIdentity;
@@ -160,7 +160,7 @@ export interface ExtractTask {
   /** The newest version of `index.db` that the server supports. */
   indexVersion: number;
   /** Output format: a folder with the files, or a gzip-compressed tar file. */
-  as: 'folder' | 'tgz';
+  outputFormat: 'folder' | 'tgz';
   /** Absolute output path, which must not exist yet. Partial output is not removed after a failure. */
   path: string;
   /** Owner to assign to the folder, if it is not the current user. */

@@ -8,7 +8,7 @@ import { settledWithin } from '../../util/withTimeout';
 import { returnSpareThread, takeSpareThread } from './spareThread';
 import { startThread } from './startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
-import type { FromWorker, ToWorker } from './workerProtocol';
+import type { FromWorkerMessage, ToWorkerMessage } from './workerProtocol';
 
 /**
  * Grace period for a worker to finish its task after an abort. After that, the worker and its pending operation are
@@ -30,7 +30,7 @@ export const maxSmallTransfersPerWorker = 64;
  */
 export const maxVerificationsPerWorker = 8;
 
-interface Pending {
+interface PendingTask {
   task: TransferTask;
   resolve: (result: never) => void;
   reject: (error: Error) => void;
@@ -43,7 +43,7 @@ interface Pending {
  * or many small ones that share a connection.
  */
 export class WorkerPool {
-  private readonly all = new Set<TransferWorker>();
+  private readonly workers = new Set<TransferWorker>();
   /**
    * Yields to the event loop between results. Node delivers up to a thousand messages of a thread in one batch,
    * including the work that each triggers.
@@ -56,52 +56,52 @@ export class WorkerPool {
   /**
    * Runs a task on a worker.
    *
-   * @param turn Resolves when a restore that requests the server lock has acquired it. See {@link RestoreTask.alone}.
+   * @param waitForLock Resolves when a restore that requests the server lock has acquired it. See {@link RestoreTask.alone}.
    * @throws BackupError of the task; `cancelled` on abort
    */
   async run<T extends TransferTask>(
     task: T,
     progress: (progress: TransferProgress) => void,
     signal?: AbortSignal,
-    turn: () => Promise<void> = () => Promise.resolve(),
+    waitForLock: () => Promise<void> = () => Promise.resolve(),
   ): Promise<TransferResult<T>> {
-    const worker = this.workerFor(task);
+    const worker = this.selectWorker(task);
     try {
-      return await worker.run(task, progress, signal, turn);
+      return await worker.run(task, progress, signal, waitForLock);
     } finally {
-      if (!worker.alive) this.all.delete(worker);
+      if (!worker.isAlive) this.workers.delete(worker);
       await this.yielder.yieldIfDue();
     }
   }
 
   /** Starts a thread before it is needed. */
   prepare(kind: TransferTask['kind']): void {
-    if (this.all.size === 0) this.spawn().post({ type: 'prepare', kind });
+    if (this.workers.size === 0) this.spawn().post({ type: 'prepare', kind });
   }
 
   /** Makes the thread that {@link prepare} started connect while the run is still querying the server. */
   connect(settings: ConnectionSettings): void {
-    for (const worker of this.all) worker.post({ type: 'connect', settings });
+    for (const worker of this.workers) worker.post({ type: 'connect', settings });
   }
 
   /** Terminates all threads. Does not wait for a hanging thread, which does no further work when it resumes. */
   async dispose(): Promise<void> {
-    await Promise.all([...this.all].map((worker) => worker.dispose()));
-    this.all.clear();
+    await Promise.all([...this.workers].map((worker) => worker.dispose()));
+    this.workers.clear();
   }
 
   /**
    * Selects a worker, preferring one with similar tasks so that they share its connection. Skips dead workers, because
    * a worker can die while idle.
    */
-  private workerFor(task: TransferTask): TransferWorker {
-    const free = [...this.all].filter((worker) => worker.alive && worker.hasCapacityFor(task));
-    return free.find((worker) => worker.tasks > 0) ?? free[0] ?? this.spawn();
+  private selectWorker(task: TransferTask): TransferWorker {
+    const availableWorkers = [...this.workers].filter((worker) => worker.isAlive && worker.hasCapacityFor(task));
+    return availableWorkers.find((worker) => worker.taskCount > 0) ?? availableWorkers[0] ?? this.spawn();
   }
 
   private spawn(): TransferWorker {
     const worker = new TransferWorker(this.workerFile);
-    this.all.add(worker);
+    this.workers.add(worker);
     return worker;
   }
 }
@@ -125,10 +125,10 @@ export async function withWorkers<T>(
 }
 
 class TransferWorker {
-  alive = true;
+  isAlive = true;
   private readonly worker: Worker;
-  private readonly pending = new Map<number, Pending>();
-  private id = 0;
+  private readonly pending = new Map<number, PendingTask>();
+  private lastTaskId = 0;
   /**
    * Whether this is a spare thread that has only run verifications. Such a thread is kept for the restore that follows
    * a plan.
@@ -139,26 +139,26 @@ class TransferWorker {
     const spare = takeSpareThread(file);
     this.isSpare = spare !== undefined;
     this.worker = spare ?? startThread(file);
-    this.worker.on('message', (message: FromWorker) => this.handleMessage(message));
+    this.worker.on('message', (message: FromWorkerMessage) => this.handleMessage(message));
     this.worker.on('error', (cause) =>
-      this.end(() => new BackupError('internal', `The worker failed: ${cause.message}`, { cause })),
+      this.failPendingTasks(() => new BackupError('internal', `The worker failed: ${cause.message}`, { cause })),
     );
     this.worker.on('exit', () =>
-      this.end(() => new BackupError('internal', 'The worker exited before it finished its task.')),
+      this.failPendingTasks(() => new BackupError('internal', 'The worker exited before it finished its task.')),
     );
   }
 
   /** Number of tasks in progress. */
-  get tasks(): number {
+  get taskCount(): number {
     return this.pending.size;
   }
 
   hasCapacityFor(task: TransferTask): boolean {
-    if (this.tasks === 0) return true;
+    if (this.taskCount === 0) return true;
     const maxTasks = task.kind === 'verify' ? maxVerificationsPerWorker : maxSmallTransfersPerWorker;
     return (
       canShareWorker(task) &&
-      this.tasks < maxTasks &&
+      this.taskCount < maxTasks &&
       [...this.pending.values()].every((each) => canShareWorker(each.task))
     );
   }
@@ -167,48 +167,48 @@ class TransferWorker {
     task: T,
     progress: (progress: TransferProgress) => void,
     signal: AbortSignal | undefined,
-    turn: () => Promise<void>,
+    waitForLock: () => Promise<void>,
   ): Promise<TransferResult<T>> {
-    if (signal?.aborted) throw cancelled(task);
-    const id = ++this.id;
+    if (signal?.aborted) throw taskCanceledError(task);
+    const id = ++this.lastTaskId;
     const done = new Promise<TransferResult<T>>((resolve, reject) => {
-      this.pending.set(id, { task, resolve, reject, progress, turn });
+      this.pending.set(id, { task, resolve, reject, progress, turn: waitForLock });
     });
     this.post({ type: 'run', id, task });
-    let grace: NodeJS.Timeout | undefined;
+    let graceTimer: NodeJS.Timeout | undefined;
     const stopListening = onAbort(signal, () => {
       this.post({ type: 'abort', id });
-      grace = setTimeout(() => {
-        this.end(cancelled);
+      graceTimer = setTimeout(() => {
+        this.failPendingTasks(taskCanceledError);
         void this.worker.terminate();
-      }, graceOf(task));
+      }, abortGraceMsOf(task));
     });
     try {
       return await done;
     } catch (error) {
-      if (signal?.aborted) throw cancelled(task, error);
+      if (signal?.aborted) throw taskCanceledError(task, error);
       throw error;
     } finally {
       stopListening();
-      clearTimeout(grace);
+      clearTimeout(graceTimer);
       this.pending.delete(id);
     }
   }
 
   async dispose(): Promise<void> {
-    const isKept = this.alive && this.isSpare && this.tasks === 0 && returnSpareThread(this.file, this.worker);
-    this.alive = false;
+    const isKept = this.isAlive && this.isSpare && this.taskCount === 0 && returnSpareThread(this.file, this.worker);
+    this.isAlive = false;
     if (isKept) return;
     await settledWithin(this.worker.terminate(), terminateGraceMs);
-    this.end(() => new BackupError('internal', 'The worker was terminated before it finished its task.'));
+    this.failPendingTasks(() => new BackupError('internal', 'The worker was terminated before it finished its task.'));
   }
 
-  post(message: ToWorker): void {
+  post(message: ToWorkerMessage): void {
     this.isSpare &&= message.type === 'prepare' || (message.type === 'run' && message.task.kind === 'verify');
     this.worker.postMessage(message);
   }
 
-  private handleMessage(message: FromWorker): void {
+  private handleMessage(message: FromWorkerMessage): void {
     const pending = this.pending.get(message.id);
     switch (message.type) {
       case 'progress':
@@ -230,8 +230,8 @@ class TransferWorker {
     }
   }
 
-  private end(createError: (task: TransferTask) => BackupError): void {
-    this.alive = false;
+  private failPendingTasks(createError: (task: TransferTask) => BackupError): void {
+    this.isAlive = false;
     for (const { task, reject } of this.pending.values()) reject(createError(task));
   }
 }
@@ -244,7 +244,7 @@ function canShareWorker(task: TransferTask): boolean {
   return task.kind === 'messages' || ('isSmall' in task && task.isSmall === true);
 }
 
-function graceOf(task: TransferTask): number {
+function abortGraceMsOf(task: TransferTask): number {
   return task.kind === 'restore' ? (task.abortReplyTimeoutMs ?? abortGraceMs) + restoreAbortGraceMs : abortGraceMs;
 }
 
@@ -259,6 +259,6 @@ const taskDescriptions = {
   messages: 'reading of stream',
 } as const;
 
-function cancelled({ kind, stream }: TransferTask, cause?: unknown): BackupError {
+function taskCanceledError({ kind, stream }: TransferTask, cause?: unknown): BackupError {
   return new BackupError('cancelled', `The ${taskDescriptions[kind]} ${stream} was canceled.`, { cause });
 }

@@ -11,14 +11,14 @@ export const progressIntervalMs = 100;
  * come back. A restore sends `turn` to request the server lock when it is ready, and holds the lock once it receives
  * `turn`. Before its first task, a worker may be sent `prepare` and `connect`.
  */
-export type ToWorker =
+export type ToWorkerMessage =
   | { type: 'prepare'; kind: TransferTask['kind'] }
   | { type: 'connect'; settings: ConnectionSettings }
   | { type: 'run'; id: number; task: TransferTask }
   | { type: 'abort'; id: number }
   | { type: 'turn'; id: number };
 
-export type FromWorker =
+export type FromWorkerMessage =
   | { type: 'progress'; id: number; progress: TransferProgress }
   | { type: 'turn'; id: number }
   | { type: 'done'; id: number; result: TransferResult<TransferTask> }

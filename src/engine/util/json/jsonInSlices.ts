@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import type { JsonObject, JsonValue } from '../../model';
-import { JsonWeight } from './jsonWeight';
+import { JsonComplexityGuard } from './jsonComplexityGuard';
 import { parseReplyJson, stringifyJson } from './losslessJson';
 import { foldName, RepeatedNameCheck, RepeatedNameError } from './repeatedName';
 
@@ -27,10 +27,10 @@ const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
  * states.
  */
 export async function parseJsonInSlices(bytes: Buffer): Promise<JsonValue> {
-  const weight = new JsonWeight(bytes.length);
+  const weight = new JsonComplexityGuard(bytes.length);
   for (let at = 0; at < bytes.length; at += scanBytes) {
     // Latin-1 is safe here, because no byte of a multibyte UTF-8 character equals a bracket, quote or comma.
-    weight.take(bytes.toString('latin1', at, at + scanBytes));
+    weight.scan(bytes.toString('latin1', at, at + scanBytes));
     await setImmediate();
   }
   return await parseSpan(bytes, 0, bytes.length, 1, '');
@@ -47,30 +47,36 @@ export async function parseReplyInSlices(bytes: Buffer): Promise<JsonValue> {
 /**
  * Name of the property that holds a value, as {@link RepeatedNameCheck} expects it. Undefined if names are not checked.
  */
-type Member = string | undefined;
+type ParentPropertyName = string | undefined;
 
-async function parseSpan(bytes: Buffer, start: number, end: number, depth: number, member: Member): Promise<JsonValue> {
-  const open = skipSpace(bytes, start, end);
-  const close = lastOf(bytes, open, end);
-  const long = end - start > sliceBytes && depth <= maxDepth;
-  const isList = bytes[open] === openList && bytes[close] === closeList;
-  const isObject = bytes[open] === openObject && bytes[close] === closeObject;
-  if (!long || open >= close || !(isList || isObject))
-    return parseText(bytes.toString('utf8', start, end), start, member);
-  if (isList) return (await elementsOf(bytes, open + 1, close, depth, inside(member, ''))).flat(1);
-  const members = await membersOf(bytes, open + 1, close, depth, member);
-  if (member !== undefined) checkNames(members, member);
-  // Unlike assignment, this creates an own property for "__proto__", as JSON.parse does.
-  return Object.fromEntries(members.flatMap((some) => Object.entries(some)));
-}
-
-/** Parses the elements of an array, and returns one array per piece. */
-async function elementsOf(
+async function parseSpan(
   bytes: Buffer,
   start: number,
   end: number,
   depth: number,
-  member: Member,
+  member: ParentPropertyName,
+): Promise<JsonValue> {
+  const open = skipSpace(bytes, start, end);
+  const close = findLastNonSpace(bytes, open, end);
+  const shouldSplit = end - start > sliceBytes && depth <= maxDepth;
+  const isList = bytes[open] === openList && bytes[close] === closeList;
+  const isObject = bytes[open] === openObject && bytes[close] === closeObject;
+  if (!shouldSplit || open >= close || !(isList || isObject))
+    return parseText(bytes.toString('utf8', start, end), start, member);
+  if (isList) return (await parseArrayElements(bytes, open + 1, close, depth, childPropertyName(member, ''))).flat(1);
+  const members = await parseObjectMembers(bytes, open + 1, close, depth, member);
+  if (member !== undefined) checkDuplicateNames(members, member);
+  // Unlike assignment, this creates an own property for "__proto__", as JSON.parse does.
+  return Object.fromEntries(members.flatMap((partialObject) => Object.entries(partialObject)));
+}
+
+/** Parses the elements of an array, and returns one array per piece. */
+async function parseArrayElements(
+  bytes: Buffer,
+  start: number,
+  end: number,
+  depth: number,
+  member: ParentPropertyName,
 ): Promise<JsonValue[][]> {
   const lists: JsonValue[][] = [];
   for await (const { from, to } of pieces(bytes, start, end)) {
@@ -81,12 +87,12 @@ async function elementsOf(
 }
 
 /** Parses the properties of an object, and returns one object per piece. */
-async function membersOf(
+async function parseObjectMembers(
   bytes: Buffer,
   start: number,
   end: number,
   depth: number,
-  member: Member,
+  member: ParentPropertyName,
 ): Promise<JsonObject[]> {
   const objects: JsonObject[] = [];
   for await (const { from, to } of pieces(bytes, start, end)) {
@@ -99,14 +105,14 @@ async function membersOf(
     const [name = ''] = Object.keys(
       parseText(`{${bytes.toString('utf8', from, nameEnd)}0}`, from, member) as JsonObject,
     );
-    const value = await parseSpan(bytes, nameEnd, to, depth + 1, inside(member, foldName(name)));
+    const value = await parseSpan(bytes, nameEnd, to, depth + 1, childPropertyName(member, foldName(name)));
     objects.push(Object.fromEntries([[name, value]]));
   }
   return objects;
 }
 
-function inside(member: Member, below: string): Member {
-  return member === undefined ? undefined : below;
+function childPropertyName(member: ParentPropertyName, childName: string): ParentPropertyName {
+  return member === undefined ? undefined : childName;
 }
 
 interface Piece {
@@ -119,7 +125,7 @@ interface Piece {
  * a single oversized element. Yields nothing for an empty array or object.
  */
 async function* pieces(bytes: Buffer, start: number, end: number): AsyncGenerator<Piece, void> {
-  let [from, lastComma, depth, pause] = [start, start, 0, start + scanBytes];
+  let [from, lastComma, depth, nextYieldOffset] = [start, start, 0, start + scanBytes];
   for (let at = start; at <= end; at++) {
     const byte = at === end ? comma : bytes[at]!;
     if (byte === quote) at = endOfString(bytes, at, end);
@@ -133,9 +139,9 @@ async function* pieces(bytes: Buffer, start: number, end: number): AsyncGenerato
       }
       lastComma = at;
     }
-    if (at > pause) {
+    if (at > nextYieldOffset) {
       await setImmediate();
-      pause = at + scanBytes;
+      nextYieldOffset = at + scanBytes;
     }
   }
   if (skipSpace(bytes, from, end) < end) yield { from, to: end };
@@ -163,7 +169,7 @@ function skipSpace(bytes: Buffer, start: number, end: number): number {
   return at;
 }
 
-function lastOf(bytes: Buffer, start: number, end: number): number {
+function findLastNonSpace(bytes: Buffer, start: number, end: number): number {
   let at = end - 1;
   while (at > start && isSpace(bytes[at]!)) at--;
   return at;
@@ -174,7 +180,7 @@ function isSpace(byte: number): boolean {
 }
 
 /** Checks for duplicate names across pieces. Duplicates within a piece are detected when that piece is parsed. */
-function checkNames(pieces: readonly JsonObject[], member: string): void {
+function checkDuplicateNames(pieces: readonly JsonObject[], member: string): void {
   const names = pieces.flatMap((piece) => Object.keys(piece));
   try {
     new RepeatedNameCheck(`{${names.map((name) => `${JSON.stringify(name)}:0`).join()}}`, [], member).run();
@@ -183,7 +189,7 @@ function checkNames(pieces: readonly JsonObject[], member: string): void {
   }
 }
 
-function parseText(text: string, from: number, member: Member): JsonValue {
+function parseText(text: string, from: number, member: ParentPropertyName): JsonValue {
   try {
     const value = parseReplyJson(text);
     if (member !== undefined) new RepeatedNameCheck(text, [], member).run();
@@ -198,20 +204,24 @@ function parseText(text: string, from: number, member: Member): JsonValue {
  * Serializes an object like `stringifyJson`, with a trailing newline. Emits the text in pieces and yields to the event
  * loop every few milliseconds. Only arrays that are direct properties of the object are split.
  */
-export async function* jsonTexts(value: object, indent: number): AsyncGenerator<string, void> {
+export async function* stringifyJsonInSlices(value: object, indent: number): AsyncGenerator<string, void> {
   const newLine = `\n${' '.repeat(indent)}`;
-  let before = '{';
+  let separator = '{';
   for (const [name, member] of Object.entries(value) as [string, JsonValue | undefined][]) {
     if (member === undefined) continue;
-    yield `${before}${newLine}${stringifyJson(name)}: `;
-    if (Array.isArray(member) && member.length > sliceElements) yield* listTexts(member, indent, newLine);
+    yield `${separator}${newLine}${stringifyJson(name)}: `;
+    if (Array.isArray(member) && member.length > sliceElements) yield* stringifyListInSlices(member, indent, newLine);
     else yield stringifyJson(member, indent).replaceAll('\n', newLine);
-    before = ',';
+    separator = ',';
   }
-  yield before === '{' ? '{}\n' : '\n}\n';
+  yield separator === '{' ? '{}\n' : '\n}\n';
 }
 
-async function* listTexts(list: JsonValue[], indent: number, newLine: string): AsyncGenerator<string, void> {
+async function* stringifyListInSlices(
+  list: JsonValue[],
+  indent: number,
+  newLine: string,
+): AsyncGenerator<string, void> {
   for (let start = 0; start < list.length; start += sliceElements) {
     // Strip the brackets, which leaves a line break followed by the elements.
     const text = stringifyJson(list.slice(start, start + sliceElements), indent).slice(1, -2);

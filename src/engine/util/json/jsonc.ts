@@ -22,17 +22,17 @@ export function parseJsonc(text: string): JsonValue {
   const [first] = errors;
   if (tree === undefined || first !== undefined) throw new JsoncSyntaxError(first?.offset ?? 0);
   new RepeatedNameCheck(text).run();
-  return valueOf(tree, text);
+  return toJsonValue(tree, text);
 }
 
-function valueOf(node: Node, text: string): JsonValue {
+function toJsonValue(node: Node, text: string): JsonValue {
   switch (node.type) {
     case 'array':
-      return (node.children ?? []).map((child) => valueOf(child, text));
+      return (node.children ?? []).map((child) => toJsonValue(child, text));
     case 'object':
       return Object.fromEntries(
         (node.children ?? []).flatMap(({ children: [key, value] = [] }): [string, JsonValue][] =>
-          key === undefined || value === undefined ? [] : [[String(key.value), valueOf(value, text)]],
+          key === undefined || value === undefined ? [] : [[String(key.value), toJsonValue(value, text)]],
         ),
       ) satisfies JsonObject;
     case 'number':

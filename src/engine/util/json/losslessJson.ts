@@ -1,26 +1,26 @@
 import { parse, stringify } from 'lossless-json';
 import type { JsonValue } from '../../model';
-import { JsonWeight } from './jsonWeight';
+import { JsonComplexityGuard } from './jsonComplexityGuard';
 import { RepeatedNameCheck } from './repeatedName';
 
 /**
  * Pattern for an integer that may exceed 2^53 (9007199254740992). It does not match common durations, such as 30 days
  * in nanoseconds.
  */
-const longInteger = /(?:^|[[:,\s])-?(?:9\d{15}|\d{17})/;
+const longIntegerPattern = /(?:^|[[:,\s])-?(?:9\d{15}|\d{17})/;
 
 /**
  * Parses untrusted JSON, such as a file, an archive entry or a program's output. Works like {@link parseReplyJson}, but
  * rejects duplicate property names, including names that differ only in case, because a server would use the last one.
- * Also rejects input that would use excessive memory; see {@link JsonWeight}.
+ * Also rejects input that would use excessive memory; see {@link JsonComplexityGuard}.
  *
- * @param exact Property names that are distinct from a name that differs only in case.
+ * @param caseSensitiveKeys Property names that are distinct from a name that differs only in case.
  * @throws RepeatedNameError, or another SyntaxError that includes the position, as JSON.parse does.
  */
-export function parseJson(text: string, exact?: readonly string[]): JsonValue {
-  new JsonWeight(text.length).take(text);
+export function parseJson(text: string, caseSensitiveKeys?: readonly string[]): JsonValue {
+  new JsonComplexityGuard(text.length).scan(text);
   const value = parseReplyJson(text);
-  new RepeatedNameCheck(text, exact).run();
+  new RepeatedNameCheck(text, caseSensitiveKeys).run();
   return value;
 }
 
@@ -32,7 +32,7 @@ export function parseJson(text: string, exact?: readonly string[]): JsonValue {
  */
 export function parseReplyJson(text: string): JsonValue {
   // The native parser is ten times as fast, and is exact if no integer can exceed 2^53.
-  if (!longInteger.test(text)) return JSON.parse(text) as JsonValue;
+  if (!longIntegerPattern.test(text)) return JSON.parse(text) as JsonValue;
   return parse(text, undefined, { parseNumber, onDuplicateKey: ({ newValue }) => newValue }) as JsonValue;
 }
 

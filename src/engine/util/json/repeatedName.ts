@@ -52,72 +52,72 @@ interface OpenObject {
  */
 export class RepeatedNameCheck {
   /** Stack of open containers, innermost last. An undefined entry represents an array. */
-  private readonly open: (OpenObject | undefined)[] = [];
+  private readonly openContainers: (OpenObject | undefined)[] = [];
   /** Pool of closed objects for reuse, because a manifest contains a very large number of objects. */
-  private readonly closed: OpenObject[] = [];
-  private at = 0;
+  private readonly objectPool: OpenObject[] = [];
+  private position = 0;
   private expectsName = false;
 
   /**
-   * @param exact Property names that are distinct from a name that differs only in case.
+   * @param caseSensitiveKeys Property names that are distinct from a name that differs only in case.
    * @param member Folded name of the property whose value comes next. Initially, the property whose value is `text`.
    */
   constructor(
     private readonly text: string,
-    private readonly exact: readonly string[] = [],
+    private readonly caseSensitiveKeys: readonly string[] = [],
     private member = '',
   ) {}
 
   /** @throws RepeatedNameError */
   run(): void {
     const { text } = this;
-    for (; this.at < text.length; this.at++) {
-      switch (text.charCodeAt(this.at)) {
+    for (; this.position < text.length; this.position++) {
+      switch (text.charCodeAt(this.position)) {
         case quote:
           this.readString();
           break;
         case slash:
-          this.at = endOfComment(text, this.at);
+          this.position = endOfComment(text, this.position);
           break;
         case openObject:
-          this.open.push(this.newObject());
+          this.openContainers.push(this.newObject());
           this.expectsName = true;
           break;
         case openList:
-          this.open.push(undefined);
+          this.openContainers.push(undefined);
           this.member = '';
           this.expectsName = false;
           break;
         case closeObject:
         case closeList: {
-          const object = this.open.pop();
-          if (object !== undefined) this.closed.push(object);
+          const object = this.openContainers.pop();
+          if (object !== undefined) this.objectPool.push(object);
           break;
         }
         case comma:
-          this.expectsName = this.open.at(-1) !== undefined;
+          this.expectsName = this.openContainers.at(-1) !== undefined;
           break;
       }
     }
   }
 
   private newObject(): OpenObject {
-    const object = this.closed.pop() ?? { names: new Map<string, string>(), isCaseSensitive: false };
+    const object = this.objectPool.pop() ?? { names: new Map<string, string>(), isCaseSensitive: false };
     object.names.clear();
     object.isCaseSensitive = caseSensitiveMaps.has(this.member);
     return object;
   }
 
   private readString(): void {
-    const start = this.at;
-    this.at = endOfString(this.text, start);
-    const object = this.expectsName ? this.open.at(-1) : undefined;
+    const start = this.position;
+    this.position = endOfString(this.text, start);
+    const object = this.expectsName ? this.openContainers.at(-1) : undefined;
     this.expectsName = false;
     if (object === undefined) return;
-    const written = this.text.slice(start + 1, this.at);
-    const name = written.includes('\\') ? String(JSON.parse(`"${written}"`)) : written;
+    const rawName = this.text.slice(start + 1, this.position);
+    const name = rawName.includes('\\') ? String(JSON.parse(`"${rawName}"`)) : rawName;
     this.member = foldName(name);
-    const key = object.isCaseSensitive || this.exact.includes(name) ? name : this.member;
+    const key = object.isCaseSensitive || this.caseSensitiveKeys.includes(name) ? name : this.member;
     const earlier = object.names.get(key);
     if (earlier !== undefined) throw new RepeatedNameError(this.text, start, [earlier, name]);
     object.names.set(key, name);

@@ -3,7 +3,7 @@ import { t } from '../../ui/l10n';
 import { readBackupOptions, readToken } from '../options/backupOptions';
 import type { BackupPrompts } from './backupPrompts';
 import type { Command } from '../options/command';
-import { invalidOption, optionalTexts, rawOptions } from '../options/readOptions';
+import { invalidOptionError, readOptionalStrings, asRawOptions } from '../options/readOptions';
 
 const knownOptions = ['context', 'directory', 'data', 'consumers', 'streams', 'keepPartial'];
 
@@ -14,20 +14,21 @@ const knownOptions = ['context', 'directory', 'data', 'consumers', 'streams', 'k
 export function backupAccount(transfers: Transfers, prompts: BackupPrompts): Command<'backupAccount'> {
   return {
     run: async (options) => {
-      const contexts = optionalTexts(rawOptions(options), 'context') ?? [];
-      const read = (each: object) =>
+      const contexts = readOptionalStrings(asRawOptions(options), 'context') ?? [];
+      const readRequest = (each: object) =>
         readBackupOptions(each, knownOptions, (directory) => transfers.backupFolder(directory));
       if (contexts.length <= 1) {
-        const request = read({ ...options, context: contexts[0] });
-        return await transfers.backup(request, prompts.title(request), readToken(options));
+        const request = readRequest({ ...options, context: contexts[0] });
+        return await transfers.backup(request, prompts.formatProgressTitle(request), readToken(options));
       }
-      if (options.streams !== undefined) throw invalidOption('streams', t('cannot be used with more than one context'));
-      const requests = contexts.map((context) => read({ ...options, context }));
-      return await transfers.backupAccounts(requests, prompts.titleOfSeveral(requests), readToken(options));
+      if (options.streams !== undefined)
+        throw invalidOptionError('streams', t('cannot be used with more than one context'));
+      const requests = contexts.map((context) => readRequest({ ...options, context }));
+      return await transfers.backupAccounts(requests, prompts.formatMultiAccountTitle(requests), readToken(options));
     },
     prompt: async (selection) => {
-      transfers.prepare('backup');
-      const contexts = await prompts.accounts(selection);
+      transfers.prestartWorker('backup');
+      const contexts = await prompts.chooseAccounts(selection);
       if (contexts === undefined) return;
       const data = await prompts.promptForData(contexts);
       if (data !== undefined) await prompts.backUpEach(contexts.map((context) => ({ context, data })));

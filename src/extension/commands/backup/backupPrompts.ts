@@ -9,8 +9,8 @@ import type { Notifier } from '../../ui/notify';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { SelectedContext, Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
-import { joinWithAnd, nameOrCount } from '../../ui/format';
-import { isFlawless, summarizeBackup } from './summarizeBackup';
+import { joinWithAnd, formatStreamNameOrCount } from '../../ui/format';
+import { isBackupProblemFree, summarizeBackup } from './summarizeBackup';
 
 /** The parts of a backup request that the user chooses. */
 type BackupChoice = Pick<ContextRequest<BackupRequest>, 'context' | 'streams' | 'data'>;
@@ -28,10 +28,10 @@ export class BackupPrompts {
    * Returns the selection for each context, or prompts for a context if nothing is selected. Returns undefined if the
    * user cancels.
    */
-  async selected({ contexts }: Selection): Promise<SelectedContext[] | undefined> {
+  async resolveSelectedContexts({ contexts }: Selection): Promise<SelectedContext[] | undefined> {
     const selected: SelectedContext[] = [];
     for (const each of contexts.length === 0 ? [undefined] : contexts) {
-      const context = await this.contexts.contextToUse(each?.context, t('Back up from which context?'));
+      const context = await this.contexts.chooseContextToConnect(each?.context, t('Back up from which context?'));
       if (context === undefined) return undefined;
       selected.push({ ...each, context });
     }
@@ -39,11 +39,12 @@ export class BackupPrompts {
   }
 
   /** Returns the contexts whose rows are selected, or prompts for one or more if nothing is selected. */
-  async accounts(selection: Selection): Promise<string[] | undefined> {
-    if (selection.contexts.length > 0) return (await this.selected(selection))?.map(({ context }) => context);
-    const contexts = await this.contexts.oneOrSeveral(t('Back up which account?'));
+  async chooseAccounts(selection: Selection): Promise<string[] | undefined> {
+    if (selection.contexts.length > 0)
+      return (await this.resolveSelectedContexts(selection))?.map(({ context }) => context);
+    const contexts = await this.contexts.chooseContexts(t('Back up which account?'));
     for (const context of contexts ?? []) {
-      if ((await this.contexts.contextToUse(context, '')) === undefined) return undefined;
+      if ((await this.contexts.chooseContextToConnect(context, '')) === undefined) return undefined;
     }
     return contexts;
   }
@@ -71,17 +72,17 @@ export class BackupPrompts {
     ]);
   }
 
-  title({ context, streams, data }: BackupChoice): string {
+  formatProgressTitle({ context, streams, data }: BackupChoice): string {
     if (streams === undefined) {
       return data ? t('Backing up account {0}', context) : t('Backing up the configuration of account {0}', context);
     }
-    const streamsLabel = nameOrCount(streams);
+    const streamsLabel = formatStreamNameOrCount(streams);
     return data
       ? t('Backing up {0} from {1}', streamsLabel, context)
       : t('Backing up the configuration of {0} from {1}', streamsLabel, context);
   }
 
-  titleOfSeveral(choices: readonly BackupChoice[]): string {
+  formatMultiAccountTitle(choices: readonly BackupChoice[]): string {
     const contexts = joinWithAnd(choices.map(({ context }) => context));
     return choices.some(({ data }) => data)
       ? t('Backing up {0}', contexts)
@@ -95,8 +96,8 @@ export class BackupPrompts {
     const [first, ...others] = choices;
     if (first === undefined) return;
     if (others.length === 0) return void (await this.backUpInto(backupFolder, first));
-    const requests = choices.map((choice) => requestOf(backupFolder, choice));
-    this.reportResult(await this.transfers.backupAccounts(requests, this.titleOfSeveral(choices)));
+    const requests = choices.map((choice) => buildBackupRequest(backupFolder, choice));
+    this.reportResult(await this.transfers.backupAccounts(requests, this.formatMultiAccountTitle(choices)));
   }
 
   /** Backs up one context. Returns undefined if the user cancels the folder prompt. */
@@ -107,7 +108,10 @@ export class BackupPrompts {
 
   /** Runs a backup, then reports what was saved and why each failed stream failed. */
   private async backUpInto(backupFolder: string, choice: BackupChoice): Promise<BackupResult> {
-    const result = await this.transfers.backup(requestOf(backupFolder, choice), this.title(choice));
+    const result = await this.transfers.backup(
+      buildBackupRequest(backupFolder, choice),
+      this.formatProgressTitle(choice),
+    );
     this.reportResult(result);
     return result;
   }
@@ -122,7 +126,7 @@ export class BackupPrompts {
       const root = await showWorkspaceFolderPick(t('Select a folder for the backup'));
       return root === undefined ? undefined : this.transfers.backupFolder(undefined, root);
     }
-    if (roots.length === 1 || this.transfers.hasBackupFolder()) return this.transfers.backupFolder();
+    if (roots.length === 1 || this.transfers.hasAbsoluteBackupFolder()) return this.transfers.backupFolder();
     const chosen = await showOpenDialog({
       title: t('No folder is open. Select a folder for the backup.'),
       canSelectFiles: false,
@@ -145,14 +149,14 @@ export class BackupPrompts {
 
   private reportResult(result: BackupResult): void {
     const { directory } = result;
-    const open = directory === undefined ? [] : [{ title: t('Open Folder'), run: () => this.reveal(directory) }];
-    const actions = [...open, this.notifier.showLog()];
+    const openActions = directory === undefined ? [] : [{ title: t('Open Folder'), run: () => this.reveal(directory) }];
+    const actions = [...openActions, this.notifier.showLogAction()];
     const summary = summarizeBackup(result, (path) => workspace.asRelativePath(path));
-    if (isFlawless(result)) this.notifier.info(summary, ...actions);
+    if (isBackupProblemFree(result)) this.notifier.info(summary, ...actions);
     else this.notifier.warn(summary, ...actions);
   }
 }
 
-function requestOf(backupFolder: string, choice: BackupChoice): ContextRequest<BackupRequest> {
+function buildBackupRequest(backupFolder: string, choice: BackupChoice): ContextRequest<BackupRequest> {
   return { ...choice, backupFolder, consumers: true, checkMessages: false, keepPartial: true };
 }

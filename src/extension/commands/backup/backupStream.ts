@@ -3,7 +3,7 @@ import { t } from '../../ui/l10n';
 import type { BackupPrompts } from './backupPrompts';
 import { readBackupOptions, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { invalidOption } from '../options/readOptions';
+import { invalidOptionError } from '../options/readOptions';
 
 const knownOptions = [
   'context',
@@ -21,12 +21,16 @@ export function backupStream(transfers: Transfers, prompts: BackupPrompts): Comm
   return {
     run: async (options) => {
       const request = readBackupOptions(options, knownOptions, (directory) => transfers.backupFolder(directory));
-      if (request.streams === undefined) throw invalidOption('streams', t('is missing'));
-      return await transfers.backup({ ...request, data: true }, prompts.title(request), readToken(options));
+      if (request.streams === undefined) throw invalidOptionError('streams', t('is missing'));
+      return await transfers.backup(
+        { ...request, data: true },
+        prompts.formatProgressTitle(request),
+        readToken(options),
+      );
     },
     prompt: async (selection) => {
-      transfers.prepare('backup');
-      const selected = await prompts.selected(selection);
+      transfers.prestartWorker('backup');
+      const selected = await prompts.resolveSelectedContexts(selection);
       if (selected === undefined) return;
       const requests: Parameters<BackupPrompts['backUpEach']>[0][number][] = [];
       for (const { context, streams = await prompts.streams(context) } of selected) {

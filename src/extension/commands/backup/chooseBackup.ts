@@ -5,7 +5,7 @@ import type { BackupSets, ListedBackup } from '../../services/backups/backupSets
 import { pickOne, type Choice } from '../../ui/questions/ask';
 import { nameOfConfigurationFolder } from '../../ui/describeAccount';
 import { showOpenDialog } from '../../ui/questions/dialogs';
-import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
+import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { safetyLabel } from '../../ui/safetyLabel';
 
@@ -13,7 +13,7 @@ import { safetyLabel } from '../../ui/safetyLabel';
 export type BackupPurpose = 'configuration' | 'data' | 'set';
 
 /** Recommendation from the backup catalog, shown in the backup quick pick. */
-export interface Recommendation {
+export interface BackupRecommendation {
   /** Notes to show next to backup sets, keyed by set directory. */
   notes: ReadonlyMap<string, string>;
   /** Directory of the default choice. */
@@ -27,7 +27,7 @@ interface ChooseBackupOptions {
   context?: string | undefined;
   /** A path that was already chosen. The backup that contains it is not offered again. */
   without?: string | undefined;
-  recommendation?: Recommendation;
+  recommendation?: BackupRecommendation;
 }
 
 /** Lets the user choose one of the backups in the view, or any folder. Returns undefined if the user cancels. */
@@ -37,19 +37,21 @@ export async function chooseBackup(
   purpose: BackupPurpose,
   { context, without, recommendation }: ChooseBackupOptions = {},
 ): Promise<string | undefined> {
-  const isOther = (backup: ListedBackup) => Number(backup.kind !== 'set' || backup.summary.context !== context);
+  const contextRank = (backup: ListedBackup) => Number(backup.kind !== 'set' || backup.summary.context !== context);
   const listed = (await sets.listAll()).filter(({ path }) => without === undefined || !backupContains(path, without));
-  const backups = context === undefined ? listed : listed.toSorted((a, b) => isOther(a) - isOther(b));
-  const choices = backups.flatMap((backup) => choiceOf(backup, purpose, recommendation?.notes.get(backup.path)));
+  const backups = context === undefined ? listed : listed.toSorted((a, b) => contextRank(a) - contextRank(b));
+  const choices = backups.flatMap((backup) =>
+    buildBackupChoices(backup, purpose, recommendation?.notes.get(backup.path)),
+  );
   if (choices.length === 0) return await chooseFolder(question, t('Choose'));
   const { warning, preselected } = recommendation ?? {};
-  const all: Choice<string | null>[] = [
+  const allChoices: Choice<string | null>[] = [
     ...(warning === undefined ? [] : [{ label: warning, value: null }]),
     ...choices,
     { label: t('Choose a Folder…'), value: '' },
   ];
   let chosen: string | null | undefined = null;
-  while (chosen === null) chosen = await pickOne(t('JetStream Backups'), question, all, preselected);
+  while (chosen === null) chosen = await pickOne(t('JetStream Backups'), question, allChoices, preselected);
   return chosen === '' ? await chooseFolder(question, t('Choose')) : chosen;
 }
 
@@ -58,11 +60,11 @@ export function backupContains(backup: string, path: string): boolean {
   return path === backup || path.startsWith(backup + sep);
 }
 
-function choiceOf(backup: ListedBackup, purpose: BackupPurpose, note = ''): Choice<string>[] {
+function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note = ''): Choice<string>[] {
   switch (backup.kind) {
     case 'set': {
       const { context, outcomes, partial, safety } = backup.summary;
-      const description = phrase(
+      const description = joinWithDots(
         isSetFolderName(basename(backup.path)) ? '' : basename(backup.path),
         context,
         countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream'),

@@ -5,16 +5,16 @@ import { groupDigits, escapeInvisible } from '../../../engine/helpers';
 import type { Configurations } from '../../services/configuration/configurations';
 import { runSequentially } from '../../services/runs/cancellation';
 import { confirm } from '../../ui/questions/ask';
-import { countOf, firstNames } from '../../ui/format';
+import { countOf, formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Action, Notifier } from '../../ui/notify';
+import type { NotificationAction, Notifier } from '../../ui/notify';
 import type { BackupPrompts } from './backupPrompts';
 import type { Selection } from '../options/selection';
 
 /** Maximum number of editors that one click opens. More would crowd out the editors that are already open. */
 const maxEditors = 20;
 
-type FolderBackup = Omit<Parameters<Configurations['backUp']>[0], 'removeGone'>;
+type FolderBackupRequest = Omit<Parameters<Configurations['backUp']>[0], 'removeGone'>;
 
 /** Prompts the user before a configuration backup and reports the result afterward. */
 export class ConfigurationBackupPrompts {
@@ -26,29 +26,29 @@ export class ConfigurationBackupPrompts {
 
   /** Backs up the selected contexts sequentially, each into its own folder. */
   async backUp(selection: Selection): Promise<void> {
-    const selected = await this.backups.selected(selection);
+    const selected = await this.backups.resolveSelectedContexts(selection);
     const backupFolder = selected && (await this.backups.chooseFolder());
     if (backupFolder === undefined) return;
     await runSequentially(selected ?? [], async (each, token) => {
       const directory = this.configurations.folderOf(each.context, backupFolder);
-      await this.backUpOne({ ...each, directory }, [], token);
+      await this.backUpContext({ ...each, directory }, [], token);
     });
   }
 
-  private async backUpOne(
-    request: FolderBackup,
+  private async backUpContext(
+    request: FolderBackupRequest,
     removeGone: readonly GoneFile[],
     token?: CancellationToken,
   ): Promise<void> {
     const result = await this.configurations.backUp({ ...request, removeGone }, token);
-    this.reportResult(request.context, result, () => this.removeGone(request, result.gone));
+    this.reportResult(request.context, result, () => this.removeObsoleteFiles(request, result.gone));
   }
 
   /**
    * Removes the files of deleted streams and consumers after confirmation. Only the listed files are removed, even if
    * more have become obsolete while the dialog was open.
    */
-  private async removeGone(request: FolderBackup, staleFiles: readonly GoneFile[]): Promise<void> {
+  private async removeObsoleteFiles(request: FolderBackupRequest, staleFiles: readonly GoneFile[]): Promise<void> {
     const question = t(
       'Remove {0} for streams or consumers that no longer exist in {1}?',
       countOf(staleFiles.length, 'file'),
@@ -56,18 +56,18 @@ export class ConfigurationBackupPrompts {
     );
     const names = staleFiles.map(({ name }) => escapeInvisible(name)).join('\n');
     if (await confirm(question, `${names}\n\n${t('Folder: {0}', request.directory)}`, t('Remove')))
-      await this.backUpOne(request, staleFiles);
+      await this.backUpContext(request, staleFiles);
   }
 
   private reportResult(context: string, result: BackupConfigurationResult, removeGone: () => unknown): void {
     const { directory, written, gone: staleFiles, failed } = result;
-    const actions: Action[] = [
+    const actions: NotificationAction[] = [
       ...(written.length === 0 ? [] : [{ title: t('Open Changed Files'), run: () => openFiles(directory, written) }]),
-      ...(isInGit() && written.length + result.removed.length > 0
+      ...(hasOpenGitRepository() && written.length + result.removed.length > 0
         ? [{ title: t('Show Source Control'), run: () => commands.executeCommand('workbench.view.scm') }]
         : []),
       ...(staleFiles.length === 0 ? [] : [{ title: t('Remove Obsolete Files…'), run: removeGone }]),
-      ...(failed.length === 0 ? [] : [this.notifier.showLog()]),
+      ...(failed.length === 0 ? [] : [this.notifier.showLogAction()]),
     ];
     const summary = summarizeConfigurationBackup(context, result);
     if (failed.length === 0) this.notifier.info(summary, ...actions);
@@ -95,7 +95,7 @@ function summarizeConfigurationBackup(context: string, result: BackupConfigurati
       : t(
           'Found {0} for streams or consumers that no longer exist on the server: {1}.',
           countOf(staleFiles.length, 'file'),
-          shortList(staleFiles),
+          formatFirstFileNames(staleFiles),
         ),
     ...failed.slice(0, 3).map(({ error }) => error.message),
     failed.length > 3 ? t('Not shown: {0}.', countOf(failed.length - 3, 'more failure')) : '',
@@ -103,9 +103,9 @@ function summarizeConfigurationBackup(context: string, result: BackupConfigurati
   return parts.filter((part) => part !== '').join(' ');
 }
 
-function shortList(files: readonly GoneFile[]): string {
+function formatFirstFileNames(files: readonly GoneFile[]): string {
   const names = files.map(({ name }) => name);
-  return firstNames(names, 3);
+  return formatFirstNames(names, 3);
 }
 
 async function openFiles(directory: string, names: readonly string[]): Promise<void> {
@@ -115,7 +115,7 @@ async function openFiles(directory: string, names: readonly string[]): Promise<v
 }
 
 /** Returns whether VS Code's built-in Git extension has a repository open. */
-function isInGit(): boolean {
+function hasOpenGitRepository(): boolean {
   const git = extensions.getExtension<{ getAPI(version: 1): { repositories: unknown[] } }>('vscode.git');
   return git?.isActive === true && git.exports.getAPI(1).repositories.length > 0;
 }

@@ -3,15 +3,15 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import { t } from '../../ui/l10n';
 import { chooseFolder } from './chooseBackup';
 import type { Command } from '../options/command';
-import { invalidOption, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
+import { invalidOptionError, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 
 /** Creates the command that shows a backup folder that is outside the workspace or the configured backup folder. */
 export function openBackupFolder(sets: BackupSets): Command<'openBackupFolder'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source']);
-      const source = requiredText(rawOptions(options), 'source');
-      if (!isAbsolute(source)) throw invalidOption('source', t('must be an absolute path'));
+      const source = readRequiredString(asRawOptions(options), 'source');
+      if (!isAbsolute(source)) throw invalidOptionError('source', t('must be an absolute path'));
       await sets.openFolder(source);
     },
     prompt: async ({ sources }) => {

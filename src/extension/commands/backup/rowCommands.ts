@@ -1,5 +1,5 @@
 import { commands, env, Uri } from 'vscode';
-import { BackupError, filesOfStream, removeAbandoned } from '../../../engine';
+import { BackupError, listStreamFiles, removeAbandonedSet } from '../../../engine';
 import type { BackupRowCommandName } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { confirm } from '../../ui/questions/ask';
@@ -8,14 +8,14 @@ import type { RowCommand } from '../options/command';
 import type { SelectedStream, Selection } from '../options/selection';
 
 /** Creates the commands for rows of the Backups view that have no options form. */
-export function backupRowCommands(sets: BackupSets): Readonly<Record<BackupRowCommandName, RowCommand>> {
+export function createBackupRowCommands(sets: BackupSets): Readonly<Record<BackupRowCommandName, RowCommand>> {
   return {
     closeBackupFolder: async ({ paths }) => {
       for (const path of paths) await sets.closeFolder(path);
     },
     copyBackupPath: async ({ paths }) => await env.clipboard.writeText(paths.join('\n')),
     openBackupConfiguration: (selection) => openConfigurations(sets, selection),
-    removeAbandonedBackup: async ({ paths }) => void (await removePartials(sets, paths)),
+    removeAbandonedBackup: async ({ paths }) => void (await removePartialBackups(sets, paths)),
     revealBackup: async (selection) => await commands.executeCommand('revealInExplorer', firstSelectedUri(selection)),
     revealBackupInOS: async (selection) => await commands.executeCommand('revealFileInOS', firstSelectedUri(selection)),
   };
@@ -48,7 +48,7 @@ async function openConfiguration(
   source: string,
   { name: stream, path }: SelectedStream,
 ): Promise<void> {
-  const files = await filesOfStream((await sets.open(source)).source, stream, path);
+  const files = await listStreamFiles((await sets.open(source)).source, stream, path);
   const configurationFile =
     files.find(({ kind, bytes }) => kind === 'streamConfiguration' && bytes !== undefined) ??
     files.find(({ kind }) => kind === 'backupJson');
@@ -62,7 +62,7 @@ async function openConfiguration(
  *
  * @returns Whether the selection contained any, even if the user declined.
  */
-export async function removePartials(sets: BackupSets, selected: readonly string[]): Promise<boolean> {
+export async function removePartialBackups(sets: BackupSets, selected: readonly string[]): Promise<boolean> {
   const abandoned = (await sets.listAll()).filter((each) => each.kind === 'partial' && each.abandoned);
   const paths = selected.filter((path) => abandoned.some((each) => each.path === path));
   if (paths.length === 0) return false;
@@ -77,7 +77,7 @@ export async function removePartials(sets: BackupSets, selected: readonly string
           t('These backups are incomplete, and the processes that were writing them are no longer running.'),
         ];
   if (!(await confirm(question, `${paths.join('\n')}\n\n${detail}`, t('Remove')))) return true;
-  for (const path of paths) await removeAbandoned(path);
+  for (const path of paths) await removeAbandonedSet(path);
   sets.refresh();
   return true;
 }

@@ -6,14 +6,14 @@ import {
   type StreamBackupResult,
 } from '../../../engine';
 import { formatBytes } from '../../../engine/helpers';
-import { countOf, joinNames, joinWithAnd, nameOrCount, streamsOf } from '../../ui/format';
+import { countOf, joinNames, joinWithAnd, formatStreamNameOrCount, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Returns whether a backup finished without failures, cancellations or warnings. */
-export function isFlawless(result: BackupResult): boolean {
+export function isBackupProblemFree(result: BackupResult): boolean {
   const { accounts = [], streams, mayLackStreams } = result;
   return (
-    lossesOf(result).length === 0 &&
+    describeAllLosses(result).length === 0 &&
     mayLackStreams === undefined &&
     accounts.every(({ error }) => error === undefined) &&
     streams.every((stream) => stream.outcome !== 'cancelled' && describeProblems(stream).length === 0)
@@ -27,15 +27,17 @@ export function isFlawless(result: BackupResult): boolean {
  */
 export function summarizeBackup(result: BackupResult, formatPath: (path: string) => string): string {
   const { directory, accounts, streams, mayLackStreams = '' } = result;
-  const configured = streams.filter(({ outcome }) => outcome === 'configurationOnly');
+  const configurationOnlyStreams = streams.filter(({ outcome }) => outcome === 'configurationOnly');
   const folders = [directory, ...(accounts ?? []).map((account) => account.directory)].flatMap((path) => path ?? []);
   const parts = [
-    folders.length === 0 ? '' : whyIncomplete(result),
-    ...lossesOf(result),
-    describeBackedUp(result),
-    configured.length > 0 ? t('Saved the configuration of {0}.', countOf(configured.length, 'stream')) : '',
-    describeNothingKept(result),
-    describeCanceled(streams),
+    folders.length === 0 ? '' : describeIncompleteBackup(result),
+    ...describeAllLosses(result),
+    describeBackedUpStreams(result),
+    configurationOnlyStreams.length > 0
+      ? t('Saved the configuration of {0}.', countOf(configurationOnlyStreams.length, 'stream'))
+      : '',
+    describeUnsavedContexts(result),
+    describeCanceledStreams(streams),
     folders.length === 0 ? '' : t('Written to {0}.', joinNames(folders.map(formatPath))),
     mayLackStreams,
     ...(accounts ?? []).flatMap(({ error }) => error?.message ?? []),
@@ -51,15 +53,15 @@ export function summarizeBackup(result: BackupResult, formatPath: (path: string)
   return parts.filter((part) => part !== '').join(' ');
 }
 
-function lossesOf(result: BackupResult): string[] {
-  const ofAccounts = (result.accounts ?? []).flatMap((account) => {
+function describeAllLosses(result: BackupResult): string[] {
+  const accountLosses = (result.accounts ?? []).flatMap((account) => {
     const losses = describeLosses(account);
     return losses.length === 0 ? [] : [t('In {0}:', account.context), ...losses];
   });
-  return [...describeLosses(result), ...ofAccounts];
+  return [...describeLosses(result), ...accountLosses];
 }
 
-function whyIncomplete({ streams, accounts = [] }: BackupResult): string {
+function describeIncompleteBackup({ streams, accounts = [] }: BackupResult): string {
   if (streams.some(({ outcome }) => outcome === 'cancelled')) return t('The backup was canceled.');
   const isIncomplete =
     streams.some((stream) => stream.outcome === 'failed' || isPartial(stream)) ||
@@ -67,30 +69,32 @@ function whyIncomplete({ streams, accounts = [] }: BackupResult): string {
   return isIncomplete ? t('The backup is incomplete.') : '';
 }
 
-function describeBackedUp({ streams, seconds }: BackupResult): string {
+function describeBackedUpStreams({ streams, seconds }: BackupResult): string {
   const succeeded = streams.filter(({ outcome }) => outcome === 'backedUp');
   if (succeeded.length === 0) return '';
   const requested = streams.filter(({ outcome }) => outcome !== 'configurationOnly');
-  const sumOf = (field: 'messages' | 'bytes') => succeeded.reduce((sum, stream) => sum + stream[field], 0);
+  const sumField = (field: 'messages' | 'bytes') => succeeded.reduce((sum, stream) => sum + stream[field], 0);
   return t(
     'Backed up and verified {0}: {1}, {2}, in {3} s.',
-    streamsOf(succeeded.length, requested.length),
-    countOf(sumOf('messages'), 'message'),
-    formatBytes(sumOf('bytes')),
+    formatStreamCount(succeeded.length, requested.length),
+    countOf(sumField('messages'), 'message'),
+    formatBytes(sumField('bytes')),
     seconds.toFixed(1),
   );
 }
 
-function describeNothingKept({ directory, accounts }: BackupResult): string {
+function describeUnsavedContexts({ directory, accounts }: BackupResult): string {
   if (accounts === undefined) return directory === undefined ? t('Nothing was saved.') : '';
-  const without = accounts.filter((account) => account.directory === undefined).map(({ context }) => context);
-  return without.length === 0 ? '' : t('Nothing was saved for {0}.', joinWithAnd(without));
+  const unsavedContexts = accounts.filter((account) => account.directory === undefined).map(({ context }) => context);
+  return unsavedContexts.length === 0 ? '' : t('Nothing was saved for {0}.', joinWithAnd(unsavedContexts));
 }
 
-function describeCanceled(streams: readonly StreamBackupResult[]): string {
+function describeCanceledStreams(streams: readonly StreamBackupResult[]): string {
   const names = streams.filter(({ outcome }) => outcome === 'cancelled').map(({ name }) => name);
   if (names.length === 0) return '';
-  return names.length === 1 ? t('{0} was canceled.', nameOrCount(names)) : t('{0} were canceled.', nameOrCount(names));
+  return names.length === 1
+    ? t('{0} was canceled.', formatStreamNameOrCount(names))
+    : t('{0} were canceled.', formatStreamNameOrCount(names));
 }
 
 /**

@@ -1,5 +1,5 @@
 import { isAbsolute } from 'node:path';
-import { BackupError, knownSource, type VerifyProblem, type VerifyResult } from '../../../engine';
+import { BackupError, identifySource, type VerifyProblem, type VerifyResult } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { withoutCancellations, type BackupVerifier } from '../../services/backups/verifier';
@@ -10,17 +10,17 @@ import type { Notifier } from '../../ui/notify';
 import { readToken } from '../options/backupOptions';
 import { chooseBackup } from './chooseBackup';
 import type { Command } from '../options/command';
-import { invalidOption, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
+import { invalidOptionError, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 import type { SelectedSource } from '../options/selection';
-import { nameOfSource } from '../options/sourceNames';
+import { readSourceDisplayName } from '../options/sourceNames';
 
 /** Creates the command that verifies a backup without a server. */
 export function verifyBackup(verifier: BackupVerifier, sets: BackupSets, notifier: Notifier): Command<'verifyBackup'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source']);
-      const source = requiredText(rawOptions(options), 'source');
-      if (!isAbsolute(source)) throw invalidOption('source', t('must be an absolute path'));
+      const source = readRequiredString(asRawOptions(options), 'source');
+      if (!isAbsolute(source)) throw invalidOptionError('source', t('must be an absolute path'));
       return await verifier.verify(source, readToken(options));
     },
     prompt: async ({ sources }) => {
@@ -28,7 +28,7 @@ export function verifyBackup(verifier: BackupVerifier, sets: BackupSets, notifie
       const selected = chosen === undefined ? sources.flatMap(pathsOf) : [chosen];
       await runSequentially(new Set(selected), async (source, token) => {
         const result = await verifier.verify(source, token);
-        reportResult(result, await nameOfVerified(result), notifier);
+        reportResult(result, await describeVerifiedBackup(result), notifier);
       });
     },
   };
@@ -43,12 +43,12 @@ function pathsOf({ source, streams }: SelectedSource): string[] {
  * Returns the display name of the verified backup. A single stream in a set is named like its row instead of by its
  * folder.
  */
-async function nameOfVerified({ source, archives }: VerifyResult): Promise<string> {
-  const [only] = archives;
-  const { path, set } = await knownSource(source);
-  if (only === undefined || archives.length > 1 || set === undefined || set.path === path)
-    return await nameOfSource(source);
-  return t('{0} in {1}', escapeInvisible(only.stream), await nameOfSource(set.path));
+async function describeVerifiedBackup({ source, archives }: VerifyResult): Promise<string> {
+  const [firstArchive] = archives;
+  const { path, set } = await identifySource(source);
+  if (firstArchive === undefined || archives.length > 1 || set === undefined || set.path === path)
+    return await readSourceDisplayName(source);
+  return t('{0} in {1}', escapeInvisible(firstArchive.stream), await readSourceDisplayName(set.path));
 }
 
 function problemsOf({ archives, problems }: VerifyResult): VerifyProblem[] {
@@ -56,20 +56,21 @@ function problemsOf({ archives, problems }: VerifyResult): VerifyProblem[] {
 }
 
 function reportResult(result: VerifyResult, source: string, notifier: Notifier): void {
-  const found = withoutCancellations(problemsOf(result));
+  const problems = withoutCancellations(problemsOf(result));
   // Not translated: capitalizes only a leading English "the", which is known not to be part of a name.
   const name = source.replace(/^the /, 'The ');
   const notRestorableReasons = result.archives.flatMap(({ notRestorable }) => notRestorable ?? []);
   if (result.whole && notRestorableReasons.length > 0) {
-    notifier.warn([describeIntactBackup(name, result), ...notRestorableReasons].join(' '), notifier.showLog());
+    notifier.warn([describeIntactBackup(name, result), ...notRestorableReasons].join(' '), notifier.showLogAction());
   } else if (result.whole) {
-    notifier.info(describeIntactBackup(name, result), notifier.showLog());
-  } else if (found[0] !== undefined) {
-    const [{ code, file, message }] = [found[0]];
-    const more = found.length > 1 ? ` ${t('Not shown: {0}.', countOf(found.length - 1, 'more problem'))}` : '';
+    notifier.info(describeIntactBackup(name, result), notifier.showLogAction());
+  } else if (problems[0] !== undefined) {
+    const [{ code, file, message }] = [problems[0]];
+    const moreDetails =
+      problems.length > 1 ? ` ${t('Not shown: {0}.', countOf(problems.length - 1, 'more problem'))}` : '';
     notifier.error(
       'verifyBackup',
-      new BackupError(code, t('{0} failed verification. {1}: {2}', name, file, message) + more),
+      new BackupError(code, t('{0} failed verification. {1}: {2}', name, file, message) + moreDetails),
     );
   }
 }
@@ -85,10 +86,12 @@ function describeIntactBackup(name: string, { archives, notBackedUp, gaps = [] }
       ? t('configuration files only')
       : `${countOf(archives.length, 'stream')}, ${countOf(messages, 'message')}`;
   const requested = archives.length + notBackedUp.length;
-  const lost =
+  const missingStreamsNote =
     notBackedUp.length === 0
       ? ''
       : ` ${t('The backup is incomplete ({0} of {1}). Missing: {2}.', archives.length, countOf(requested, 'stream'), notBackedUp.join(', '))}`;
-  const more = gaps.length > 1 ? [t('See the log for details.')] : [];
-  return [t('{0} is intact: {1}.', name, statistics) + lost, ...gaps.slice(0, 1), ...more].join(' ');
+  const moreDetails = gaps.length > 1 ? [t('See the log for details.')] : [];
+  return [t('{0} is intact: {1}.', name, statistics) + missingStreamsNote, ...gaps.slice(0, 1), ...moreDetails].join(
+    ' ',
+  );
 }

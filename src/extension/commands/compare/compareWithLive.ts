@@ -3,32 +3,34 @@ import type { Comparisons } from '../../services/configuration/comparisons';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ComparisonPrompts } from './comparisonPrompts';
-import { flag, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
-import { absolutePath } from '../options/restoreOptions';
+import { readBooleanOption, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { resolveWorkspacePath } from '../options/restoreOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
 /** Creates the command that opens the differences between a backup (left) and the server (right) as diffs. */
 export function compareWithLive(comparisons: Comparisons, prompts: ComparisonPrompts): Command<'compareWithLive'> {
   return {
     run: async (options) => {
-      const shouldOpenDiffs = flag(rawOptions(options), 'openDiffs', true);
-      return resultOf(await comparisons.withLive(readLiveComparison(options), readToken(options), shouldOpenDiffs));
+      const shouldOpenDiffs = readBooleanOption(asRawOptions(options), 'openDiffs', true);
+      return toApiResult(
+        await comparisons.compareWithLive(readLiveComparison(options), readToken(options), shouldOpenDiffs),
+      );
     },
-    prompt: (selection) => prompts.withLive(selection),
+    prompt: (selection) => prompts.compareWithLive(selection),
   };
 }
 
 function readLiveComparison(options: object): ContextRequest<CompareConfigurationRequest> {
   rejectUnknownOptions(options, ['context', 'source', 'streams', 'openDiffs']);
-  const raw = rawOptions(options);
+  const raw = asRawOptions(options);
   const streams = readStreamsOption(raw);
   return {
-    context: requiredText(raw, 'context'),
-    source: absolutePath(requiredText(raw, 'source')),
+    context: readRequiredString(raw, 'context'),
+    source: resolveWorkspacePath(readRequiredString(raw, 'source')),
     ...(streams === undefined ? {} : { streams }),
   };
 }
 
-function resultOf({ pairs, problems }: LiveComparison): CompareWithLiveResult {
+function toApiResult({ pairs, problems }: LiveComparison): CompareWithLiveResult {
   return { compared: pairs.map(({ compared }) => compared), problems };
 }

@@ -3,7 +3,7 @@ import { basename, dirname } from 'node:path';
 import { window } from 'vscode';
 import {
   configurationFolderOf,
-  knownSource,
+  identifySource,
   type BackupState,
   type ComparedConfiguration,
   type ComparisonProblem,
@@ -11,15 +11,20 @@ import {
   type CompareConfigurationRequest,
 } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { hasNoDifference, setTimeOf, sideName, type Comparisons } from '../../services/configuration/comparisons';
+import {
+  hasNoDifference,
+  setTimeOf,
+  describeComparisonSide,
+  type Comparisons,
+} from '../../services/configuration/comparisons';
 import type { FileContexts } from '../../services/configuration/fileContexts';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { chooseBackup, backupContains } from '../backup/chooseBackup';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import { onlyContext, type SelectedSource, type Selection } from '../options/selection';
-import { nameOfSource, createTooManySourcesError } from '../options/sourceNames';
+import { getSingleContext, type SelectedSource, type Selection } from '../options/selection';
+import { readSourceDisplayName, createTooManySourcesError } from '../options/sourceNames';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
 /** Prompts the user for the inputs of a comparison and reports its result. */
@@ -32,53 +37,53 @@ export class ComparisonPrompts {
     private readonly notifier: Notifier,
   ) {}
 
-  async withLive(selection: Selection): Promise<void> {
-    const selected = onlyContext(selection);
-    const [first, ...also] = selection.sources;
-    if (also.length > 0 && !areFilesOfOneFolder(selection)) {
-      const next = t('Compare one backup at a time with the server, or compare two backups with each other.');
-      throw await createTooManySourcesError(pathsOf(selection), next);
+  async compareWithLive(selection: Selection): Promise<void> {
+    const selected = getSingleContext(selection);
+    const [first, ...additionalSources] = selection.sources;
+    if (additionalSources.length > 0 && !areFilesInSameFolder(selection)) {
+      const advice = t('Compare one backup at a time with the server, or compare two backups with each other.');
+      throw await createTooManySourcesError(pathsOf(selection), advice);
     }
-    const source = first?.source ?? (await this.sourceFor(selected));
+    const source = first?.source ?? (await this.chooseSource(selected));
     if (source === undefined) return;
-    const known = selected ?? (await this.fileContexts.byFolder(source));
-    const context = await this.contexts.contextToUse(
-      known,
-      t('Compare {0} with which context?', await nameOfSource(source)),
+    const knownContext = selected ?? (await this.fileContexts.findContextByFolder(source));
+    const context = await this.contexts.chooseContextToConnect(
+      knownContext,
+      t('Compare {0} with which context?', await readSourceDisplayName(source)),
     );
     if (context === undefined) return;
-    const streams = namesOf(first) ?? selection.contexts[0]?.streams;
+    const streams = streamNamesOf(first) ?? selection.contexts[0]?.streams;
     const request: ContextRequest<CompareConfigurationRequest> = {
       context,
       source,
       ...(streams === undefined ? {} : { streams }),
       ...(selection.consumer === undefined ? {} : { consumer: selection.consumer }),
-      ...(also.length === 0 ? {} : { also: also.map(sideOf) }),
+      ...(additionalSources.length === 0 ? {} : { also: additionalSources.map(toComparisonSide) }),
     };
-    const comparison = await this.comparisons.withLive(request);
+    const comparison = await this.comparisons.compareWithLive(request);
     const compared = comparison.pairs.map((pair) => pair.compared);
-    const left = await sideName(also.length === 0 ? source : comparison.source.path);
+    const left = await describeComparisonSide(additionalSources.length === 0 ? source : comparison.source.path);
     this.reportResult(compared, comparison.problems, left, t('the server of {0}', context));
   }
 
-  async ofBackups(selection: Selection): Promise<void> {
-    const sides = sidesOf(selection);
+  async compareBackups(selection: Selection): Promise<void> {
+    const sides = buildComparisonSides(selection);
     if (sides.length > 2) throw await createTooManySourcesError(pathsOf(selection), t('Select two to compare.'));
     while (sides.length < 2) {
       const [first] = sides;
       const question =
         first === undefined
           ? t('Compare which backup?')
-          : t('Compare {0} with which backup?', await nameOfSource(first.source));
+          : t('Compare {0} with which backup?', await readSourceDisplayName(first.source));
       const source = await chooseBackup(this.sets, question, 'configuration', { without: first?.source });
       if (source === undefined) return;
       sides.push({ ...first, source });
     }
     const [left, right] = await this.sortByAge(sides);
     if (left === undefined || right === undefined) return;
-    const comparison = await this.comparisons.ofBackups({ left, right });
+    const comparison = await this.comparisons.compareBackups({ left, right });
     const compared = comparison.pairs.map((pair) => pair.compared);
-    const [one, other] = [await sideName(left.source), await sideName(right.source)];
+    const [one, other] = [await describeComparisonSide(left.source), await describeComparisonSide(right.source)];
     this.reportResult(compared, comparison.problems, one, other);
     this.reportAbsentStreams(compared, 'notInLeft', one);
     this.reportAbsentStreams(compared, 'notInRight', other);
@@ -88,24 +93,25 @@ export class ComparisonPrompts {
    * Sorts the sides oldest first, so that later additions are shown as added. A configuration folder kept in Git is the
    * working copy, so it counts as the newest.
    */
-  private async sortByAge(sides: readonly Side[]): Promise<Side[]> {
+  private async sortByAge(sides: readonly ComparisonSide[]): Promise<ComparisonSide[]> {
     const listed = await this.sets.listAll();
-    const timeOf = async ({ source }: Side) => {
-      const { set } = await knownSource(source);
+    const readBackupTime = async ({ source }: ComparisonSide) => {
+      const { set } = await identifySource(source);
       if (set !== undefined) return Date.parse(set.started);
       const backup = listed.find(({ path }) => backupContains(path, source));
       return backup?.kind === 'configurationFolder' ? Infinity : (setTimeOf(source) ?? backup?.time ?? 0);
     };
-    const dated = await Promise.all(sides.map(async (side) => ({ side, time: await timeOf(side) })));
-    return dated.toSorted((a, b) => a.time - b.time).map(({ side }) => side);
+    const datedSides = await Promise.all(sides.map(async (side) => ({ side, time: await readBackupTime(side) })));
+    return datedSides.toSorted((a, b) => a.time - b.time).map(({ side }) => side);
   }
 
   /**
    * Returns the source to compare: the configuration folder of `context`, or the open configuration file if no context
    * is given. If there is none, prompts the user for a backup.
    */
-  private async sourceFor(context: string | undefined): Promise<string | undefined> {
-    const implicitSource = context === undefined ? activeConfigurationFile() : await this.folderOf(context);
+  private async chooseSource(context: string | undefined): Promise<string | undefined> {
+    const implicitSource =
+      context === undefined ? activeConfigurationFile() : await this.findConfigurationFolder(context);
     return (
       implicitSource ??
       (await chooseBackup(
@@ -116,7 +122,7 @@ export class ComparisonPrompts {
     );
   }
 
-  private async folderOf(context: string): Promise<string | undefined> {
+  private async findConfigurationFolder(context: string): Promise<string | undefined> {
     for (const { path } of this.sets.folders()) {
       const folder = configurationFolderOf(path, context);
       if (await exists(folder)) return folder;
@@ -132,16 +138,22 @@ export class ComparisonPrompts {
   ): void {
     const [first] = problems;
     if (first !== undefined) {
-      const more = problems.length > 1 ? ` ${t('Not shown: {0}.', countOf(problems.length - 1, 'more problem'))}` : '';
-      this.notifier.warn(t('Some items could not be compared. {0}', first.message) + more, this.notifier.showLog());
+      const remaining =
+        problems.length > 1 ? ` ${t('Not shown: {0}.', countOf(problems.length - 1, 'more problem'))}` : '';
+      this.notifier.warn(
+        t('Some items could not be compared. {0}', first.message) + remaining,
+        this.notifier.showLogAction(),
+      );
     }
     if (compared.length === 0) {
       if (first !== undefined) return;
       this.notifier.info(t('Nothing to compare: neither {0} nor {1} contains the selected items.', left, right));
     } else if (compared.every(hasNoDifference)) {
-      const same = compared.filter(({ state }) => state === 'same');
-      if (same.length > 0) {
-        this.notifier.info(t('No difference in configuration: {0} ↔ {1}, {2}.', left, right, formatCounts(same)));
+      const identicalItems = compared.filter(({ state }) => state === 'same');
+      if (identicalItems.length > 0) {
+        this.notifier.info(
+          t('No difference in configuration: {0} ↔ {1}, {2}.', left, right, formatCounts(identicalItems)),
+        );
       }
     }
   }
@@ -159,25 +171,26 @@ export class ComparisonPrompts {
   }
 }
 
-type Side = CompareBackupsRequest['left'];
+type ComparisonSide = CompareBackupsRequest['left'];
 
 /**
  * Returns the sides to compare. Exactly two selected streams of one backup are compared with each other. Any other
  * number of streams is compared with the streams of another backup.
  */
-function sidesOf({ sources }: Selection): Side[] {
+function buildComparisonSides({ sources }: Selection): ComparisonSide[] {
   const [only, ...others] = sources;
-  const [one, other, ...more] = only?.streams ?? [];
-  if (only === undefined || others.length > 0 || !one || !other || more.length > 0) return sources.map(sideOf);
+  const [one, other, ...remaining] = only?.streams ?? [];
+  if (only === undefined || others.length > 0 || !one || !other || remaining.length > 0)
+    return sources.map(toComparisonSide);
   return [one, other].map(({ name }) => ({ source: only.source, streams: [name] }));
 }
 
-function sideOf(selected: SelectedSource): Side {
-  const streams = namesOf(selected);
+function toComparisonSide(selected: SelectedSource): ComparisonSide {
+  const streams = streamNamesOf(selected);
   return { source: selected.source, ...(streams === undefined ? {} : { streams }) };
 }
 
-function namesOf(selected: SelectedSource | undefined): string[] | undefined {
+function streamNamesOf(selected: SelectedSource | undefined): string[] | undefined {
   return selected?.streams?.map(({ name }) => name);
 }
 
@@ -186,7 +199,7 @@ function pathsOf({ sources }: Selection): string[] {
 }
 
 /** Returns whether all selected files are in the same folder, in which case they count as parts of a single source. */
-function areFilesOfOneFolder(selection: Selection): boolean {
+function areFilesInSameFolder(selection: Selection): boolean {
   const folders = pathsOf(selection).map((path) => (path.endsWith('.json') ? dirname(path) : path));
   return new Set(folders).size === 1;
 }

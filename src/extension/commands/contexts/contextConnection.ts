@@ -1,6 +1,6 @@
 import {
   connectServer,
-  contextPrograms,
+  listCredentialCommands,
   isCancelled,
   JetStreamApi,
   messageOf,
@@ -81,7 +81,7 @@ export class ContextConnection {
   /** Tests the connection with context settings that are not saved yet, and shows the result. */
   async testUnsaved(context: string, file: ContextFile): Promise<void> {
     try {
-      const programs = contextPrograms(file);
+      const programs = listCredentialCommands(file);
       const isAllowed = this.contexts.consent.isAllowed(this.contexts.store.path(context), programs);
       if (!isAllowed && !(await this.confirmPrograms(context, programs))) return;
       const settings = await resolveContext(context, file, { allowPrograms: programs.length > 0 });
@@ -92,7 +92,7 @@ export class ContextConnection {
       this.notifier.info(t('Context "{0}" works with these settings: {1}.', context, serverDescription));
     } catch (error) {
       // The form is still open, so the user cannot edit anything else at this point.
-      if (!isCancelled(error)) this.notifier.warn(messageOf(error), this.notifier.showLog());
+      if (!isCancelled(error)) this.notifier.warn(messageOf(error), this.notifier.showLogAction());
     }
   }
 }

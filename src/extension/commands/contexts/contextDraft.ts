@@ -8,7 +8,7 @@ export type CredentialsKind = 'none' | 'user' | 'token' | 'creds' | 'nkey' | 'jw
 export type OptionalContextSetting =
   'ca' | 'clientCert' | 'tlsFirst' | 'domain' | 'apiPrefix' | 'inboxPrefix' | 'description';
 
-const fieldsOfKind: Readonly<Record<CredentialsKind, readonly string[]>> = {
+const fieldsByCredentialsKind: Readonly<Record<CredentialsKind, readonly string[]>> = {
   none: [],
   user: ['user', 'password'],
   token: ['token'],
@@ -18,7 +18,7 @@ const fieldsOfKind: Readonly<Record<CredentialsKind, readonly string[]>> = {
   other: ['nsc'],
 };
 
-const fieldsOfExtra: Readonly<Record<OptionalContextSetting, readonly string[]>> = {
+const fieldsByOptionalSetting: Readonly<Record<OptionalContextSetting, readonly string[]>> = {
   ca: ['ca'],
   clientCert: ['cert', 'key'],
   tlsFirst: ['tls_first'],
@@ -32,21 +32,23 @@ const fieldsOfExtra: Readonly<Record<OptionalContextSetting, readonly string[]>>
 export class ContextDraft {
   readonly file: ContextFile;
   kind: CredentialsKind;
-  extras: ReadonlySet<OptionalContextSetting>;
+  optionalSettings: ReadonlySet<OptionalContextSetting>;
   /** Whether secrets are stored in the context file instead of VS Code's secret storage. */
-  keepInFile: boolean;
+  shouldKeepSecretsInFile: boolean;
 
-  /** @param kept Secrets from VS Code's secret storage. The form shows them as if they were in the file. */
+  /** @param storedSecrets Secrets from VS Code's secret storage. The form shows them as if they were in the file. */
   constructor(
     public name: string,
     file: ContextFile = {},
-    kept: StoredSecrets = {},
+    storedSecrets: StoredSecrets = {},
   ) {
-    this.file = { ...file, ...kept };
-    this.kind = kindOf(this.file);
-    const extras = Object.keys(fieldsOfExtra) as OptionalContextSetting[];
-    this.extras = new Set(extras.filter((extra) => fieldsOfExtra[extra].some((field) => this.file[field])));
-    this.keepInFile = Object.keys(kept).length === 0;
+    this.file = { ...file, ...storedSecrets };
+    this.kind = detectCredentialsKind(this.file);
+    const extras = Object.keys(fieldsByOptionalSetting) as OptionalContextSetting[];
+    this.optionalSettings = new Set(
+      extras.filter((extra) => fieldsByOptionalSetting[extra].some((field) => this.file[field])),
+    );
+    this.shouldKeepSecretsInFile = Object.keys(storedSecrets).length === 0;
   }
 
   text(field: string): string {
@@ -56,37 +58,37 @@ export class ContextDraft {
 
   /** Whether the user entered a secret that needs to be stored securely. */
   get hasSecret(): boolean {
-    return secretFields.some((field) => fieldsOfKind[this.kind].includes(field) && this.text(field) !== '');
+    return secretFields.some((field) => fieldsByCredentialsKind[this.kind].includes(field) && this.text(field) !== '');
   }
 
   /**
    * Returns the file to save and the secrets to store in VS Code. Fields of options that were not chosen are cleared,
    * and unknown fields are preserved.
    */
-  result(): { file: ContextFile; kept: StoredSecrets } {
+  buildFileAndSecrets(): { file: ContextFile; kept: StoredSecrets } {
     const file: ContextFile = { ...this.file };
     const chosenFields = new Set([
-      ...fieldsOfKind[this.kind],
-      ...[...this.extras].flatMap((extra) => fieldsOfExtra[extra]),
+      ...fieldsByCredentialsKind[this.kind],
+      ...[...this.optionalSettings].flatMap((extra) => fieldsByOptionalSetting[extra]),
     ]);
     // A token can be combined with any other kind of credentials. In that case the form neither prompts for it nor
     // removes it.
     if (this.kind !== 'none') chosenFields.add('token');
-    const formFields = [...Object.values(fieldsOfKind), ...Object.values(fieldsOfExtra)].flat();
+    const formFields = [...Object.values(fieldsByCredentialsKind), ...Object.values(fieldsByOptionalSetting)].flat();
     for (const field of formFields) if (!chosenFields.has(field)) delete file[field];
-    if (this.extras.has('tlsFirst')) file.tls_first = true;
-    const kept: StoredSecrets = {};
-    if (this.keepInFile) return { file, kept };
+    if (this.optionalSettings.has('tlsFirst')) file.tls_first = true;
+    const storedSecrets: StoredSecrets = {};
+    if (this.shouldKeepSecretsInFile) return { file, kept: storedSecrets };
     for (const field of secretFields) {
       if (!file[field]) continue;
-      kept[field] = file[field];
+      storedSecrets[field] = file[field];
       delete file[field];
     }
-    return { file, kept };
+    return { file, kept: storedSecrets };
   }
 }
 
-function kindOf(file: ContextFile): CredentialsKind {
+function detectCredentialsKind(file: ContextFile): CredentialsKind {
   if (file.user) return 'user';
   if (file.creds) return 'creds';
   if (file.nkey) return 'nkey';

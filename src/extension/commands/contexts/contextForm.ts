@@ -1,12 +1,12 @@
 import {
   checkContextFile,
-  contextNameProblem,
+  findContextNameProblem,
   isBackupError,
   messageOf,
   resolveContext,
   type ContextFile,
 } from '../../../engine';
-import { askSteps, type Choice, type Step, type StepButton, type TextStep } from '../../ui/questions/ask';
+import { runPromptSteps, type Choice, type Step, type StepButton, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { ContextDraft, CredentialsKind, OptionalContextSetting } from './contextDraft';
 
@@ -24,27 +24,31 @@ export function promptForContextSettings(
   existingNames?: ReadonlySet<string>,
 ): Promise<boolean> {
   const buttons: StepButton[] = [{ icon: 'plug', title: t('Test Connection'), run: test }];
-  const testable = (step: Step): Step => ({ ...step, buttons });
-  return askSteps(title, () => [
-    ...(existingNames === undefined ? [] : [nameStep(draft, existingNames)]),
-    text(draft, 'url', t('Server URLs, separated by commas; leave empty for localhost'), {
+  const withTestButton = (step: Step): Step => ({ ...step, buttons });
+  return runPromptSteps(title, () => [
+    ...(existingNames === undefined ? [] : [createNameStep(draft, existingNames)]),
+    createTextStep(draft, 'url', t('Server URLs, separated by commas; leave empty for localhost'), {
       placeholder: 'nats://127.0.0.1:4222',
-      validate: (url) => problemOf(draft, { url }),
+      validate: (url) => validateContextFields(draft, { url }),
     }),
-    kindStep(draft),
-    ...credentialSteps(draft),
-    ...[...(draft.hasSecret ? [secretStorageStep(draft)] : []), extrasStep(draft), ...extraSteps(draft)].map(testable),
+    createCredentialsKindStep(draft),
+    ...createCredentialSteps(draft),
+    ...[
+      ...(draft.hasSecret ? [createSecretStorageStep(draft)] : []),
+      createSettingsPickerStep(draft),
+      ...createOptionalSettingSteps(draft),
+    ].map(withTestButton),
   ]);
 }
 
-function nameStep(draft: ContextDraft, existingNames: ReadonlySet<string>): TextStep {
+function createNameStep(draft: ContextDraft, existingNames: ReadonlySet<string>): TextStep {
   return {
     kind: 'text',
     prompt: t('Context name, as shown by the NATS CLI'),
     placeholder: 'production',
     value: draft.name,
     validate: (name) => {
-      const problem = contextNameProblem(name);
+      const problem = findContextNameProblem(name);
       if (problem !== undefined) return name === '' ? t('Enter a name.') : t('The name {0}.', problem);
       return existingNames.has(name) ? t('Context "{0}" already exists.', name) : undefined;
     },
@@ -52,7 +56,7 @@ function nameStep(draft: ContextDraft, existingNames: ReadonlySet<string>): Text
   };
 }
 
-const kinds: readonly Choice<CredentialsKind>[] = [
+const credentialsChoices: readonly Choice<CredentialsKind>[] = [
   { value: 'none', label: t('None'), description: t('no authentication, or credentials in the URL') },
   { value: 'user', label: t('User and password') },
   { value: 'token', label: t('Token') },
@@ -61,39 +65,39 @@ const kinds: readonly Choice<CredentialsKind>[] = [
   { value: 'jwt', label: t('JWT and seed'), description: t('"user_jwt" and "user_seed", entered directly') },
 ];
 
-function kindStep(draft: ContextDraft): Step {
-  const other: Choice<CredentialsKind> = { value: 'other', label: 'nsc', description: draft.text('nsc') };
+function createCredentialsKindStep(draft: ContextDraft): Step {
+  const nscChoice: Choice<CredentialsKind> = { value: 'other', label: 'nsc', description: draft.text('nsc') };
   return {
     kind: 'pick',
     prompt: t('Select an authentication method'),
-    choices: draft.text('nsc') === '' ? kinds : [other, ...kinds],
+    choices: draft.text('nsc') === '' ? credentialsChoices : [nscChoice, ...credentialsChoices],
     active: draft.kind,
     apply: (kind: CredentialsKind) => (draft.kind = kind),
   };
 }
 
-function credentialSteps(draft: ContextDraft): Step[] {
+function createCredentialSteps(draft: ContextDraft): Step[] {
   switch (draft.kind) {
     case 'none':
     case 'other':
       return [];
     case 'user':
       return [
-        text(draft, 'user', t('User'), { validate: validateRequired }),
-        text(draft, 'password', t('Password'), { secret: true }),
+        createTextStep(draft, 'user', t('User'), { validate: validateRequired }),
+        createTextStep(draft, 'password', t('Password'), { secret: true }),
       ];
     case 'token':
-      return [text(draft, 'token', t('Token'), { secret: true, validate: validateRequired })];
+      return [createTextStep(draft, 'token', t('Token'), { secret: true, validate: validateRequired })];
     case 'creds':
       return [file(draft, 'creds', t('Credentials file'), '~/.nats/user.creds')];
     case 'nkey':
       return [file(draft, 'nkey', t('File with the NKEY seed'), '~/.nats/user.nk')];
     case 'jwt':
       return [
-        text(draft, 'user_jwt', t('User JWT'), {
+        createTextStep(draft, 'user_jwt', t('User JWT'), {
           validate: (user_jwt) => validateRequired(user_jwt) ?? validateResolvable(draft, { user_jwt }),
         }),
-        text(draft, 'user_seed', t('NKEY seed'), {
+        createTextStep(draft, 'user_seed', t('NKEY seed'), {
           secret: true,
           validate: (user_seed) =>
             validateRequired(user_seed) ?? validateResolvable(draft, { user_jwt: draft.text('user_jwt'), user_seed }),
@@ -102,7 +106,7 @@ function credentialSteps(draft: ContextDraft): Step[] {
   }
 }
 
-function secretStorageStep(draft: ContextDraft): Step {
+function createSecretStorageStep(draft: ContextDraft): Step {
   return {
     kind: 'pick',
     prompt: t('Where should the secret be stored?'),
@@ -118,12 +122,12 @@ function secretStorageStep(draft: ContextDraft): Step {
         description: t('the NATS CLI cannot use this context'),
       },
     ],
-    active: draft.keepInFile,
-    apply: (inFile: boolean) => (draft.keepInFile = inFile),
+    active: draft.shouldKeepSecretsInFile,
+    apply: (inFile: boolean) => (draft.shouldKeepSecretsInFile = inFile),
   };
 }
 
-const extras: readonly Choice<OptionalContextSetting>[] = [
+const optionalSettingChoices: readonly Choice<OptionalContextSetting>[] = [
   {
     value: 'ca',
     label: t('Certificate authority'),
@@ -145,17 +149,17 @@ const extras: readonly Choice<OptionalContextSetting>[] = [
   { value: 'description', label: t('Description') },
 ];
 
-function extrasStep(draft: ContextDraft): Step {
+function createSettingsPickerStep(draft: ContextDraft): Step {
   return {
     kind: 'tick',
     prompt: t('Select additional settings, or press Enter if you need none.'),
-    choices: extras,
-    ticked: [...draft.extras],
-    apply: (chosen: OptionalContextSetting[]) => (draft.extras = new Set(chosen)),
+    choices: optionalSettingChoices,
+    ticked: [...draft.optionalSettings],
+    apply: (chosen: OptionalContextSetting[]) => (draft.optionalSettings = new Set(chosen)),
   };
 }
 
-function extraSteps(draft: ContextDraft): Step[] {
+function createOptionalSettingSteps(draft: ContextDraft): Step[] {
   const steps: Readonly<Record<OptionalContextSetting, () => Step[]>> = {
     ca: () => [file(draft, 'ca', t('PEM file of the certificate authority'), '~/certs/ca.pem')],
     clientCert: () => [
@@ -163,22 +167,29 @@ function extraSteps(draft: ContextDraft): Step[] {
       file(draft, 'key', t('PEM file of the client key'), '~/certs/client-key.pem', 'cert'),
     ],
     tlsFirst: () => [],
-    domain: () => [subject(draft, 'jetstream_domain', t('JetStream domain'), 'hub')],
-    apiPrefix: () => [subject(draft, 'jetstream_api_prefix', t('JetStream API prefix'), '$JS.hub.API')],
-    inboxPrefix: () => [subject(draft, 'inbox_prefix', t('Inbox prefix'), '_INBOX_joe')],
-    description: () => [text(draft, 'description', t('Description'))],
+    domain: () => [createSubjectStep(draft, 'jetstream_domain', t('JetStream domain'), 'hub')],
+    apiPrefix: () => [createSubjectStep(draft, 'jetstream_api_prefix', t('JetStream API prefix'), '$JS.hub.API')],
+    inboxPrefix: () => [createSubjectStep(draft, 'inbox_prefix', t('Inbox prefix'), '_INBOX_joe')],
+    description: () => [createTextStep(draft, 'description', t('Description'))],
   };
-  return extras.filter(({ value }) => draft.extras.has(value)).flatMap(({ value }) => steps[value]());
+  return optionalSettingChoices
+    .filter(({ value }) => draft.optionalSettings.has(value))
+    .flatMap(({ value }) => steps[value]());
 }
 
 /**
  * Creates a text step for a field. Errors refer to the field by its name in the file, so the prompt includes that name
  * if it differs from the title.
  */
-function text(draft: ContextDraft, field: string, title: string, more: Partial<TextStep> = {}): TextStep {
+function createTextStep(
+  draft: ContextDraft,
+  field: string,
+  title: string,
+  overrides: Partial<TextStep> = {},
+): TextStep {
   const apply = (value: string) => (draft.file[field] = value);
   const prompt = title.toLowerCase() === field ? title : `${title} ("${field}")`;
-  return { kind: 'text', prompt, value: draft.text(field), apply, ...more };
+  return { kind: 'text', prompt, value: draft.text(field), apply, ...overrides };
 }
 
 /**
@@ -190,19 +201,19 @@ function file(draft: ContextDraft, field: string, prompt: string, placeholder: s
   const validate = (path: string) =>
     validateRequired(path) ??
     validateResolvable(draft, { [field]: path, ...(pairedField === undefined ? {} : { [pairedField]: path }) });
-  return text(draft, field, prompt, { file: true, placeholder, validate });
+  return createTextStep(draft, field, prompt, { file: true, placeholder, validate });
 }
 
-function subject(draft: ContextDraft, field: string, prompt: string, placeholder: string): TextStep {
-  const validate = (value: string) => validateRequired(value) ?? problemOf(draft, { [field]: value });
-  return text(draft, field, prompt, { placeholder, validate });
+function createSubjectStep(draft: ContextDraft, field: string, prompt: string, placeholder: string): TextStep {
+  const validate = (value: string) => validateRequired(value) ?? validateContextFields(draft, { [field]: value });
+  return createTextStep(draft, field, prompt, { placeholder, validate });
 }
 
 function validateRequired(value: string): string | undefined {
   return value === '' ? t('This field is required.') : undefined;
 }
 
-function problemOf(draft: ContextDraft, file: ContextFile): string | undefined {
+function validateContextFields(draft: ContextDraft, file: ContextFile): string | undefined {
   try {
     checkContextFile(file, draft.name);
     return undefined;

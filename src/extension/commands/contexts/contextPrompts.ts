@@ -4,8 +4,8 @@ import type { ContextAccess } from '../../services/runs/contextAccess';
 import { pickMany, pickOne, type Choice } from '../../ui/questions/ask';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { withWaiting } from '../../ui/progress';
-import { contextChoices, isUsable } from './contextChoices';
+import { withWaitingIndicator } from '../../ui/progress';
+import { buildContextChoices, isUsable } from './buildContextChoices';
 import type { ContextConnection } from './contextConnection';
 
 /** Prompts for the contexts and streams that the tree selection does not specify. */
@@ -18,7 +18,7 @@ export class ContextPrompts {
   /**
    * Chooses a context to connect to, like {@link context}, and also asks for consent to run its credential programs.
    */
-  async contextToUse(...args: Parameters<ContextPrompts['context']>): Promise<string | undefined> {
+  async chooseContextToConnect(...args: Parameters<ContextPrompts['context']>): Promise<string | undefined> {
     const context = await this.context(...args);
     if (context === undefined || !(await this.connection.allowPrograms(context))) return undefined;
     return context;
@@ -31,29 +31,29 @@ export class ContextPrompts {
    * context, is preselected.
    */
   async context(
-    known: string | undefined,
+    selectedContext: string | undefined,
     title: string,
     prompt = t('Which context?'),
     preselected?: string,
   ): Promise<string | undefined> {
-    if (known !== undefined) return known;
-    const choices = contextChoices(await this.access.known());
+    if (selectedContext !== undefined) return selectedContext;
+    const choices = buildContextChoices(await this.access.listKnownContexts());
     return choices.length === 1 ? choices[0]?.value : await pickOne(title, prompt, choices, preselected);
   }
 
   /** Returns a different context that appears usable, preferring the selected context. */
   async findOtherContext(context: string): Promise<string | undefined> {
-    const others = (await this.access.known()).filter((each) => each.name !== context && isUsable(each));
+    const others = (await this.access.listKnownContexts()).filter((each) => each.name !== context && isUsable(each));
     return (others.find(({ isSelected }) => isSelected) ?? others[0])?.name;
   }
 
   /** Prompts for one or more contexts. Returns undefined if the user cancels. */
-  async oneOrSeveral(title: string): Promise<string[] | undefined> {
-    const choices = contextChoices(await this.access.known());
+  async chooseContexts(title: string): Promise<string[] | undefined> {
+    const choices = buildContextChoices(await this.access.listKnownContexts());
     if (choices.length === 1) return choices.map(({ value }) => value);
-    const several = { label: t('Several contexts…'), value: '' };
-    const picked = await pickOne(title, t('Which context?'), [...choices, several]);
-    if (picked === several.value) return await pickMany(title, t('Which contexts?'), choices);
+    const multipleContextsChoice = { label: t('Several contexts…'), value: '' };
+    const picked = await pickOne(title, t('Which context?'), [...choices, multipleContextsChoice]);
+    if (picked === multipleContextsChoice.value) return await pickMany(title, t('Which contexts?'), choices);
     return picked === undefined ? undefined : [picked];
   }
 
@@ -69,18 +69,18 @@ export class ContextPrompts {
   /** Lists all streams of a context, including the names of streams for which no server responds. */
   async listAll(context: string): Promise<StreamListing> {
     // A cluster with a lost stream takes several seconds to respond.
-    return await withWaiting(t('Reading the streams of {0}', context), this.access.listAll(context));
+    return await withWaitingIndicator(t('Reading the streams of {0}', context), this.access.readStreamListing(context));
   }
 
   /** Prompts for one or more streams of a context. Returns undefined if the user cancels or picks none. */
   async streams(context: string, title: string): Promise<string[] | undefined> {
-    const choices = this.access.listStreams(context).then((streams) => streams.map(choiceOf));
+    const choices = this.access.listStreams(context).then((streams) => streams.map(buildStreamChoice));
     return await pickMany(title, t('Which streams?'), choices);
   }
 }
 
-function choiceOf({ config, state }: StreamInfo): Choice<string> {
-  const memory = config.storage === 'memory' ? `, ${t('in memory')}` : '';
-  const description = `${countOf(state.messages, 'message')}, ${formatBytes(state.bytes)}${memory}`;
+function buildStreamChoice({ config, state }: StreamInfo): Choice<string> {
+  const memorySuffix = config.storage === 'memory' ? `, ${t('in memory')}` : '';
+  const description = `${countOf(state.messages, 'message')}, ${formatBytes(state.bytes)}${memorySuffix}`;
   return { label: escapeInvisible(config.name), description, value: config.name };
 }

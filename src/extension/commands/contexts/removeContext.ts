@@ -4,14 +4,14 @@ import { confirm } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from './contextPrompts';
-import { optionalText, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
+import { readOptionalString, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 
 export function removeContext(editor: ContextEditor, prompts: ContextPrompts): Command<'removeContext'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['name', 'confirm']);
-      const name = requiredText(rawOptions(options), 'name');
-      if (optionalText(rawOptions(options), 'confirm') !== name) {
+      const name = readRequiredString(asRawOptions(options), 'name');
+      if (readOptionalString(asRawOptions(options), 'confirm') !== name) {
         const message = t('Removing context "{0}" requires the option "confirm" with its name.', name);
         throw new BackupError('confirmationRequired', message, { option: 'confirm' });
       }
@@ -22,8 +22,9 @@ export function removeContext(editor: ContextEditor, prompts: ContextPrompts): C
       const name = await prompts.context(first, t('Remove which context?'));
       if (name === undefined) return;
       const names = [name, ...others];
-      const quoted = names.map((each) => `"${each}"`).join(', ');
-      const question = others.length === 0 ? t('Remove context {0}?', quoted) : t('Remove contexts {0}?', quoted);
+      const quotedNames = names.map((each) => `"${each}"`).join(', ');
+      const question =
+        others.length === 0 ? t('Remove context {0}?', quotedNames) : t('Remove contexts {0}?', quotedNames);
       const detail =
         others.length === 0
           ? t(

@@ -10,10 +10,10 @@ import { ContextDraft } from './contextDraft';
 import { promptForContextSettings } from './contextForm';
 import { readContextOptions } from '../options/contextOptions';
 import type { ContextPrompts } from './contextPrompts';
-import { onlyContext } from '../options/selection';
+import { getSingleContext } from '../options/selection';
 
 /** Dependencies of the commands that add and edit a context. */
-export interface ContextTools {
+export interface ContextCommandServices {
   contexts: Contexts;
   editor: ContextEditor;
   prompts: ContextPrompts;
@@ -21,11 +21,11 @@ export interface ContextTools {
   notifier: Notifier;
 }
 
-export function addContext({ contexts, editor, connection, notifier }: ContextTools): Command<'addContext'> {
+export function addContext({ contexts, editor, connection, notifier }: ContextCommandServices): Command<'addContext'> {
   return {
     run: async (options) => {
-      const { name, given } = readContextOptions(options);
-      await editor.save(name, given, { mustBeNew: true });
+      const { name, given: givenFields } = readContextOptions(options);
+      await editor.save(name, givenFields, { mustBeNew: true });
     },
     prompt: async () => {
       const { entries, selected } = await contexts.list();
@@ -40,23 +40,29 @@ export function addContext({ contexts, editor, connection, notifier }: ContextTo
         ))
       )
         return;
-      const { file, kept } = draft.result();
-      await editor.save(draft.name, file, { mustBeNew: true, kept });
+      const { file, kept: storedSecrets } = draft.buildFileAndSecrets();
+      await editor.save(draft.name, file, { mustBeNew: true, kept: storedSecrets });
       // Select the new context if none is selected yet, as is the case for the first one.
       if (selected === undefined) await editor.select(draft.name);
-      offerTest(notifier, connection, draft.name);
+      offerConnectionTest(notifier, connection, draft.name);
     },
   };
 }
 
-export function editContext({ contexts, editor, prompts, connection, notifier }: ContextTools): Command<'editContext'> {
+export function editContext({
+  contexts,
+  editor,
+  prompts,
+  connection,
+  notifier,
+}: ContextCommandServices): Command<'editContext'> {
   return {
     run: async (options) => {
-      const { name, given } = readContextOptions(options);
-      await editor.save(name, { ...(await editor.read(name)), ...given });
+      const { name, given: givenFields } = readContextOptions(options);
+      await editor.save(name, { ...(await editor.read(name)), ...givenFields });
     },
     prompt: async (selection) => {
-      const name = await prompts.context(onlyContext(selection), t('Edit which context?'));
+      const name = await prompts.context(getSingleContext(selection), t('Edit which context?'));
       if (name === undefined) return;
       const entry = (await contexts.list()).entries.find((each) => each.name === name);
       if (entry === undefined) throw new BackupError('contextNotFound', t('Context "{0}" no longer exists.', name));
@@ -66,20 +72,20 @@ export function editContext({ contexts, editor, prompts, connection, notifier }:
         !(await promptForContextSettings(t('Edit Context {0}', name), draft, createConnectionTest(draft, connection)))
       )
         return;
-      const { file, kept } = draft.result();
-      await editor.save(name, file, { kept });
-      offerTest(notifier, connection, name);
+      const { file, kept: storedSecrets } = draft.buildFileAndSecrets();
+      await editor.save(name, file, { kept: storedSecrets });
+      offerConnectionTest(notifier, connection, name);
     },
   };
 }
 
 function createConnectionTest(draft: ContextDraft, connection: ContextConnection): () => Promise<void> {
   return async () => {
-    const { file, kept } = draft.result();
-    await connection.testUnsaved(draft.name, { ...file, ...kept });
+    const { file, kept: storedSecrets } = draft.buildFileAndSecrets();
+    await connection.testUnsaved(draft.name, { ...file, ...storedSecrets });
   };
 }
 
-function offerTest(notifier: Notifier, connection: ContextConnection, name: string): void {
+function offerConnectionTest(notifier: Notifier, connection: ContextConnection, name: string): void {
   notifier.info(t('Context "{0}" was saved.', name), { title: t('Test Connection'), run: () => connection.test(name) });
 }

@@ -5,8 +5,8 @@ import type { ContextAccess } from '../../services/runs/contextAccess';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import { readStreamNamesOption } from '../options/backupOptions';
-import { optionalText, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
-import { onlyContext, type Selection } from '../options/selection';
+import { readOptionalString, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { getSingleContext, type Selection } from '../options/selection';
 import type { ContextPrompts } from './contextPrompts';
 
 /** Maximum number of editors that one command opens. */
@@ -14,7 +14,7 @@ const maxEditors = 10;
 
 type LiveTarget = Pick<LiveConfiguration, 'context' | 'stream' | 'consumer'>;
 
-interface Titles {
+interface PromptTitles {
   whichContext: string;
   whichStreams(context: string): string;
 }
@@ -24,50 +24,54 @@ interface Titles {
  * server.
  */
 export function showConfiguration(access: ContextAccess, prompts: ContextPrompts): Command<'showConfiguration'> {
-  const titles: Titles = {
+  const titles: PromptTitles = {
     whichContext: t('Show stream configuration from which context?'),
     whichStreams: (context) => t('Show stream configuration in {0}', context),
   };
-  return showLive(access, prompts, titles, (live) => open(liveUri(live)));
+  return createShowLiveCommand(access, prompts, titles, (target) => openDocument(liveUri(target)));
 }
 
 /** Creates the command that shows everything the server reports about a stream or consumer in human-readable form. */
 export function showInformation(access: ContextAccess, prompts: ContextPrompts): Command<'showInformation'> {
-  const titles: Titles = {
+  const titles: PromptTitles = {
     whichContext: t('Show stream details from which context?'),
     whichStreams: (context) => t('Show stream details in {0}', context),
   };
-  return showLive(access, prompts, titles, (live) => open(informationUri(live)));
+  return createShowLiveCommand(access, prompts, titles, (target) => openDocument(informationUri(target)));
 }
 
-function showLive(
+function createShowLiveCommand(
   access: ContextAccess,
   prompts: ContextPrompts,
-  titles: Titles,
-  show: (live: LiveTarget) => Promise<void>,
+  titles: PromptTitles,
+  show: (target: LiveTarget) => Promise<void>,
 ): Command<'showConfiguration' | 'showInformation'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'stream', 'consumer']);
-      const raw = rawOptions(options);
-      const [context, stream] = [requiredText(raw, 'context'), requiredText(raw, 'stream')];
+      const raw = asRawOptions(options);
+      const [context, stream] = [readRequiredString(raw, 'context'), readRequiredString(raw, 'stream')];
       readStreamNamesOption(raw, 'stream');
-      const consumer = optionalText(raw, 'consumer');
-      const live = { context, stream, ...(consumer === undefined ? {} : { consumer }) };
-      await access.assertExists(live);
-      await show(live);
+      const consumer = readOptionalString(raw, 'consumer');
+      const target = { context, stream, ...(consumer === undefined ? {} : { consumer }) };
+      await access.assertExists(target);
+      await show(target);
     },
     prompt: async (selection) => {
-      for (const live of await chooseTargets(selection, prompts, titles)) {
-        await access.assertExists(live);
-        await show(live);
+      for (const target of await chooseTargets(selection, prompts, titles)) {
+        await access.assertExists(target);
+        await show(target);
       }
     },
   };
 }
 
-async function chooseTargets(selection: Selection, prompts: ContextPrompts, titles: Titles): Promise<LiveTarget[]> {
-  const context = await prompts.contextToUse(onlyContext(selection), titles.whichContext);
+async function chooseTargets(
+  selection: Selection,
+  prompts: ContextPrompts,
+  titles: PromptTitles,
+): Promise<LiveTarget[]> {
+  const context = await prompts.chooseContextToConnect(getSingleContext(selection), titles.whichContext);
   if (context === undefined) return [];
   const streams =
     selection.contexts[0]?.streams ?? (await prompts.streams(context, titles.whichStreams(context))) ?? [];
@@ -83,6 +87,6 @@ async function chooseTargets(selection: Selection, prompts: ContextPrompts, titl
   return streams.map((stream) => ({ context, stream, ...(consumer === undefined ? {} : { consumer }) }));
 }
 
-async function open(uri: Uri): Promise<void> {
+async function openDocument(uri: Uri): Promise<void> {
   await window.showTextDocument(await workspace.openTextDocument(uri), { preview: false });
 }

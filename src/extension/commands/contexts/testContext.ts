@@ -1,7 +1,7 @@
 import type { Connections } from '../../services/contexts/connections';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
-import { rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
+import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 import type { ContextConnection } from './contextConnection';
 import type { ContextPrompts } from './contextPrompts';
 
@@ -14,7 +14,7 @@ export function testContext(
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['name']);
-      return await connections.use(requiredText(rawOptions(options), 'name'), ({ connection: { info } }) =>
+      return await connections.use(readRequiredString(asRawOptions(options), 'name'), ({ connection: { info } }) =>
         Promise.resolve({ serverName: info.serverName, serverVersion: info.version }),
       );
     },

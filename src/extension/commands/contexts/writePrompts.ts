@@ -1,7 +1,7 @@
 import type { ContextGuard, WritePermit } from '../../services/contexts/contextGuard';
-import { askSteps } from '../../ui/questions/ask';
+import { runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
-import { typedNameStep } from '../../ui/questions/typedName';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 
 /** Prompts that precede a write to a context. */
 export class WritePrompts {
@@ -10,7 +10,7 @@ export class WritePrompts {
   /**
    * Rejects a read-only context immediately, before the user answers any other prompt.
    *
-   * @throws BackupError `readOnlyContext`
+   * @throws BackupError `readOnlyContextError`
    */
   assertWritable(context: string): void {
     if (this.guard.protectionOf(context) === 'readOnly') this.guard.permit(context);
@@ -21,13 +21,13 @@ export class WritePrompts {
    *
    * @param operationTitle Description of the operation, such as `Restore 3 streams`.
    * @returns Undefined if the user cancels.
-   * @throws BackupError `readOnlyContext`
+   * @throws BackupError `readOnlyContextError`
    */
-  async permit(context: string, operationTitle: string): Promise<WritePermit | undefined> {
+  async requestPermit(context: string, operationTitle: string): Promise<WritePermit | undefined> {
     if (this.guard.protectionOf(context) !== 'protected') return this.guard.permit(context);
     const prompt = t('Context {0} is protected. Type its name to confirm.', context);
-    const isConfirmed = await askSteps(t('{0} in {1}', operationTitle, context), () => [
-      typedNameStep(context, prompt),
+    const isConfirmed = await runPromptSteps(t('{0} in {1}', operationTitle, context), () => [
+      createTypedConfirmationStep(context, prompt),
     ]);
     return isConfirmed ? this.guard.permit(context, context) : undefined;
   }

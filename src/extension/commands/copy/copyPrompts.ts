@@ -6,7 +6,7 @@ import type { WritePrompts } from '../contexts/writePrompts';
 import type { SelectedContext, Selection } from '../options/selection';
 import type { RestoreSource } from '../restore/restoreSource';
 import type { RestorePrompts } from '../restore/restorePrompts';
-import { nameOrCount } from '../../ui/format';
+import { formatStreamNameOrCount } from '../../ui/format';
 
 /** Prompts that precede copying streams. The plan, its confirmations and the result are the same as for a restore. */
 export class CopyPrompts {
@@ -20,16 +20,16 @@ export class CopyPrompts {
   async copy({ contexts }: Selection): Promise<void> {
     const { from: selected, to: target } = splitSourceAndTarget(contexts);
     if (target !== undefined) this.writes.assertWritable(target);
-    const from = await this.contexts.contextToUse(selected?.context, t('Copy streams from which context?'));
+    const from = await this.contexts.chooseContextToConnect(selected?.context, t('Copy streams from which context?'));
     if (from === undefined) return;
     const streams = selected?.streams ?? (await this.contexts.streams(from, t('Copy which streams from {0}?', from)));
     if (streams === undefined) return;
-    const other = await this.contexts.findOtherContext(from);
-    const to = await this.contexts.contextToUse(
+    const suggestedTarget = await this.contexts.findOtherContext(from);
+    const to = await this.contexts.chooseContextToConnect(
       target,
-      t('Copy {0} from {1}', nameOrCount(streams), from),
+      t('Copy {0} from {1}', formatStreamNameOrCount(streams), from),
       t('Into which context?'),
-      other,
+      suggestedTarget,
     );
     if (to === undefined) return;
     this.writes.assertWritable(to);
@@ -56,8 +56,8 @@ export class CopyPrompts {
     streams: string[],
     restore: (source: RestoreSource) => Promise<RestoreResult | undefined>,
   ): Promise<RestoreResult | undefined> {
-    return await this.copies.withTemporaryBackup({ from, streams }, async ({ directory, streams: saved }) => {
-      const failedStream = saved.find(({ outcome, error }) => outcome !== 'backedUp' || error !== undefined);
+    return await this.copies.withTemporaryBackup({ from, streams }, async ({ directory, streams: backupResults }) => {
+      const failedStream = backupResults.find(({ outcome, error }) => outcome !== 'backedUp' || error !== undefined);
       if (directory === undefined || failedStream !== undefined) throw createUnreadableError(from, failedStream);
       return await restore({ source: directory, name: t('{0} (current state)', from), streams, passing: true });
     });

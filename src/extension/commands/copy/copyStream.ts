@@ -4,13 +4,13 @@ import { t } from '../../ui/l10n';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  flag,
-  invalidOption,
-  optionalText,
-  optionalTexts,
-  rawOptions,
+  readBooleanOption,
+  invalidOptionError,
+  readOptionalString,
+  readOptionalStrings,
+  asRawOptions,
   rejectUnknownOptions,
-  requiredText,
+  readRequiredString,
   type RawOptions,
 } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
@@ -36,18 +36,18 @@ export function copyStream(copies: Copies, guard: ContextGuard, prompts: CopyPro
   return {
     run: async (options) => {
       rejectUnknownOptions(options, knownOptions);
-      const raw = rawOptions(options);
+      const raw = asRawOptions(options);
       const streams = readStreamsOption(raw);
-      if (streams === undefined) throw invalidOption('streams', t('is missing'));
+      if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
       const renameTo = readRenameTo(raw['renameTo']);
       const request = {
-        from: requiredText(raw, 'from'),
+        from: readRequiredString(raw, 'from'),
         streams,
-        existing: readExistingOfCopy(raw),
+        existing: readExistingOption(raw),
         overrides: readOverrides(raw),
-        cleanUp: optionalTexts(raw, 'confirm') ?? [],
-        assumeLost: optionalTexts(raw, 'assumeLost') ?? [],
-        inactive: flag(raw, 'inactive', false),
+        cleanUp: readOptionalStrings(raw, 'confirm') ?? [],
+        assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],
+        inactive: readBooleanOption(raw, 'inactive', false),
         ...(renameTo === undefined ? {} : { renameTo }),
       };
       return await copies.copy(readPermit(guard, options, 'to'), request, readToken(options));
@@ -56,8 +56,8 @@ export function copyStream(copies: Copies, guard: ContextGuard, prompts: CopyPro
   };
 }
 
-function readExistingOfCopy(raw: RawOptions): 'fail' | 'replace' {
-  const value = optionalText(raw, 'existing') ?? 'fail';
+function readExistingOption(raw: RawOptions): 'fail' | 'replace' {
+  const value = readOptionalString(raw, 'existing') ?? 'fail';
   if (value === 'fail' || value === 'replace') return value;
-  throw invalidOption('existing', t('must be "fail" or "replace"'));
+  throw invalidOptionError('existing', t('must be "fail" or "replace"'));
 }

@@ -2,7 +2,13 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Promotions } from '../../services/runs/promotions';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { optionalText, optionalTexts, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
+import {
+  readOptionalString,
+  readOptionalStrings,
+  asRawOptions,
+  rejectUnknownOptions,
+  readRequiredString,
+} from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
 import type { PromotionPrompts } from './promotionPrompts';
 
@@ -17,15 +23,15 @@ export function promoteMirror(
   return {
     run: async (options) => {
       rejectUnknownOptions(options, knownOptions);
-      const raw = rawOptions(options);
-      const [context, stream] = [requiredText(raw, 'context'), requiredText(raw, 'stream')];
+      const raw = asRawOptions(options);
+      const [context, stream] = [readRequiredString(raw, 'context'), readRequiredString(raw, 'stream')];
       const [permit, token] = [readPermit(guard, options), readToken(options)];
-      const subjects = optionalTexts(raw, 'subjects');
+      const subjects = readOptionalStrings(raw, 'subjects');
       const mirror = await promotions.inspectMirror(context, stream, token);
       const request = {
-        as: optionalText(raw, 'as') ?? mirror.origin,
-        confirmed: optionalTexts(raw, 'confirm') ?? [],
-        assumeLost: optionalTexts(raw, 'assumeLost') ?? [],
+        as: readOptionalString(raw, 'as') ?? mirror.origin,
+        confirmed: readOptionalStrings(raw, 'confirm') ?? [],
+        assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],
         ...(subjects === undefined ? {} : { subjects }),
       };
       return await promotions.promote(permit, mirror, request, token);

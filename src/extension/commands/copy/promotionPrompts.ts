@@ -1,9 +1,9 @@
 import {
   BackupError,
   decidePromotion,
-  failBackSteps,
-  promotedNameChoices,
-  promotionSteps,
+  buildFailbackSteps,
+  listPromotedNameChoices,
+  buildPromotionSteps,
   relatedStreamName,
   type GuidedStep,
   type RestoreConfigurationResult,
@@ -13,17 +13,17 @@ import {
 } from '../../../engine';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PastPromotion, Promotions } from '../../services/runs/promotions';
-import { askSteps, pickOne, type Choice, type Step } from '../../ui/questions/ask';
+import { runPromptSteps, pickOne, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedNameStep } from '../../ui/questions/typedName';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
-import { onlyContext, type Selection } from '../options/selection';
+import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { confirmAssumedLost } from '../restore/confirmAssumedLost';
-import { otherSubjectsStep } from '../restore/restoreChanges';
+import { createSubjectsInputStep } from '../restore/restoreChangePrompts';
 import type { CopyPrompts } from './copyPrompts';
 import { runGuidedSteps } from './runGuidedSteps';
 
@@ -51,41 +51,54 @@ export class PromotionPrompts {
   ) {}
 
   async promote(selection: Selection): Promise<void> {
-    const context = await this.contexts.contextToUse(onlyContext(selection), t('Promote a mirror in which context?'));
+    const context = await this.contexts.chooseContextToConnect(
+      getSingleContext(selection),
+      t('Promote a mirror in which context?'),
+    );
     if (context === undefined) return;
     this.writes.assertWritable(context);
-    const chosen = await this.choose(context, selection.contexts[0]?.streams);
+    const chosen = await this.chooseMirrorOrPromotion(context, selection.contexts[0]?.streams);
     if (chosen === undefined) return;
     if ('past' in chosen) return await this.failBack(chosen.past);
-    const seen = await this.promotions.inspectMirror(context, chosen.mirror);
-    const as = await askName(seen);
+    const inspectedMirror = await this.promotions.inspectMirror(context, chosen.mirror);
+    const as = await promptForPromotedName(inspectedMirror);
     if (as === undefined) return;
-    const run = (step: GuidedStep) => this.run(step, context, seen);
-    await runGuidedSteps(t('Promote {0} in {1}', seen.name, context), promotionSteps(seen, as), run, this.notifier);
+    const run = (step: GuidedStep) => this.runStep(step, context, inspectedMirror);
+    await runGuidedSteps(
+      t('Promote {0} in {1}', inspectedMirror.name, context),
+      buildPromotionSteps(inspectedMirror, as),
+      run,
+      this.notifier,
+    );
   }
 
   /** Prompts for a mirror or a past promotion. If the selected stream is a lost origin, its mirrors are offered. */
-  private async choose(context: string, selected: readonly string[] = []): Promise<PromotionChoice | undefined> {
-    const [only, ...more] = selected;
-    if (more.length > 0) throw new BackupError('invalidOption', t('Several streams are selected. Select one.'));
+  private async chooseMirrorOrPromotion(
+    context: string,
+    selected: readonly string[] = [],
+  ): Promise<PromotionChoice | undefined> {
+    const [selectedStream, ...otherStreams] = selected;
+    if (otherStreams.length > 0) throw new BackupError('invalidOption', t('Several streams are selected. Select one.'));
     const { streams } = await this.contexts.listAll(context);
     const mirrors = streams.filter(({ config }) => config.mirror !== undefined);
     const matchesSelection = ({ config: { name, mirror } }: StreamInfo) =>
-      only === undefined || only === name || (mirror?.['name'] === only && mirror?.['external'] === undefined);
+      selectedStream === undefined ||
+      selectedStream === name ||
+      (mirror?.['name'] === selectedStream && mirror?.['external'] === undefined);
     const names = new Set(streams.flatMap(({ config }) => (config.mirror === undefined ? [config.name] : [])));
     const past = this.promotions
       .past(context)
-      .filter(({ as }) => names.has(as) && (only === undefined || only === as))
+      .filter(({ as }) => names.has(as) && (selectedStream === undefined || selectedStream === as))
       .map((each): Choice<PromotionChoice> => {
         const label = t('Fail back from {0}', each.as);
         return { label, detail: t('It replaced {0}.', each.mirror.origin), value: { past: each } };
       });
-    const present = mirrors.filter(matchesSelection).map(({ config }): Choice<PromotionChoice> => {
+    const mirrorChoices = mirrors.filter(matchesSelection).map(({ config }): Choice<PromotionChoice> => {
       const description = t('mirrors {0}', relatedStreamName({ kind: 'stream', config }) ?? '');
       return { label: config.name, description, value: { mirror: config.name } };
     });
-    const choices = [...present, ...past];
-    if (choices.length === 0) throw createNoMirrorError(context, only);
+    const choices = [...mirrorChoices, ...past];
+    if (choices.length === 0) throw createNoMirrorError(context, selectedStream);
     if (choices.length === 1) return choices[0]?.value;
     return await pickOne(t('Promote a mirror in {0}', context), t('Which mirror?'), choices);
   }
@@ -94,17 +107,17 @@ export class PromotionPrompts {
     let originContext: string | undefined;
     if (mirror.originIs === 'elsewhere') {
       const title = t('Fail back from {0} in {1}', as, context);
-      originContext = await this.contexts.contextToUse(
+      originContext = await this.contexts.chooseContextToConnect(
         undefined,
         title,
         t('Which context connects to the servers of {0}?', mirror.origin),
       );
       if (originContext === undefined) return;
     }
-    const run = (step: GuidedStep) => this.run(step, context, mirror, originContext);
+    const run = (step: GuidedStep) => this.runStep(step, context, mirror, originContext);
     await runGuidedSteps(
       t('Fail back from {0} to {1}', as, mirror.origin),
-      failBackSteps(mirror, as),
+      buildFailbackSteps(mirror, as),
       run,
       this.notifier,
     );
@@ -115,7 +128,7 @@ export class PromotionPrompts {
    *
    * @returns Whether the step was completed.
    */
-  private async run(
+  private async runStep(
     { command, between }: GuidedStep,
     context: string,
     mirror: SeenMirror,
@@ -139,7 +152,7 @@ export class PromotionPrompts {
       case 'changeStreams':
         return isApplied(await configurations.reviewChange({ context, ...command.options }));
       case 'restoreConfiguration':
-        return isApplied(await configurations.restoreOnly(context, command.options.streams));
+        return isApplied(await configurations.restoreForStreams(context, command.options.streams));
       case 'backupStream': {
         const result = await backups.backUp({ context, data: true, ...command.options });
         return result?.streams.every(({ outcome, error }) => outcome === 'backedUp' && error === undefined) ?? false;
@@ -149,43 +162,48 @@ export class PromotionPrompts {
     }
   }
 
-  private async replaceOrigin(context: string, seen: SeenMirror, as: string): Promise<boolean> {
-    const { name, origin, originIs } = seen;
-    let { subjects } = seen;
+  private async replaceOrigin(context: string, inspectedMirror: SeenMirror, as: string): Promise<boolean> {
+    const { name, origin, originIs } = inspectedMirror;
+    let { subjects } = inspectedMirror;
     const title = t('Promote {0} to replace {1}', name, origin);
     // The names that the user confirms below. If the origin becomes lost only later, this confirmation does not allow
     // deleting it.
     const confirmed = originIs === 'lost' ? [name, origin] : [name];
     // Throws if the promotion is not possible, before the user is prompted for anything.
-    const { way } = decidePromotion(seen, { as, confirmed, subjects: [origin] });
-    const steps: Step[] = [otherSubjectsStep(subjects, (chosen) => (subjects = chosen), subjectsPrompt(seen))];
-    if (way === 'update') {
+    const { way: method } = decidePromotion(inspectedMirror, { as, confirmed, subjects: [origin] });
+    const steps: Step[] = [
+      createSubjectsInputStep(subjects, (chosen) => (subjects = chosen), formatSubjectsPrompt(inspectedMirror)),
+    ];
+    if (method === 'update') {
       if (originIs === 'lost') {
         steps.push(
-          typedNameStep(origin, t('{0} will be deleted. No backup will be taken. Type its name to confirm.', origin)),
+          createTypedConfirmationStep(
+            origin,
+            t('{0} will be deleted. No backup will be taken. Type its name to confirm.', origin),
+          ),
         );
       }
       steps.push(
-        typedNameStep(
+        createTypedConfirmationStep(
           name,
           t('{0} will permanently stop mirroring and start accepting messages. Type its name to confirm.', name),
         ),
       );
     }
-    if (!(await askSteps(title, () => steps))) return false;
+    if (!(await runPromptSteps(title, () => steps))) return false;
     const request = { as, subjects, confirmed };
-    const promotion = decidePromotion(seen, request);
+    const promotion = decidePromotion(inspectedMirror, request);
     if (promotion.way === 'copy') {
       const { overrides } = promotion.restore;
       const endpoints = { from: context, to: context, stream: name };
       if (!(await this.prompts.copies.copyAs(endpoints, { renameTo: as, overrides }))) return false;
     } else {
-      const permit = await this.writes.permit(context, t('Promote {0} to replace {1}', name, origin));
+      const permit = await this.writes.requestPermit(context, t('Promote {0} to replace {1}', name, origin));
       if (permit === undefined) return false;
-      if (!(await this.promoteInPlace(permit, seen, request))) return false;
+      if (!(await this.promoteInPlace(permit, inspectedMirror, request))) return false;
     }
-    const past = { context, as, mirror: { ...seen, subjects } };
-    if (as === name || originIs === 'elsewhere') await this.promotions.remember(past);
+    const past = { context, as, mirror: { ...inspectedMirror, subjects } };
+    if (as === name || originIs === 'elsewhere') await this.promotions.recordPromotion(past);
     if (promotion.way === 'update') {
       const text = t('{0} in {1} is no longer a mirror and now listens on {2}.', name, context, subjects.join(', '));
       this.notifier.info(text, { title: t('Show Failback Steps'), run: () => this.failBack(past) });
@@ -199,15 +217,15 @@ export class PromotionPrompts {
    */
   private async promoteInPlace(
     permit: WritePermit,
-    seen: SeenMirror,
+    inspectedMirror: SeenMirror,
     request: MirrorPromotionOptions,
   ): Promise<boolean> {
     try {
-      await this.promotions.promote(permit, seen, request);
+      await this.promotions.promote(permit, inspectedMirror, request);
     } catch (error) {
       if (!(error instanceof BackupError) || error.option !== 'assumeLost') throw error;
-      if (!(await confirmAssumedLost(permit.context, [seen.origin]))) return false;
-      await this.promotions.promote(permit, seen, { ...request, assumeLost: [seen.origin] });
+      if (!(await confirmAssumedLost(permit.context, [inspectedMirror.origin]))) return false;
+      await this.promotions.promote(permit, inspectedMirror, { ...request, assumeLost: [inspectedMirror.origin] });
     }
     return true;
   }
@@ -218,7 +236,7 @@ function isApplied(result: RestoreConfigurationResult | undefined): boolean {
 }
 
 /** Returns the prompt for the subjects. It is possible that no reachable server knows the subjects of a lost stream. */
-function subjectsPrompt({ origin, subjectsAreKnown }: SeenMirror): string {
+function formatSubjectsPrompt({ origin, subjectsAreKnown }: SeenMirror): string {
   return subjectsAreKnown
     ? t('The configured subjects of {0}, separated by commas.', origin)
     : t(
@@ -228,13 +246,13 @@ function subjectsPrompt({ origin, subjectsAreKnown }: SeenMirror): string {
 }
 
 /** Prompts for the name of the promoted stream. The first choice is the least disruptive for clients. */
-async function askName(seen: SeenMirror): Promise<string | undefined> {
-  const { name, origin, originIs } = seen;
-  const names = originIs === 'there' ? [origin] : promotedNameChoices(seen);
+async function promptForPromotedName(inspectedMirror: SeenMirror): Promise<string | undefined> {
+  const { name, origin, originIs } = inspectedMirror;
+  const names = originIs === 'there' ? [origin] : listPromotedNameChoices(inspectedMirror);
   if (names.length === 1) return names[0];
   const choices = names.flatMap((as): Choice<string>[] => {
     const { text = '', why = '' } =
-      promotionSteps(seen, as).find(({ command }) => command?.id === 'promoteMirror') ?? {};
+      buildPromotionSteps(inspectedMirror, as).find(({ command }) => command?.id === 'promoteMirror') ?? {};
     return [{ label: text, detail: why, value: as }];
   });
   return await pickOne(t('Promote {0}', name), t('{0} is lost. How do you want to continue?', origin), choices);

@@ -16,10 +16,10 @@ export async function runGuidedSteps(
   run: (step: GuidedStep) => Promise<boolean>,
   notifier: Notifier,
 ): Promise<void> {
-  const done = new Set<number>();
+  const completedSteps = new Set<number>();
   const promptForStep = async (next: number): Promise<void> => {
     const choices = steps.map(({ text, why = '' }, index): Choice<number> => {
-      return { label: `${done.has(index) ? '✓' : `${index + 1}.`} ${text}`, detail: why, value: index };
+      return { label: `${completedSteps.has(index) ? '✓' : `${index + 1}.`} ${text}`, detail: why, value: index };
     });
     const openInEditor = { label: t('Open all steps in an editor'), value: steps.length };
     const chosen = await pickOne(title, t('Select the next step'), [...choices, openInEditor], next);
@@ -27,12 +27,12 @@ export async function runGuidedSteps(
     if (chosen === openInEditor.value) return await openSteps(title, steps);
     if (chosen === undefined || step === undefined) return;
     if (!(await run(step))) return await promptForStep(chosen);
-    done.add(chosen);
-    const following = chosen + 1;
-    if (following === steps.length) return;
-    if (step.command === undefined) return await promptForStep(following);
-    const text = t('{0}: step {1} of {2} is done.', title, following, steps.length);
-    notifier.info(text, { title: t('Next Step…'), run: () => promptForStep(following) });
+    completedSteps.add(chosen);
+    const followingIndex = chosen + 1;
+    if (followingIndex === steps.length) return;
+    if (step.command === undefined) return await promptForStep(followingIndex);
+    const text = t('{0}: step {1} of {2} is done.', title, followingIndex, steps.length);
+    notifier.info(text, { title: t('Next Step…'), run: () => promptForStep(followingIndex) });
   };
   await promptForStep(0);
 }

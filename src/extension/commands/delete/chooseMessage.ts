@@ -3,20 +3,20 @@ import { BackupError, type StoredMessage } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import type { ShownMessages } from '../../services/documents/messagePages';
 import { pickOne } from '../../ui/questions/ask';
-import { describeTime, phrase } from '../../ui/format';
+import { describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Prompts for one of the messages in a document, preselecting the message at the cursor. */
-export async function chooseMessage(shown: ShownMessages): Promise<StoredMessage | undefined> {
-  const messages = shown.page.messages.toReversed();
+export async function chooseMessage(shownMessages: ShownMessages): Promise<StoredMessage | undefined> {
+  const messages = shownMessages.page.messages.toReversed();
   if (messages.length === 0) throw new BackupError('invalidOption', t('There are no messages to delete on this page.'));
   const choices = messages.map(({ seq, subject, time }) => ({
     label: String(seq),
-    description: phrase(escapeInvisible(subject), describeTime(Date.parse(time))),
+    description: joinWithDots(escapeInvisible(subject), describeTime(Date.parse(time))),
     value: String(seq),
   }));
-  const title = t('Delete Message from {0}', shown.of.stream);
-  const chosen = await pickOne(title, t('Which message?'), choices, sequenceAtCursor(shown));
+  const title = t('Delete Message from {0}', shownMessages.of.stream);
+  const chosen = await pickOne(title, t('Which message?'), choices, sequenceAtCursor(shownMessages));
   return messages.find(({ seq }) => String(seq) === chosen);
 }
 

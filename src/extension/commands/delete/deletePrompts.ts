@@ -1,11 +1,11 @@
 import type { Removal, RemovalPlan } from '../../../engine';
 import type { Removals } from '../../services/runs/removals';
-import { askSteps, pickOne, type TextStep } from '../../ui/questions/ask';
+import { runPromptSteps, pickOne, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedNameSteps } from '../../ui/questions/typedName';
+import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { WritePrompts } from '../contexts/writePrompts';
-import { planWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
+import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
 
 /** A deletion that the user requested. */
 export interface RequestedDeletion {
@@ -41,34 +41,34 @@ export class DeletePrompts {
     ]);
     if (backUpFirst === undefined) return false;
     const plan = await this.removals.plan(context, { streams, removal, backUpFirst });
-    if (!(await askSteps(title, () => confirmationSteps(deletion, backUpFirst, plan)))) return false;
-    const permit = await this.writes.permit(context, title);
+    if (!(await runPromptSteps(title, () => buildConfirmationSteps(deletion, backUpFirst, plan)))) return false;
+    const permit = await this.writes.requestPermit(context, title);
     if (permit === undefined) return false;
     const result = await this.removals.remove(permit, { streams, removal, backUpFirst, server: plan.server });
-    const removed = result.streams.filter(({ outcome }) => outcome === 'removed').length;
+    const removedCount = result.streams.filter(({ outcome }) => outcome === 'removed').length;
     const hasWarnings = result.streams.some(({ warnings }) => warnings !== undefined);
-    if (removed === streams.length && !hasWarnings)
-      this.notifier.info(summarizeRemoval(removal, result), this.notifier.showLog());
-    else this.notifier.warn(summarizeRemoval(removal, result), this.notifier.showLog());
-    return removed > 0;
+    if (removedCount === streams.length && !hasWarnings)
+      this.notifier.info(summarizeRemoval(removal, result), this.notifier.showLogAction());
+    else this.notifier.warn(summarizeRemoval(removal, result), this.notifier.showLogAction());
+    return removedCount > 0;
   }
 }
 
-function confirmationSteps(
+function buildConfirmationSteps(
   { context, streams, removal }: RequestedDeletion,
   backUpFirst: boolean,
   plan: RemovalPlan,
 ): TextStep[] {
-  const warning = (streamNames: readonly string[]) =>
+  const formatWarning = (streamNames: readonly string[]) =>
     [
       describePendingRemoval(removal, streamNames, context),
       ...(backUpFirst ? [] : [t('No backup will be taken.')]),
-      ...planWarnings(plan, streamNames),
+      ...listPlanWarnings(plan, streamNames),
     ].join(' ');
   const isConsumer = removal.kind === 'consumer';
-  return typedNameSteps(
+  return createTypedConfirmationSteps(
     isConsumer ? [removal.consumer] : streams,
-    (name) => `${warning(isConsumer ? streams : [name])} ${t('Type {0} to confirm.', name)}`,
-    warning(streams),
+    (name) => `${formatWarning(isConsumer ? streams : [name])} ${t('Type {0} to confirm.', name)}`,
+    formatWarning(streams),
   );
 }

@@ -1,5 +1,5 @@
 import type { Removal, RemovalPlan, RemoveResult } from '../../../engine';
-import { countOf, firstNames, joinNames } from '../../ui/format';
+import { countOf, formatFirstNames, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Returns the title of the prompts that precede a deletion. */
@@ -18,7 +18,7 @@ export function titleOfRemoval({ kind }: Removal): string {
 
 /** Describes what will be deleted, for the user to confirm. */
 export function describePendingRemoval(removal: Removal, streams: readonly string[], context: string): string {
-  const names = namesOf(streams);
+  const names = formatNames(streams);
   switch (removal.kind) {
     case 'stream':
       return streams.length === 1
@@ -42,11 +42,11 @@ export function describePendingRemoval(removal: Removal, streams: readonly strin
 const maxWarnings = 5;
 
 /** Returns the plan's warnings for the given streams, without duplicates. */
-export function planWarnings({ warnings }: RemovalPlan, streams: readonly string[]): string[] {
-  const all = [...new Set(streams.flatMap((stream) => warnings.get(stream) ?? []))];
-  return all.length <= maxWarnings
-    ? all
-    : [...all.slice(0, maxWarnings), t('… and {0} more', all.length - maxWarnings)];
+export function listPlanWarnings({ warnings }: RemovalPlan, streams: readonly string[]): string[] {
+  const uniqueWarnings = [...new Set(streams.flatMap((stream) => warnings.get(stream) ?? []))];
+  return uniqueWarnings.length <= maxWarnings
+    ? uniqueWarnings
+    : [...uniqueWarnings.slice(0, maxWarnings), t('… and {0} more', uniqueWarnings.length - maxWarnings)];
 }
 
 /**
@@ -56,14 +56,14 @@ export function planWarnings({ warnings }: RemovalPlan, streams: readonly string
 export function summarizeRemoval(removal: Removal, { streams }: RemoveResult): string {
   const removed = streams.filter(({ outcome }) => outcome === 'removed');
   const messages = removed.reduce((sum, each) => sum + (each.messages ?? 0), 0);
-  const unknown = streams.filter(({ outcome }) => outcome === 'unknown');
-  const folders = [...removed, ...unknown].flatMap(({ savedIn }) => savedIn ?? []);
+  const unknownOutcomes = streams.filter(({ outcome }) => outcome === 'unknown');
+  const folders = [...removed, ...unknownOutcomes].flatMap(({ savedIn }) => savedIn ?? []);
   const names = removed.map(({ name }) => name);
   return [
     ...(removed.length === 0 ? [] : [describeCompletedRemoval(removal, names, messages)]),
     ...new Set(streams.flatMap(({ warnings = [] }) => warnings)),
     ...new Set(streams.flatMap(({ error }) => error?.message ?? [])),
-    ...(folders.length === 0 ? [] : [t('The original data was backed up to {0}.', namesOf(folders))]),
+    ...(folders.length === 0 ? [] : [t('The original data was backed up to {0}.', formatNames(folders))]),
   ].join(' ');
 }
 
@@ -72,7 +72,7 @@ export function summarizeRemoval(removal: Removal, { streams }: RemoveResult): s
  * kept.
  */
 function describeCompletedRemoval(removal: Removal, streams: readonly string[], messages: number): string {
-  const names = namesOf(streams);
+  const names = formatNames(streams);
   switch (removal.kind) {
     case 'stream':
       return streams.length === 1 ? t('Deleted stream {0}.', names) : t('Deleted streams {0}.', names);
@@ -85,7 +85,7 @@ function describeCompletedRemoval(removal: Removal, streams: readonly string[], 
   }
 }
 
-function namesOf(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   const maxNames = 10;
-  return names.length > maxNames ? firstNames(names, maxNames) : joinNames(names);
+  return names.length > maxNames ? formatFirstNames(names, maxNames) : joinNames(names);
 }

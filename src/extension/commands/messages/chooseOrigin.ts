@@ -12,12 +12,13 @@ import type { Selection } from '../options/selection';
  * Returns the stream whose tree item was clicked, or prompts the user for one. Returns undefined if the user cancels.
  */
 export async function chooseOrigin(
-  { sources: [backup], contexts: [live] }: Selection,
+  { sources: [backup], contexts: [selectedLiveContext] }: Selection,
   prompts: ContextPrompts,
   sets: BackupSets,
 ): Promise<MessageOrigin | undefined> {
   if (backup !== undefined) return await chooseBackupStream(backup.source, backup.streams?.[0]?.name);
-  if (live !== undefined) return await chooseLiveStream(prompts, live.context, live.streams?.[0]);
+  if (selectedLiveContext !== undefined)
+    return await chooseLiveStream(prompts, selectedLiveContext.context, selectedLiveContext.streams?.[0]);
   const isLive = await pickOne(t('Show Messages'), t('Where is the stream?'), [
     { label: t('On a server'), value: true },
     { label: t('In a backup'), value: false },
@@ -30,10 +31,10 @@ export async function chooseOrigin(
 
 async function chooseLiveStream(
   prompts: ContextPrompts,
-  known?: string,
+  selectedContext?: string,
   stream?: string,
 ): Promise<MessageOrigin | undefined> {
-  const context = await prompts.contextToUse(known, t('Show Messages'));
+  const context = await prompts.chooseContextToConnect(selectedContext, t('Show Messages'));
   if (context === undefined) return undefined;
   stream ??= await pickStream(
     (await prompts.listStreams(context)).map(({ config }) => config.name),

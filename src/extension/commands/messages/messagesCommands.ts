@@ -2,35 +2,35 @@ import type { MessageQuery } from '../../../engine';
 import { isSubjectFilter } from '../../../engine/helpers';
 import type { MessagesCommandName } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
-import { askSteps } from '../../ui/questions/ask';
+import { runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import { parseMessagePosition } from './parseMessagePosition';
 
 /** Creates the commands that navigate, filter and format a messages document. */
-export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesCommandName, RowCommand>> {
+export function createMessagesCommands(pages: MessagePages): Readonly<Record<MessagesCommandName, RowCommand>> {
   const goToPage = async (shown: ShownMessages, position: Omit<MessageQuery, 'limit' | 'subject'>) => {
     const { subject, limit } = shown.query;
     const query = { limit, ...(subject === undefined ? {} : { subject }), ...position };
     await pages.showPage(shown, query);
   };
-  const onPage =
+  const createPageCommand =
     (action: (shown: ShownMessages) => Promise<void>): RowCommand =>
     async (selection) => {
-      await action(pages.shown(selection.messages));
+      await action(pages.requirePage(selection.messages));
     };
   return {
-    showOlderMessages: onPage(async (shown) => {
+    showOlderMessages: createPageCommand(async (shown) => {
       const [first] = shown.page.messages;
       if (shown.page.hasOlder) await goToPage(shown, first === undefined ? {} : { before: first.seq });
     }),
-    showNewerMessages: onPage(async (shown) => {
+    showNewerMessages: createPageCommand(async (shown) => {
       const last = shown.page.messages.at(-1);
       if (shown.page.hasNewer) await goToPage(shown, { from: (last?.seq ?? 0n) + 1n });
     }),
-    showNewestMessages: onPage((shown) => goToPage(shown, {})),
-    filterMessages: onPage(async (shown) => {
-      const subject = await askText(t('Filter by Subject'), {
+    showNewestMessages: createPageCommand((shown) => goToPage(shown, {})),
+    filterMessages: createPageCommand(async (shown) => {
+      const subject = await promptForText(t('Filter by Subject'), {
         prompt: t('Enter a subject (wildcards * and > are allowed), or leave empty to show all messages'),
         value: shown.query.subject ?? '',
         validate: (text) =>
@@ -43,28 +43,28 @@ export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesC
       const query = { limit, ...(subject === '' ? {} : { subject }) };
       await pages.showPage(shown, query);
     }),
-    goToMessage: onPage(async (shown) => {
-      const position = await askText(t('Go to Message'), {
+    goToMessage: createPageCommand(async (shown) => {
+      const position = await promptForText(t('Go to Message'), {
         prompt: t('Enter a sequence number such as 1200, or a time such as 2026-12-23 10:00'),
         value: '',
         validate: (text) =>
           parseMessagePosition(text) === undefined ? t('Enter a valid sequence number or time.') : undefined,
       });
-      const found = position === undefined ? undefined : parseMessagePosition(position);
-      if (found !== undefined) await goToPage(shown, found);
+      const parsedPosition = position === undefined ? undefined : parseMessagePosition(position);
+      if (parsedPosition !== undefined) await goToPage(shown, parsedPosition);
     }),
-    toggleMessageBytes: onPage(async (shown) => {
-      pages.setForm(shown, shown.form === 'bytes' ? 'readable' : 'bytes');
+    toggleMessageBytes: createPageCommand(async (shown) => {
+      pages.setBodyFormat(shown, shown.form === 'bytes' ? 'readable' : 'bytes');
       return Promise.resolve();
     }),
   };
 }
 
-async function askText(
+async function promptForText(
   title: string,
   step: { prompt: string; value: string; validate: (text: string) => string | undefined },
 ): Promise<string | undefined> {
   let enteredText: string | undefined;
-  await askSteps(title, () => [{ kind: 'text', ...step, apply: (text) => (enteredText = text) }]);
+  await runPromptSteps(title, () => [{ kind: 'text', ...step, apply: (text) => (enteredText = text) }]);
   return enteredText;
 }

@@ -9,11 +9,11 @@ export function parseMessagePosition(text: string): Pick<MessageQuery, 'from' | 
   if (isSequence(text)) return { from: BigInt(text) };
   const [, day = '', minute = '00:00', second = ':00', zone] = timePattern.exec(text) ?? [];
   const time = `${day}T${minute}${second}`;
-  if (!isTime(`${time}${zone ?? 'Z'}`)) return undefined;
+  if (!isRfc3339Timestamp(`${time}${zone ?? 'Z'}`)) return undefined;
   return { since: zone === undefined ? new Date(time).toISOString() : `${time}${zone}` };
 }
 
 /** Returns whether the text is an RFC 3339 timestamp, which may have an offset from UTC. */
-export function isTime(text: string): boolean {
+export function isRfc3339Timestamp(text: string): boolean {
   return isServerTime(text) && !Number.isNaN(Date.parse(text));
 }

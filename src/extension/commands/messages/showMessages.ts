@@ -8,15 +8,15 @@ import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readSubject, toSequence } from '../options/messageOptions';
 import {
-  optionalInteger,
-  optionalText,
-  rawOptions,
+  readOptionalInteger,
+  readOptionalString,
+  asRawOptions,
   rejectUnknownOptions,
-  requiredText,
+  readRequiredString,
   type RawOptions,
 } from '../options/readOptions';
 import { chooseOrigin } from './chooseOrigin';
-import { isTime } from './parseMessagePosition';
+import { isRfc3339Timestamp } from './parseMessagePosition';
 
 /** Default number of messages per page. */
 const defaultPageSize = 20;
@@ -30,8 +30,8 @@ export function showMessages(pages: MessagePages, prompts: ContextPrompts, sets:
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'source', 'stream', 'subject', 'from', 'since', 'limit']);
-      const raw = rawOptions(options);
-      const limit = optionalInteger(raw, 'limit', { min: 1, max: maxPageSize }) ?? defaultPageSize;
+      const raw = asRawOptions(options);
+      const limit = readOptionalInteger(raw, 'limit', { min: 1, max: maxPageSize }) ?? defaultPageSize;
       await pages.open(readOrigin(raw), { limit, ...readSubject(raw), ...readPosition(raw) }, readToken(options));
     },
     prompt: async (selection) => {
@@ -42,8 +42,8 @@ export function showMessages(pages: MessagePages, prompts: ContextPrompts, sets:
 }
 
 function readOrigin(raw: RawOptions): MessageOrigin {
-  const stream = requiredText(raw, 'stream');
-  const [context, source] = [optionalText(raw, 'context'), optionalText(raw, 'source')];
+  const stream = readRequiredString(raw, 'stream');
+  const [context, source] = [readOptionalString(raw, 'context'), readOptionalString(raw, 'source')];
   if (context !== undefined && source === undefined) {
     readStreamNamesOption(raw, 'stream');
     return { context, stream };
@@ -55,11 +55,11 @@ function readOrigin(raw: RawOptions): MessageOrigin {
 }
 
 function readPosition(raw: RawOptions): Pick<MessageQuery, 'from' | 'since'> {
-  const [from, since] = [optionalText(raw, 'from'), optionalText(raw, 'since')];
+  const [from, since] = [readOptionalString(raw, 'from'), readOptionalString(raw, 'since')];
   if (since === undefined) return from === undefined ? {} : { from: toSequence(from, 'from') };
   if (from !== undefined)
     throw createOptionError('since', t('Specify the option "from" or the option "since", not both.'));
-  if (!isTime(since))
+  if (!isRfc3339Timestamp(since))
     throw createOptionError('since', t('The option "since" must be a time such as 2026-12-23T10:00:00Z.'));
   return { since };
 }

@@ -13,13 +13,13 @@ import type { Operations } from '../../services/runs/operations';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { operationLabel } from '../../ui/operationLabel';
-import { askSteps, confirm, pickOne } from '../../ui/questions/ask';
-import { typedNameStep } from '../../ui/questions/typedName';
+import { runPromptSteps, confirm, pickOne } from '../../ui/questions/ask';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { WritePrompts } from '../contexts/writePrompts';
 import { summarizeRemoval } from '../delete/removalTexts';
 import type { Selection } from '../options/selection';
 import { summarizeRestore } from '../restore/summarizeRestore';
-import { resolutionChoice, resolutionDialog } from './resolutionTexts';
+import { buildResolutionChoice, buildResolutionDialog } from './resolutionTexts';
 
 /** Reports interrupted replaces and deletions, and lets the user finish them or roll them back. */
 export class OperationPrompts {
@@ -42,7 +42,7 @@ export class OperationPrompts {
       for (const operation of this.operations.interrupted.filter(({ folder }) => !announced.has(folder))) {
         announced.add(operation.folder);
         const actions = resolutionsOf(operation).map((resolution) => ({
-          title: resolutionChoice(operation, resolution).label,
+          title: buildResolutionChoice(operation, resolution).label,
           run: () => this.resolve(operation, resolution),
         }));
         this.notifier.warn(describeOperation(operation), ...actions);
@@ -53,16 +53,20 @@ export class OperationPrompts {
   }
 
   /** Prompts for the operation to resolve, unless one is selected, and for how to resolve it. */
-  async choose({ paths }: Selection): Promise<void> {
+  async chooseAndResolve({ paths }: Selection): Promise<void> {
     await this.operations.reload();
-    const all = this.operations.interrupted.filter(({ folder }) => paths.length === 0 || paths.includes(folder));
-    if (all.length === 0) return this.notifier.info(t('There are no unfinished operations.'));
+    const candidates = this.operations.interrupted.filter(({ folder }) => paths.length === 0 || paths.includes(folder));
+    if (candidates.length === 0) return this.notifier.info(t('There are no unfinished operations.'));
     const title = t('Resolve Unfinished Operation');
-    const choices = all.map((value) => ({ label: operationLabel(value), detail: describeOperation(value), value }));
-    const operation = all.length === 1 ? all[0] : await pickOne(title, t('Select an operation'), choices);
+    const choices = candidates.map((value) => ({
+      label: operationLabel(value),
+      detail: describeOperation(value),
+      value,
+    }));
+    const operation = candidates.length === 1 ? candidates[0] : await pickOne(title, t('Select an operation'), choices);
     if (operation === undefined) return;
     const resolution = await pickOne(title, operationLabel(operation), [
-      ...resolutionsOf(operation).map((value) => ({ ...resolutionChoice(operation, value), value })),
+      ...resolutionsOf(operation).map((value) => ({ ...buildResolutionChoice(operation, value), value })),
       {
         label: t('Dismiss…'),
         detail: t('Leave the server unchanged and remove the record.'),
@@ -84,19 +88,22 @@ export class OperationPrompts {
     const title = t('Resolve Unfinished Operation');
     this.writes.assertWritable(context);
     const plan = await this.operations.plan(operation, resolution);
-    const { question, detail, button } = resolutionDialog(plan, resolution);
+    const { question, detail, button } = buildResolutionDialog(plan, resolution);
     if (!(await confirm(question, detail, button))) return;
-    const permit = await this.writes.permit(context, title);
+    const permit = await this.writes.requestPermit(context, title);
     if (permit === undefined) return;
-    const confirmationStep = typedNameStep(
+    const confirmationStep = createTypedConfirmationStep(
       stream,
       t('Stream {0} will be deleted. Type its name to confirm.', escapeInvisible(stream)),
     );
-    if (plan.deletesStream && !(await askSteps(title, () => [confirmationStep]))) return;
-    this.report(plan, await this.operations.resolve(permit, plan, plan.deletesStream ? [stream] : []));
+    if (plan.deletesStream && !(await runPromptSteps(title, () => [confirmationStep]))) return;
+    this.reportResult(plan, await this.operations.resolve(permit, plan, plan.deletesStream ? [stream] : []));
   }
 
-  private report({ operation, original }: ResolutionPlan, { isResolved, restore, removal }: ResolutionResult): void {
+  private reportResult(
+    { operation, original }: ResolutionPlan,
+    { isResolved, restore, removal }: ResolutionResult,
+  ): void {
     const { context, stream } = operation;
     const text = restore
       ? summarizeRestore(context, restore, (path) => workspace.asRelativePath(path))
@@ -109,6 +116,6 @@ export class OperationPrompts {
       restore?.streams.some(({ compared, replaced }) => compared !== 'equal' || replaced?.warnings !== undefined) ??
       removal?.streams.some(({ warnings }) => warnings !== undefined);
     if (isResolved && hasWarnings !== true) this.notifier.info(text);
-    else this.notifier.warn(text, this.notifier.showLog());
+    else this.notifier.warn(text, this.notifier.showLogAction());
   }
 }

@@ -5,7 +5,7 @@ import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Returns the button or quick pick item for a resolution. */
-export function resolutionChoice({ kind }: UnfinishedOperation, resolution: Resolution) {
+export function buildResolutionChoice({ kind }: UnfinishedOperation, resolution: Resolution) {
   if (resolution === 'rollBack') {
     return { label: t('Roll Back…'), detail: t('Return the stream to its state before the operation.') };
   }
@@ -14,7 +14,7 @@ export function resolutionChoice({ kind }: UnfinishedOperation, resolution: Reso
 }
 
 /** Returns the dialog that shows a plan. Its button names the deletion if there is one. */
-export function resolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
+export function buildResolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
   const { operation, restore, deletesStream, warnings } = plan;
   const { stream, context } = operation;
   const isRollback = resolution === 'rollBack';
@@ -23,10 +23,10 @@ export function resolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
     : t('Finish the operation on stream {0} in {1}?', stream, context);
   const deleteButton = restore === undefined ? t('Delete') : t('Delete and Replace');
   const button = deletesStream ? deleteButton : isRollback ? t('Roll Back') : t('Finish');
-  return { question, detail: [describeWork(plan), ...warnings].map(escapeInvisible).join('\n\n'), button };
+  return { question, detail: [describeResolutionPlan(plan), ...warnings].map(escapeInvisible).join('\n\n'), button };
 }
 
-function describeWork({ original, restore, deletesStream }: ResolutionPlan): string {
+function describeResolutionPlan({ original, restore, deletesStream }: ResolutionPlan): string {
   if (restore !== undefined) {
     const source = workspace.asRelativePath(restore.request.source);
     const messages = restore.plan?.streams[0]?.expected.messages;

@@ -2,13 +2,13 @@ import type { CancellationToken } from 'vscode';
 import type { BackupRequest } from '../../../engine';
 import { checkStreamNames } from '../../../engine/helpers';
 import {
-  flag,
-  optionalInteger,
-  optionalText,
-  optionalTexts,
-  rawOptions,
+  readBooleanOption,
+  readOptionalInteger,
+  readOptionalString,
+  readOptionalStrings,
+  asRawOptions,
   rejectUnknownOptions,
-  requiredText,
+  readRequiredString,
   type RawOptions,
 } from './readOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
@@ -22,17 +22,17 @@ export function readBackupOptions(
   backupFolder: (directory?: string) => string,
 ): ContextRequest<BackupRequest> {
   rejectUnknownOptions(options, knownOptions);
-  const raw = rawOptions(options);
+  const raw = asRawOptions(options);
   const streams = readStreamsOption(raw);
-  const chunkSize = optionalInteger(raw, 'chunkSize', byteBounds);
-  const windowSize = optionalInteger(raw, 'windowSize', byteBounds);
+  const chunkSize = readOptionalInteger(raw, 'chunkSize', byteBounds);
+  const windowSize = readOptionalInteger(raw, 'windowSize', byteBounds);
   return {
-    context: requiredText(raw, 'context'),
-    backupFolder: backupFolder(optionalText(raw, 'directory')),
-    data: flag(raw, 'data', false),
-    consumers: flag(raw, 'consumers', true),
-    checkMessages: flag(raw, 'checkMessages', false),
-    keepPartial: flag(raw, 'keepPartial', true),
+    context: readRequiredString(raw, 'context'),
+    backupFolder: backupFolder(readOptionalString(raw, 'directory')),
+    data: readBooleanOption(raw, 'data', false),
+    consumers: readBooleanOption(raw, 'consumers', true),
+    checkMessages: readBooleanOption(raw, 'checkMessages', false),
+    keepPartial: readBooleanOption(raw, 'keepPartial', true),
     ...(streams === undefined ? {} : { streams }),
     ...(chunkSize === undefined ? {} : { chunkSize }),
     ...(windowSize === undefined ? {} : { windowSize }),
@@ -42,7 +42,7 @@ export function readBackupOptions(
 /**
  * Reads the `streams` option and validates the stream names.
  *
- * @throws BackupError `invalidOption`
+ * @throws BackupError `invalidOptionError`
  */
 export function readStreamsOption(raw: RawOptions): string[] | undefined {
   return readStreamNamesOption(raw, 'streams');
@@ -51,10 +51,10 @@ export function readStreamsOption(raw: RawOptions): string[] | undefined {
 /**
  * Reads an option that contains stream names and validates them.
  *
- * @throws BackupError `invalidOption`
+ * @throws BackupError `invalidOptionError`
  */
 export function readStreamNamesOption(raw: RawOptions, option: string): string[] | undefined {
-  const streams = optionalTexts(raw, option);
+  const streams = readOptionalStrings(raw, option);
   checkStreamNames(streams, option);
   return streams;
 }

@@ -1,23 +1,23 @@
 import { emptyContextFile, type ContextFile, type JsonValue } from '../../../engine';
 import { t } from '../../ui/l10n';
-import { invalidOption, rawOptions, rejectUnknownOptions, requiredText } from './readOptions';
+import { invalidOptionError, asRawOptions, rejectUnknownOptions, readRequiredString } from './readOptions';
 
 /** Fields of a context file that are accepted as options. The additional option `name` is the context name. */
-const fields = Object.keys(emptyContextFile);
+const contextFields = Object.keys(emptyContextFile);
 
 /**
  * Reads the context name and the context fields from an options object. The combination of fields is validated when the
  * context is saved.
  *
- * @throws BackupError `invalidOption`
+ * @throws BackupError `invalidOptionError`
  */
 export function readContextOptions(options: object): { name: string; given: ContextFile } {
-  const raw = rawOptions(options);
+  const raw = asRawOptions(options);
   // Here, "token" is a context field. A cancellation token is not needed and fails the type check.
-  rejectUnknownOptions(options, ['name', ...fields]);
-  const name = requiredText(raw, 'name');
+  rejectUnknownOptions(options, ['name', ...contextFields]);
+  const name = readRequiredString(raw, 'name');
   const given: ContextFile = {};
-  for (const field of fields) {
+  for (const field of contextFields) {
     const value = raw[field];
     if (value !== undefined) given[field] = validateField(field, value);
   }
@@ -27,10 +27,10 @@ export function readContextOptions(options: object): { name: string; given: Cont
 function validateField(field: string, value: unknown): JsonValue {
   if (field === 'windows_ca_certs_match') {
     if (value === null || (Array.isArray(value) && value.every((each) => typeof each === 'string'))) return value;
-    throw invalidOption(field, t('must be a list of strings'));
+    throw invalidOptionError(field, t('must be a list of strings'));
   }
   const expectedType = typeof emptyContextFile[field];
   if (typeof value !== expectedType)
-    throw invalidOption(field, expectedType === 'boolean' ? t('must be true or false') : t('must be a string'));
+    throw invalidOptionError(field, expectedType === 'boolean' ? t('must be true or false') : t('must be a string'));
   return value as JsonValue;
 }

@@ -1,7 +1,7 @@
 import { BackupError } from '../../../engine';
 import { isSubjectFilter } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
-import { optionalText, type RawOptions } from './readOptions';
+import { readOptionalString, type RawOptions } from './readOptions';
 
 /** Returns whether the text is a number that a server accepts as a sequence. */
 export function isSequence(text: string): boolean {
@@ -26,7 +26,7 @@ export function toSequence(text: string, option: string): bigint {
  * @throws BackupError `invalidOption`
  */
 export function readSubject(options: RawOptions): { subject?: string } {
-  const subject = optionalText(options, 'subject');
+  const subject = readOptionalString(options, 'subject');
   if (subject === undefined) return {};
   if (isSubjectFilter(subject)) return { subject };
   const text = t('The option "subject" must be a subject such as orders.new, orders.* or orders.>.');

@@ -5,7 +5,7 @@ import { t } from '../../ui/l10n';
 export type RawOptions = Readonly<Record<string, unknown>>;
 
 /** Casts an options object to a type whose members must be validated before use. */
-export function rawOptions(options: object): RawOptions {
+export function asRawOptions(options: object): RawOptions {
   return options as RawOptions;
 }
 
@@ -18,34 +18,34 @@ export function rawOptions(options: object): RawOptions {
 export function rejectUnknownOptions(options: object, knownOptions: readonly string[]): void {
   for (const [option, value] of Object.entries(options)) {
     if (value === undefined || option === 'token' || knownOptions.includes(option)) continue;
-    throw invalidOption(option, t('is not supported. Supported options: {0}', knownOptions.join(', ')));
+    throw invalidOptionError(option, t('is not supported. Supported options: {0}', knownOptions.join(', ')));
   }
 }
 
 /** @throws BackupError `invalidOption` unless the option is a non-empty string. */
-export function requiredText(options: RawOptions, option: string): string {
-  const value = optionalText(options, option);
-  if (value === undefined) throw invalidOption(option, t('is missing'));
+export function readRequiredString(options: RawOptions, option: string): string {
+  const value = readOptionalString(options, option);
+  if (value === undefined) throw invalidOptionError(option, t('is missing'));
   return value;
 }
 
 /** @throws BackupError `invalidOption` unless the option is a non-empty string or undefined. */
-export function optionalText(options: RawOptions, option: string): string | undefined {
+export function readOptionalString(options: RawOptions, option: string): string | undefined {
   const value = options[option];
   if (value === undefined) return undefined;
-  if (typeof value !== 'string' || value === '') throw invalidOption(option, t('must be a non-empty string'));
+  if (typeof value !== 'string' || value === '') throw invalidOptionError(option, t('must be a non-empty string'));
   return value;
 }
 
 /** @throws BackupError `invalidOption` unless the option is a Boolean, null or undefined. */
-export function flag(options: RawOptions, option: string, defaultValue: boolean): boolean {
+export function readBooleanOption(options: RawOptions, option: string, defaultValue: boolean): boolean {
   const value = options[option] ?? defaultValue;
-  if (typeof value !== 'boolean') throw invalidOption(option, t('must be true or false'));
+  if (typeof value !== 'boolean') throw invalidOptionError(option, t('must be true or false'));
   return value;
 }
 
 /** @throws BackupError `invalidOption` unless the option is an integer within the bounds or undefined. */
-export function optionalInteger(
+export function readOptionalInteger(
   options: RawOptions,
   option: string,
   bounds: { min: number; max: number },
@@ -53,13 +53,13 @@ export function optionalInteger(
   const value = options[option];
   if (value === undefined) return undefined;
   if (typeof value === 'number' && Number.isInteger(value) && value >= bounds.min && value <= bounds.max) return value;
-  throw invalidOption(option, t('must be an integer from {0} to {1}', bounds.min, bounds.max));
+  throw invalidOptionError(option, t('must be an integer from {0} to {1}', bounds.min, bounds.max));
 }
 
 /** @throws BackupError `invalidOption` unless the option is an integer within the bounds. */
-export function requiredInteger(options: RawOptions, option: string, bounds: { min: number; max: number }): number {
-  const value = optionalInteger(options, option, bounds);
-  if (value === undefined) throw invalidOption(option, t('is missing'));
+export function readRequiredInteger(options: RawOptions, option: string, bounds: { min: number; max: number }): number {
+  const value = readOptionalInteger(options, option, bounds);
+  if (value === undefined) throw invalidOptionError(option, t('is missing'));
   return value;
 }
 
@@ -68,18 +68,18 @@ export function requiredInteger(options: RawOptions, option: string, bounds: { m
  *
  * @throws BackupError `invalidOption`
  */
-export function optionalTexts(options: RawOptions, option: string): string[] | undefined {
+export function readOptionalStrings(options: RawOptions, option: string): string[] | undefined {
   const value = options[option];
   if (value === undefined) return undefined;
   const list: unknown[] = Array.isArray(value) ? value : [value];
   const texts = list.filter((each) => typeof each === 'string' && each !== '');
   if (texts.length !== list.length || texts.length === 0) {
-    throw invalidOption(option, t('must be a non-empty string or a list of non-empty strings'));
+    throw invalidOptionError(option, t('must be a non-empty string or a list of non-empty strings'));
   }
   return texts as string[];
 }
 
 /** Creates an error that names the option: `The option "streams" must be …`. */
-export function invalidOption(option: string, problem: string): BackupError {
+export function invalidOptionError(option: string, problem: string): BackupError {
   return new BackupError('invalidOption', t('The option "{0}" {1}.', option, problem), { option });
 }

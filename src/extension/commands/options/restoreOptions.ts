@@ -5,14 +5,14 @@ import { isObject } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { readStreamsOption } from './backupOptions';
 import {
-  flag,
-  invalidOption,
-  optionalInteger,
-  optionalText,
-  optionalTexts,
-  rawOptions,
+  readBooleanOption,
+  invalidOptionError,
+  readOptionalInteger,
+  readOptionalString,
+  readOptionalStrings,
+  asRawOptions,
   rejectUnknownOptions,
-  requiredText,
+  readRequiredString,
   type RawOptions,
 } from './readOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
@@ -35,17 +35,17 @@ const knownOptions = [
 /** Reads the options of `jetstream.restoreStream`. */
 export function readRestoreOptions(options: object): ContextRequest<RestoreRequest> {
   rejectUnknownOptions(options, knownOptions);
-  const raw = rawOptions(options);
+  const raw = asRawOptions(options);
   const streams = readStreamsOption(raw);
   const renameTo = readRenameTo(raw['renameTo']);
   return {
-    context: requiredText(raw, 'context'),
-    source: absolutePath(requiredText(raw, 'source')),
-    existing: readExisting(raw),
+    context: readRequiredString(raw, 'context'),
+    source: resolveWorkspacePath(readRequiredString(raw, 'source')),
+    existing: readExistingOption(raw),
     overrides: readOverrides(raw),
-    cleanUp: optionalTexts(raw, 'confirm') ?? [],
-    assumeLost: optionalTexts(raw, 'assumeLost') ?? [],
-    inactive: flag(raw, 'inactive', false),
+    cleanUp: readOptionalStrings(raw, 'confirm') ?? [],
+    assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],
+    inactive: readBooleanOption(raw, 'inactive', false),
     ...(streams === undefined ? {} : { streams }),
     ...(renameTo === undefined ? {} : { renameTo }),
   };
@@ -56,29 +56,35 @@ export function readRenameTo(value: unknown): RestoreRequest['renameTo'] {
   if (value === undefined || (typeof value === 'string' && value !== '')) return value;
   const isNameMap = isObject(value) && Object.values(value).every((each) => typeof each === 'string');
   if (isNameMap) return value as Record<string, string>;
-  throw invalidOption('renameTo', t('must be a name, or an object that maps each old stream name to its new name'));
+  throw invalidOptionError(
+    'renameTo',
+    t('must be a name, or an object that maps each old stream name to its new name'),
+  );
 }
 
 /** Resolves a relative path against the first workspace folder. */
-export function absolutePath(path: string, option = 'source'): string {
+export function resolveWorkspacePath(path: string, option = 'source'): string {
   if (isAbsolute(path)) return path;
   const root = workspace.workspaceFolders?.[0];
   if (root !== undefined) return join(root.uri.fsPath, path);
-  throw invalidOption(option, t('is the relative path "{0}", but no folder is open. Specify an absolute path', path));
+  throw invalidOptionError(
+    option,
+    t('is the relative path "{0}", but no folder is open. Specify an absolute path', path),
+  );
 }
 
-function readExisting(raw: RawOptions): ContextRequest<RestoreRequest>['existing'] {
-  const value = optionalText(raw, 'existing') ?? 'fail';
+function readExistingOption(raw: RawOptions): ContextRequest<RestoreRequest>['existing'] {
+  const value = readOptionalString(raw, 'existing') ?? 'fail';
   if (value === 'fail' || value === 'skip' || value === 'update' || value === 'replace') return value;
-  throw invalidOption('existing', t('must be "fail", "skip", "update" or "replace"'));
+  throw invalidOptionError('existing', t('must be "fail", "skip", "update" or "replace"'));
 }
 
 /** Reads the options that override a stream's configuration: placement and any other fields. */
 export function readOverrides(raw: RawOptions): RestoreOverrides {
   const config = readConfig(raw['config']);
-  const replicas = optionalInteger(raw, 'replicas', { min: 1, max: 5 });
-  const cluster = optionalText(raw, 'cluster');
-  const tags = optionalTexts(raw, 'tags');
+  const replicas = readOptionalInteger(raw, 'replicas', { min: 1, max: 5 });
+  const cluster = readOptionalString(raw, 'cluster');
+  const tags = readOptionalStrings(raw, 'tags');
   return {
     ...(replicas === undefined ? {} : { replicas }),
     ...(cluster === undefined ? {} : { cluster }),
@@ -94,8 +100,8 @@ export function readOverrides(raw: RawOptions): RestoreOverrides {
 export function readConfig(value: unknown): JsonObject | undefined {
   if (value === undefined) return undefined;
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw invalidOption('config', t('must be an object with stream configuration fields'));
+    throw invalidOptionError('config', t('must be an object with stream configuration fields'));
   }
-  if ('name' in value) throw invalidOption('config', t('must not contain the field "name"'));
+  if ('name' in value) throw invalidOptionError('config', t('must not contain the field "name"'));
   return value as JsonObject;
 }

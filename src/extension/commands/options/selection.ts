@@ -57,7 +57,7 @@ export interface Selection {
 }
 
 /** The selection for a command run from the Command Palette or from a key binding without arguments. */
-export const nothingSelected: Selection = { sources: [], contexts: [], paths: [] };
+export const emptySelection: Selection = { sources: [], contexts: [], paths: [] };
 
 /**
  * Parses the arguments that VS Code passes to a command: the clicked tree item or file, followed by all selected ones.
@@ -66,7 +66,7 @@ export const nothingSelected: Selection = { sources: [], contexts: [], paths: []
  * @throws BackupError `changedMeanwhile` if an item is missing. VS Code passes no value for items that it is
  * refreshing.
  */
-export function selectionOf(args: readonly unknown[]): Selection {
+export function parseSelection(args: readonly unknown[]): Selection {
   const [clicked] = args;
   const selected = args.length === 1 ? toTarget(clicked)?.selectedWith?.() : args[1];
   const rows = Array.isArray(selected) ? [clicked, ...(selected as unknown[])] : args.length > 1 ? [clicked] : [];
@@ -77,14 +77,14 @@ export function selectionOf(args: readonly unknown[]): Selection {
     throw new BackupError('changedMeanwhile', text);
   }
   const target = toTarget(clicked);
-  if (target === undefined) return nothingSelected;
-  const isClickedSelected = Array.isArray(selected) && selected.some((each) => isSame(each, clicked));
-  const others = isClickedSelected ? selected.filter((each) => !isSame(each, clicked)) : [];
+  if (target === undefined) return emptySelection;
+  const isClickedSelected = Array.isArray(selected) && selected.some((each) => isSameItem(each, clicked));
+  const others = isClickedSelected ? selected.filter((each) => !isSameItem(each, clicked)) : [];
   const targets = [target, ...others.flatMap((each) => toTarget(each) ?? [])];
   const consumer = targets.length === 1 ? target.consumer : undefined;
   return {
-    sources: sourcesOf(targets),
-    contexts: contextsOf(targets),
+    sources: groupTargetsBySource(targets),
+    contexts: groupTargetsByContext(targets),
     paths: [...new Set(targets.flatMap(({ path }) => path ?? []))],
     ...(consumer === undefined ? {} : { consumer }),
     ...(targets.some((each) => each.consumer !== undefined) ? { hasConsumers: true } : {}),
@@ -101,7 +101,7 @@ export function selectionOf(args: readonly unknown[]): Selection {
  *
  * @throws BackupError `invalidOption`, listing the contexts, if items of several contexts are selected.
  */
-export function onlyContext({ contexts }: Selection): string | undefined {
+export function getSingleContext({ contexts }: Selection): string | undefined {
   const names = contexts.map(({ context }) => context);
   if (names.length <= 1) return names[0];
   throw new BackupError(
@@ -114,8 +114,8 @@ export function onlyContext({ contexts }: Selection): string | undefined {
 }
 
 /** Groups the targets by backup. Selecting a backup's own item selects all of its streams. */
-function sourcesOf(targets: readonly CommandTarget[]): SelectedSource[] {
-  const groups = groupsOf(targets, ({ source }) => source);
+function groupTargetsBySource(targets: readonly CommandTarget[]): SelectedSource[] {
+  const groups = groupTargets(targets, ({ source }) => source);
   return [...groups].map(([source, rows]) => {
     if (rows.some(({ stream }) => stream === undefined)) return { source };
     const streams = new Map<string, SelectedStream>();
@@ -126,15 +126,15 @@ function sourcesOf(targets: readonly CommandTarget[]): SelectedSource[] {
   });
 }
 
-function contextsOf(targets: readonly CommandTarget[]): SelectedContext[] {
-  const groups = groupsOf(targets, ({ context }) => context);
+function groupTargetsByContext(targets: readonly CommandTarget[]): SelectedContext[] {
+  const groups = groupTargets(targets, ({ context }) => context);
   return [...groups].map(([context, rows]) => {
     const streams = rows.flatMap(({ stream }) => stream ?? []);
     return streams.length < rows.length ? { context } : { context, streams: [...new Set(streams)] };
   });
 }
 
-function groupsOf(
+function groupTargets(
   targets: readonly CommandTarget[],
   keyOf: (target: CommandTarget) => string | undefined,
 ): Map<string, CommandTarget[]> {
@@ -160,7 +160,7 @@ function isUriLike(value: object): value is UriLike {
   return 'scheme' in value && 'fsPath' in value;
 }
 
-function isSame(one: unknown, other: unknown): boolean {
+function isSameItem(one: unknown, other: unknown): boolean {
   if (one === other) return true;
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false;
   return isUriLike(one) && isUriLike(other) && one.toString() === other.toString();

@@ -1,12 +1,12 @@
 import { workspace } from 'vscode';
-import { BackupError, knownSource } from '../../../engine';
+import { BackupError, identifySource } from '../../../engine';
 import { describeSource } from '../../ui/describeSource';
-import { andMore } from '../../ui/format';
+import { appendOmittedCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Returns the name of a restore source for prompts and titles. A backup set is named by its context, date and time. */
-export async function nameOfSource(path: string): Promise<string> {
-  return describeSource(await knownSource(path), (each) => workspace.asRelativePath(each));
+export async function readSourceDisplayName(path: string): Promise<string> {
+  return describeSource(await identifySource(path), (each) => workspace.asRelativePath(each));
 }
 
 /**
@@ -15,7 +15,7 @@ export async function nameOfSource(path: string): Promise<string> {
  * @param advice What the user should do instead.
  */
 export async function createTooManySourcesError(paths: readonly string[], advice: string): Promise<BackupError> {
-  const names = await Promise.all(paths.slice(0, 5).map(nameOfSource));
-  const listed = andMore(names.join('; '), paths.length - names.length);
-  return new BackupError('invalidOption', t('Too many backups are selected: {0}. {1}', listed, advice));
+  const names = await Promise.all(paths.slice(0, 5).map(readSourceDisplayName));
+  const nameList = appendOmittedCount(names.join('; '), paths.length - names.length);
+  return new BackupError('invalidOption', t('Too many backups are selected: {0}. {1}', nameList, advice));
 }

@@ -8,15 +8,15 @@ import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import {
-  flag,
-  invalidOption,
-  optionalTexts,
-  rawOptions,
+  readBooleanOption,
+  invalidOptionError,
+  readOptionalStrings,
+  asRawOptions,
   rejectUnknownOptions,
-  requiredText,
+  readRequiredString,
 } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
-import { onlyContext } from '../options/selection';
+import { getSingleContext } from '../options/selection';
 import { buildChangeTemplate } from './changeTemplate';
 import type { DraftPlanner } from './planChange';
 import type { ConfigurationPrompts } from './configurationPrompts';
@@ -37,11 +37,11 @@ export function changeStreams(
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'streams', 'change', 'dryRun', 'confirm', 'confirmContext']);
-      const raw = rawOptions(options);
+      const raw = asRawOptions(options);
       const streams = readStreamsOption(raw);
-      if (streams === undefined) throw invalidOption('streams', t('is missing'));
-      const request = { context: requiredText(raw, 'context'), streams, change: readChange(raw['change']) };
-      const [dryRun, confirmed] = [flag(raw, 'dryRun', false), optionalTexts(raw, 'confirm') ?? []];
+      if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
+      const request = { context: readRequiredString(raw, 'context'), streams, change: readChange(raw['change']) };
+      const [dryRun, confirmed] = [readBooleanOption(raw, 'dryRun', false), readOptionalStrings(raw, 'confirm') ?? []];
       const permit = dryRun ? undefined : readPermit(guard, options);
       const token = readToken(options);
       const plan = await configurations.planChange(request, token);
@@ -49,12 +49,15 @@ export function changeStreams(
       return { plan: plan.items.map(({ change }) => change), problems: [], applied: [], failed: [] };
     },
     prompt: async (selection) => {
-      const context = await contexts.contextToUse(onlyContext(selection), t('Edit streams in which context?'));
+      const context = await contexts.chooseContextToConnect(
+        getSingleContext(selection),
+        t('Edit streams in which context?'),
+      );
       if (context === undefined) return;
-      const listed = new Map((await contexts.listStreams(context)).map(({ config }) => [config.name, config]));
+      const configsByName = new Map((await contexts.listStreams(context)).map(({ config }) => [config.name, config]));
       const selected = selection.contexts[0]?.streams;
       const chosen = selected ?? (await contexts.streams(context, t('Edit which streams in {0}?', context)));
-      const configs = chosen?.toSorted().flatMap((name) => listed.get(name) ?? []) ?? [];
+      const configs = chosen?.toSorted().flatMap((name) => configsByName.get(name) ?? []) ?? [];
       if (configs.length === 0) return;
       const streams = configs.map(({ name }) => name);
       await drafts.begin(buildChangeTemplate(context, configs), {
@@ -77,5 +80,5 @@ export function createStreamChangePlanner(prompts: ConfigurationPrompts): DraftP
 
 function readChange(value: unknown): JsonObject {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as JsonObject;
-  throw invalidOption('change', t('must be an object with stream configuration fields'));
+  throw invalidOptionError('change', t('must be an object with stream configuration fields'));
 }

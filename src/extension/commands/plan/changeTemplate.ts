@@ -1,6 +1,6 @@
 import type { JsonValue, StreamConfig } from '../../../engine';
 import { stringifyJson, escapeInvisible } from '../../../engine/helpers';
-import { countOf, firstNames } from '../../ui/format';
+import { countOf, formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Fields that are most often changed across many streams. The user can add others. */
@@ -16,17 +16,17 @@ const suggestedFields = [
 /** Builds the initial text of the draft for changing several streams, prefilled with current values. */
 export function buildChangeTemplate(context: string, configs: readonly StreamConfig[]): string {
   const names = configs.map(({ name }) => escapeInvisible(name));
-  const listed = firstNames(names, 8);
+  const nameList = formatFirstNames(names, 8);
   const help = t(
     'Durations are in nanoseconds and sizes in bytes. Save this document to preview\nthe changes for each stream. Nothing is sent until you apply the plan.',
   );
   return [
     `// ${t('Changes to {0} in {1}:', countOf(names.length, 'stream'), context)}`,
-    `// ${listed}`,
+    `// ${nameList}`,
     `// ${t('Only the fields that you specify here are changed. Use null to remove a field.')}`,
     ...help.split('\n').map((line) => `// ${line}`),
     '{',
-    ...suggestedFields.map((field) => `  // "${field}": ${currentValue(configs, field)},`),
+    ...suggestedFields.map((field) => `  // "${field}": ${formatCurrentValue(configs, field)},`),
     '}',
     '',
   ].join('\n');
@@ -36,7 +36,7 @@ export function buildChangeTemplate(context: string, configs: readonly StreamCon
  * Returns the field's value in the first stream, or its default, as JSON. If the streams differ, the value is only an
  * example.
  */
-function currentValue(configs: readonly StreamConfig[], field: (typeof suggestedFields)[number]): string {
+function formatCurrentValue(configs: readonly StreamConfig[], field: (typeof suggestedFields)[number]): string {
   const values = configs.map((config) => stringifyJson((config[field] as JsonValue) ?? defaults[field]));
   const [first = ''] = values;
   return first;

@@ -1,7 +1,7 @@
 import { workspace } from 'vscode';
 import {
   BackupError,
-  withUpdates,
+  withUpdateStreams,
   type ConfigurationPlan,
   type RestoreConfigurationResult,
   type ApplyRequest,
@@ -15,12 +15,12 @@ import { showOpenDialog } from '../../ui/questions/dialogs';
 import { describeSources } from '../../ui/describeSource';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Action, Notifier } from '../../ui/notify';
+import type { NotificationAction, Notifier } from '../../ui/notify';
 import type { ConfigurationSources } from './configurationSources';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { DeletionPrompts } from './deletionPrompts';
-import { onlyContext, type SelectedSource, type Selection } from '../options/selection';
+import { getSingleContext, type SelectedSource, type Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
 /** Prompts the user while configuration files are applied to a server, and reports the result. */
@@ -41,18 +41,18 @@ export class ConfigurationPrompts {
    */
   async restore(selection: Selection): Promise<void> {
     const title = t('Restore configuration to which context?');
-    const context = await this.contexts.contextToUse(onlyContext(selection), title);
+    const context = await this.contexts.chooseContextToConnect(getSingleContext(selection), title);
     if (context === undefined) return;
-    const [first, ...also] = selection.sources.map(choiceOf);
+    const [first, ...additionalSources] = selection.sources.map(toSourceRequest);
     const source =
       first?.source ?? (await this.sources.choose(context, t('Restore which configuration to {0}?', context)));
     if (source === undefined) return;
     const request = { context, ...first, source, updateStreams: false, confirmed: [] };
-    await this.review(also.length === 0 ? request : { ...request, also });
+    await this.review(additionalSources.length === 0 ? request : { ...request, also: additionalSources });
   }
 
   /** Restores the configuration of the given streams and their consumers from a source that the user chooses. */
-  async restoreOnly(context: string, streams: string[]): Promise<RestoreConfigurationResult | undefined> {
+  async restoreForStreams(context: string, streams: string[]): Promise<RestoreConfigurationResult | undefined> {
     const source = await this.sources.choose(
       context,
       t('Restore the configuration of {0} from which source?', streams.join(', ')),
@@ -68,7 +68,7 @@ export class ConfigurationPrompts {
   async review(
     request: ContextRequest<ConfigurationRequest & ApplyRequest>,
   ): Promise<RestoreConfigurationResult | undefined> {
-    return await this.decide(await this.configurations.plan(request));
+    return await this.showAndApplyPlan(await this.configurations.plan(request));
   }
 
   /**
@@ -81,20 +81,25 @@ export class ConfigurationPrompts {
     shouldShow = () => true,
   ): Promise<RestoreConfigurationResult | undefined> {
     const plan = await this.configurations.planChange(request);
-    return shouldShow() ? await this.decide(plan) : undefined;
+    return shouldShow() ? await this.showAndApplyPlan(plan) : undefined;
   }
 
   /** Creates a plan that undoes an applied plan. Nothing is sent until the user approves the new plan too. */
   async undo(page: PlanPage): Promise<void> {
-    const saved = page.result?.saved;
-    if (saved === undefined)
+    const savedConfigurationPath = page.result?.saved;
+    if (savedConfigurationPath === undefined)
       throw new BackupError('internal', t('Cannot undo this plan because the previous configuration was not saved.'));
-    await this.review({ context: page.plan.context, source: saved, updateStreams: true, confirmed: [] });
+    await this.review({
+      context: page.plan.context,
+      source: savedConfigurationPath,
+      updateStreams: true,
+      confirmed: [],
+    });
   }
 
-  private async decide(plan: ConfigurationPlan): Promise<RestoreConfigurationResult | undefined> {
+  private async showAndApplyPlan(plan: ConfigurationPlan): Promise<RestoreConfigurationResult | undefined> {
     const { context } = plan;
-    const source = sourceOf(plan);
+    const source = describePlanSource(plan);
     if (plan.problems.length === 0 && plan.items.every(({ change }) => change.action === 'unchanged')) {
       const count = countOf(plan.items.length, 'configuration');
       if (plan.items.length > 0)
@@ -104,13 +109,13 @@ export class ConfigurationPrompts {
       return undefined;
     }
     const { page, decision } = await this.pages.open(enableUpdatesIfNoCreations(plan));
-    let decided = await decision;
-    while (decided !== 'cancel') {
-      const chosenPlan = decided === 'applyCreations' ? creationsOf(page.plan) : page.plan;
-      const allowed = await this.confirmPlan(chosenPlan, source);
-      const result = allowed && (await this.apply(allowed.permit, allowed.request, chosenPlan, page));
+    let currentDecision = await decision;
+    while (currentDecision !== 'cancel') {
+      const chosenPlan = currentDecision === 'applyCreations' ? filterPlanToCreations(page.plan) : page.plan;
+      const approval = await this.confirmPlan(chosenPlan, source);
+      const result = approval && (await this.apply(approval.permit, approval.request, chosenPlan, page));
       if (result !== undefined && result.applied.length > 0) return result;
-      decided = await this.pages.decideAgain(page, result);
+      currentDecision = await this.pages.decideAgain(page, result);
     }
     return undefined;
   }
@@ -127,7 +132,7 @@ export class ConfigurationPrompts {
       this.writes.assertWritable(plan.context);
       const confirmed = await this.deletions.confirm(plan, source);
       const undoLocation = confirmed && (await this.chooseUndoFolder(plan));
-      const permit = undoLocation && (await this.writes.permit(plan.context, t('Change configuration')));
+      const permit = undoLocation && (await this.writes.requestPermit(plan.context, t('Change configuration')));
       return permit && { permit, request: { confirmed, ...undoLocation } };
     } catch (error) {
       this.notifier.error(t('applying a plan'), error);
@@ -158,41 +163,41 @@ export class ConfigurationPrompts {
     page: PlanPage,
   ): Promise<RestoreConfigurationResult | undefined> {
     let result: RestoreConfigurationResult;
-    this.pages.begin(page);
+    this.pages.markApplying(page);
     try {
       result = await this.configurations.apply(permit, request, plan);
     } catch (error) {
       this.notifier.error(t('applying a plan'), error);
       return undefined;
     }
-    if (result.applied.length > 0) this.pages.finish(page, result);
+    if (result.applied.length > 0) this.pages.markApplied(page, result);
     this.reportResult(permit.context, result, page);
     return result;
   }
 
   private reportResult(context: string, result: RestoreConfigurationResult, page: PlanPage): void {
-    const actions: Action[] = [
+    const actions: NotificationAction[] = [
       ...(result.saved === undefined || result.applied.length === 0
         ? []
         : [{ title: undoTitle(result), run: () => this.undo(page) }]),
       { title: t('Show Plan'), run: () => this.pages.show(page) },
-      ...(result.failed.length === 0 ? [] : [this.notifier.showLog()]),
+      ...(result.failed.length === 0 ? [] : [this.notifier.showLogAction()]),
     ];
-    const summary = summarizeApplied(context, result);
-    const dropped = result.applied.some(({ differences }) => differences.length > 0);
-    if (result.failed.length === 0 && !dropped) this.notifier.info(summary, ...actions);
+    const summary = summarizeAppliedPlan(context, result);
+    const storedDifferently = result.applied.some(({ differences }) => differences.length > 0);
+    if (result.failed.length === 0 && !storedDifferently) this.notifier.info(summary, ...actions);
     else this.notifier.warn(summary, ...actions);
   }
 }
 
-function choiceOf({
+function toSourceRequest({
   source,
   streams,
 }: SelectedSource): Pick<ContextRequest<ConfigurationRequest & ApplyRequest>, 'source' | 'streams'> {
   return { source, ...(streams === undefined ? {} : { streams: streams.map(({ name }) => name) }) };
 }
 
-function sourceOf({ sources, changed }: ConfigurationPlan): string {
+function describePlanSource({ sources, changed }: ConfigurationPlan): string {
   if (changed !== undefined) return t('the change to {0}', changed.join(', '));
   return describeSources(sources, (path) => workspace.asRelativePath(path));
 }
@@ -204,27 +209,27 @@ function undoTitle({ applied }: RestoreConfigurationResult): string {
 
 /** Enables updates if the plan creates nothing, because updating is then the only thing the user can have intended. */
 function enableUpdatesIfNoCreations(plan: ConfigurationPlan): ConfigurationPlan {
-  const creates = plan.items.some(({ change }) => change.action === 'create');
-  return creates ? plan : withUpdates(plan, true);
+  const hasCreations = plan.items.some(({ change }) => change.action === 'create');
+  return hasCreations ? plan : withUpdateStreams(plan, true);
 }
 
 /** Reduces a plan to the items that do not exist yet and can be created without changing anything else. */
-function creationsOf(plan: ConfigurationPlan): ConfigurationPlan {
-  const creating = withUpdates(plan, false);
-  return { ...creating, items: creating.items.filter(({ change }) => change.action === 'create') };
+function filterPlanToCreations(plan: ConfigurationPlan): ConfigurationPlan {
+  const planWithoutUpdates = withUpdateStreams(plan, false);
+  return { ...planWithoutUpdates, items: planWithoutUpdates.items.filter(({ change }) => change.action === 'create') };
 }
 
 /** Summarizes what was created and updated, which fields the server stored differently, and the causes of failures. */
-function summarizeApplied(context: string, { applied, failed }: RestoreConfigurationResult): string {
+function summarizeAppliedPlan(context: string, { applied, failed }: RestoreConfigurationResult): string {
   const created = applied.filter(({ action }) => action === 'create').length;
   const updated = applied.length - created;
-  const dropped = applied.filter(({ differences }) => differences.length > 0);
-  const done = [created > 0 ? t('{0} created', created) : '', updated > 0 ? t('{0} updated', updated) : ''];
+  const storedDifferently = applied.filter(({ differences }) => differences.length > 0);
+  const countTexts = [created > 0 ? t('{0} created', created) : '', updated > 0 ? t('{0} updated', updated) : ''];
   const parts = [
     applied.length === 0
       ? t('Nothing was changed in {0}.', context)
-      : t('Configuration of {0}: {1}.', context, done.filter((part) => part !== '').join(', ')),
-    ...dropped.map(({ stream, consumer, differences }) => {
+      : t('Configuration of {0}: {1}.', context, countTexts.filter((part) => part !== '').join(', ')),
+    ...storedDifferently.map(({ stream, consumer, differences }) => {
       const fields = differences.map(({ field }) => field).join(', ');
       return t('The server stored different values than were sent for {1}: {0}.', fields, consumer ?? stream);
     }),

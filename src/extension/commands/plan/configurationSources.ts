@@ -17,11 +17,11 @@ export class ConfigurationSources {
   /** Prompts for a source for a context. Returns undefined if the user cancels. */
   async choose(context: string, question: string): Promise<string | undefined> {
     const folderChoices = await this.configurationFolderChoices(context);
-    const listed = await this.sets.listAll();
-    const choices = [...folderChoices, ...listed.flatMap((backup) => choiceOf(backup, context))];
+    const backups = await this.sets.listAll();
+    const choices = [...folderChoices, ...backups.flatMap((backup) => buildBackupSetChoices(backup, context))];
     if (choices.length === 0) return await browseForSource(question);
-    const other: Choice<string> = { label: t('Choose a Folder or File…'), value: '' };
-    const chosen = await pickOne(t('Configuration'), question, [...choices, other]);
+    const browseChoice: Choice<string> = { label: t('Choose a Folder or File…'), value: '' };
+    const chosen = await pickOne(t('Configuration'), question, [...choices, browseChoice]);
     return chosen === '' ? await browseForSource(question) : chosen;
   }
 
@@ -32,8 +32,8 @@ export class ConfigurationSources {
   private async configurationFolderChoices(context: string): Promise<Choice<string>[]> {
     if (workspace.workspaceFolders === undefined) return [];
     const path = this.configurations.folderOf(context);
-    const found = await stat(path).catch(() => undefined);
-    if (found?.isDirectory() !== true) return [];
+    const stats = await stat(path).catch(() => undefined);
+    if (stats?.isDirectory() !== true) return [];
     return [
       {
         label: t('Configuration files of {0}', context),
@@ -49,7 +49,7 @@ export class ConfigurationSources {
  * Returns the choice for a backup set, labeled with its time. A set from another context also shows that context's
  * name.
  */
-function choiceOf(backup: ListedBackup, context: string): Choice<string>[] {
+function buildBackupSetChoices(backup: ListedBackup, context: string): Choice<string>[] {
   if (backup.kind !== 'set') return [];
   const { outcomes, context: from } = backup.summary;
   const streams = countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream');

@@ -1,11 +1,11 @@
 import type { ConfigurationPlan } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
-import { askSteps, type Step } from '../../ui/questions/ask';
+import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { lossByStream, type StreamLoss } from '../../ui/lossByStream';
-import { typedNameSteps } from '../../ui/questions/typedName';
+import { sumLossesByStream, type StreamLoss } from '../../ui/sumLossesByStream';
+import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 
 /** Maximum number of streams listed in the dialog. The plan document shows all of them. */
@@ -25,23 +25,29 @@ export class DeletionPrompts {
    */
   async confirm(plan: ConfigurationPlan, source: string): Promise<string[] | undefined> {
     const updates = plan.items.map(({ change }) => change).filter(({ action }) => action === 'update');
-    const streamsAtRisk = lossByStream(updates);
+    const streamsAtRisk = sumLossesByStream(updates);
     if (streamsAtRisk.length === 0) return [];
-    if (!(await this.warn(plan.context, source, streamsAtRisk))) return undefined;
-    const steps = confirmationSteps(streamsAtRisk);
-    return (await askSteps(t('Changes that delete messages in {0}', plan.context), () => steps))
+    if (!(await this.confirmLossOrBackUp(plan.context, source, streamsAtRisk))) return undefined;
+    const steps = buildConfirmationSteps(streamsAtRisk);
+    return (await runPromptSteps(t('Changes that delete messages in {0}', plan.context), () => steps))
       ? streamsAtRisk.map(({ stream }) => stream)
       : undefined;
   }
 
-  private async warn(context: string, source: string, streamsAtRisk: readonly StreamLoss[]): Promise<boolean> {
+  private async confirmLossOrBackUp(
+    context: string,
+    source: string,
+    streamsAtRisk: readonly StreamLoss[],
+  ): Promise<boolean> {
     const backUp = t('Back Up First');
     const proceed = t('Delete Messages…');
-    const listed = streamsAtRisk.slice(0, maxListedStreams);
-    const lines = listed.map((loss) => escapeInvisible(`${loss.stream}: ${describeLoss(loss)}. ${reasonsOf(loss)}`));
+    const listedStreams = streamsAtRisk.slice(0, maxListedStreams);
+    const lines = listedStreams.map((loss) =>
+      escapeInvisible(`${loss.stream}: ${describeLoss(loss)}. ${formatLossReasons(loss)}`),
+    );
     const others = streamsAtRisk.slice(maxListedStreams);
     if (others.length > 0)
-      lines.push(t('… and {0}: {1}', countOf(others.length, 'more stream'), describeLoss(sumOf(others))));
+      lines.push(t('… and {0}: {1}', countOf(others.length, 'more stream'), describeLoss(sumLosses(others))));
     const question = t('Applying this plan will delete messages in {0}.', context);
     const detail = [
       t('From {0}:', source),
@@ -64,15 +70,19 @@ export class DeletionPrompts {
 }
 
 /** Builds the steps in which the user types the confirmation. */
-function confirmationSteps(streamsAtRisk: readonly StreamLoss[]): Step[] {
+function buildConfirmationSteps(streamsAtRisk: readonly StreamLoss[]): Step[] {
   const losses = new Map(streamsAtRisk.map((loss) => [loss.stream, describeLoss(loss)]));
-  const promptOf = (stream: string) =>
+  const formatPrompt = (stream: string) =>
     t('{0} will lose {1}. Type the name of the stream to confirm.', escapeInvisible(stream), losses.get(stream) ?? '');
-  const all = t('{0} will lose {1}.', countOf(streamsAtRisk.length, 'stream'), describeLoss(sumOf(streamsAtRisk)));
-  return typedNameSteps([...losses.keys()], promptOf, all);
+  const totalLossText = t(
+    '{0} will lose {1}.',
+    countOf(streamsAtRisk.length, 'stream'),
+    describeLoss(sumLosses(streamsAtRisk)),
+  );
+  return createTypedConfirmationSteps([...losses.keys()], formatPrompt, totalLossText);
 }
 
-function sumOf(losses: readonly StreamLoss[]): Pick<StreamLoss, 'messages' | 'exact'> {
+function sumLosses(losses: readonly StreamLoss[]): Pick<StreamLoss, 'messages' | 'exact'> {
   const messages = losses.reduce((sum, loss) => sum + loss.messages, 0);
   return { messages, exact: losses.every(({ exact }) => exact) };
 }
@@ -81,9 +91,9 @@ function sumOf(losses: readonly StreamLoss[]): Pick<StreamLoss, 'messages' | 'ex
  * Lists the first three reasons, because a dialog cannot fit those of a thousand consumers. The plan document shows all
  * of them.
  */
-function reasonsOf({ reasons }: StreamLoss): string {
-  const more = reasons.length > 3 ? [t('and {0}', countOf(reasons.length - 3, 'more change'))] : [];
-  return [...reasons.slice(0, 3), ...more].join('; ');
+function formatLossReasons({ reasons }: StreamLoss): string {
+  const overflowNote = reasons.length > 3 ? [t('and {0}', countOf(reasons.length - 3, 'more change'))] : [];
+  return [...reasons.slice(0, 3), ...overflowNote].join('; ');
 }
 
 function describeLoss({ messages, exact }: Pick<StreamLoss, 'messages' | 'exact'>): string {

@@ -22,19 +22,19 @@ export function planChange(
   drafts: Pick<Drafts, 'find' | 'close'>,
   planners: Readonly<Record<DraftKind, DraftPlanner>>,
 ): RowCommand {
-  const latest = new Map<string, symbol>();
+  const latestPlanByDraft = new Map<string, symbol>();
   return async ({ draft }) => {
     const uri = draft === undefined ? undefined : Uri.parse(draft, true);
-    const found = uri && drafts.find(uri);
-    if (uri === undefined || found === undefined)
+    const draftEntry = uri && drafts.find(uri);
+    if (uri === undefined || draftEntry === undefined)
       throw new BackupError(
         'internal',
         t('This draft is no longer available. Run the command again to create a new one.'),
       );
-    const [key, plan] = [uri.toString(), Symbol()];
-    latest.set(key, plan);
-    const isLatest = () => latest.get(key) === plan;
-    if (await planners[found.kind](found.request, await readDraft(uri), isLatest)) await drafts.close(uri);
+    const [key, planId] = [uri.toString(), Symbol()];
+    latestPlanByDraft.set(key, planId);
+    const isLatest = () => latestPlanByDraft.get(key) === planId;
+    if (await planners[draftEntry.kind](draftEntry.request, await readDraft(uri), isLatest)) await drafts.close(uri);
   };
 }
 

@@ -8,26 +8,26 @@ import type { ConfigurationPrompts } from './configurationPrompts';
 import type { Selection } from '../options/selection';
 
 /** Creates the commands that act on a plan document. */
-export function planCommands(
+export function createPlanCommands(
   pages: PlanPages,
   prompts: ConfigurationPrompts,
 ): Readonly<Record<PlanCommandName, RowCommand>> {
-  const onPage =
+  const createPageCommand =
     (action: (page: PlanPage) => unknown): RowCommand =>
     async (selection) => {
-      await action(pageOf(pages, selection));
+      await action(getSelectedPlanPage(pages, selection));
     };
   return {
-    applyPlan: onPage((page) => pages.decide(page, 'apply')),
-    applyPlanCreations: onPage((page) => pages.decide(page, 'applyCreations')),
-    cancelPlan: onPage((page) => pages.decide(page, 'cancel')),
-    showPlanDifferences: onPage((page) => openPlanDiffs(page)),
-    togglePlanUpdates: onPage((page) => pages.setUpdates(page, !page.plan.updateStreams)),
-    undoPlan: onPage((page) => prompts.undo(page)),
+    applyPlan: createPageCommand((page) => pages.decide(page, 'apply')),
+    applyPlanCreations: createPageCommand((page) => pages.decide(page, 'applyCreations')),
+    cancelPlan: createPageCommand((page) => pages.decide(page, 'cancel')),
+    showPlanDifferences: createPageCommand((page) => openPlanDiffs(page)),
+    togglePlanUpdates: createPageCommand((page) => pages.setUpdateStreams(page, !page.plan.updateStreams)),
+    undoPlan: createPageCommand((page) => prompts.undo(page)),
   };
 }
 
-function pageOf(pages: PlanPages, { plan }: Selection): PlanPage {
+function getSelectedPlanPage(pages: PlanPages, { plan }: Selection): PlanPage {
   const page = plan === undefined ? undefined : pages.find(plan);
   if (page === undefined)
     throw new BackupError('internal', t('This plan is from an earlier VS Code session. Create the plan again.'));

@@ -1,19 +1,25 @@
 import { BackupError, type SavedStream } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import type { Resets } from '../../services/recovery/resets';
-import { countOf, describeTime, nameOrCount } from '../../ui/format';
+import { countOf, describeTime, formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { withWaiting } from '../../ui/progress';
+import { withWaitingIndicator } from '../../ui/progress';
 import { confirm, pickMany } from '../../ui/questions/ask';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { invalidOption, optionalTexts, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
-import { onlyContext } from '../options/selection';
+import {
+  invalidOptionError,
+  readOptionalStrings,
+  asRawOptions,
+  rejectUnknownOptions,
+  readRequiredString,
+} from '../options/readOptions';
+import { getSingleContext } from '../options/selection';
 
 /** Maximum number of streams that the confirmation describes. */
-const maxDescribed = 10;
+const maxDescribedStreams = 10;
 
 /**
  * Creates the command that accepts stream resets, so that the loss is no longer reported and older backups can be
@@ -23,55 +29,56 @@ export function acceptReset(resets: Resets, contexts: ContextPrompts, notifier: 
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'streams']);
-      const raw = rawOptions(options);
-      const streams = optionalTexts(raw, 'streams');
-      if (streams === undefined) throw invalidOption('streams', t('is missing'));
-      const open = await resets.find(requiredText(raw, 'context'), readToken(options));
-      return await resets.accept(open, streams);
+      const raw = asRawOptions(options);
+      const streams = readOptionalStrings(raw, 'streams');
+      if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
+      const openResets = await resets.find(readRequiredString(raw, 'context'), readToken(options));
+      return await resets.accept(openResets, streams);
     },
     prompt: async (selection) => {
       const title = t('Accept resets');
-      const context = await contexts.contextToUse(onlyContext(selection), title);
+      const context = await contexts.chooseContextToConnect(getSingleContext(selection), title);
       if (context === undefined) return;
       const selected = selection.contexts[0]?.streams;
-      const open = await withWaiting(t('Checking {0} for resets', context), resets.find(context));
-      const found = open.streams.filter(({ name }) => selected?.includes(name) ?? true);
-      if (found.length === 0) return notifier.info(t('There is no open reset to accept in {0}.', context));
-      const choices = found.map((stream) => ({
+      const openResets = await withWaitingIndicator(t('Checking {0} for resets', context), resets.find(context));
+      const resetStreams = openResets.streams.filter(({ name }) => selected?.includes(name) ?? true);
+      if (resetStreams.length === 0) return notifier.info(t('There is no open reset to accept in {0}.', context));
+      const choices = resetStreams.map((stream) => ({
         label: escapeInvisible(stream.name),
         detail: describeReset(stream),
         value: stream,
       }));
       const chosen =
-        selected !== undefined || found.length === 1
-          ? found
-          : await pickMany(title, t('Which streams?'), choices, found);
+        selected !== undefined || resetStreams.length === 1
+          ? resetStreams
+          : await pickMany(title, t('Which streams?'), choices, resetStreams);
       if (chosen === undefined) return;
       const names = chosen.map(({ name }) => name);
       if (
         !(await confirm(
-          t('Accept the reset of {0}?', nameOrCount(names)),
+          t('Accept the reset of {0}?', formatStreamNameOrCount(names)),
           describeAcceptance(chosen),
           t('Accept Reset'),
         ))
       )
         return;
-      const { streams } = await resets.accept(open, names);
+      const { streams } = await resets.accept(openResets, names);
       if (streams.length === 0) throw new BackupError('changedMeanwhile', t('The resets are no longer open.'));
-      notifier.info(t('Accepted the reset of {0}.', nameOrCount(streams)));
+      notifier.info(t('Accepted the reset of {0}.', formatStreamNameOrCount(streams)));
     },
   };
 }
 
 function describeAcceptance(streams: readonly SavedStream[]): string {
   const lines = streams
-    .slice(0, maxDescribed)
+    .slice(0, maxDescribedStreams)
     .map((stream) => `${escapeInvisible(stream.name)}: ${describeReset(stream)}`);
-  const more = streams.length > maxDescribed ? [t('And {0} more.', streams.length - maxDescribed)] : [];
+  const overflowNote =
+    streams.length > maxDescribedStreams ? [t('And {0} more.', streams.length - maxDescribedStreams)] : [];
   const effect = t(
     'Nothing is deleted now. The loss is no longer reported, and a prune can remove the backups from before the reset.',
   );
-  return [...lines, ...more, '', effect].join('\n');
+  return [...lines, ...overflowNote, '', effect].join('\n');
 }
 
 function describeReset({ lastVerifiedBackup: { takenAt, messages, reset } }: SavedStream): string {

@@ -1,4 +1,4 @@
-import { withoutServers } from '../../../engine';
+import { simulateServerLoss } from '../../../engine';
 import { viewIds } from '../../ids';
 import { t } from '../../ui/l10n';
 import { withViewProgress } from '../../ui/progress';
@@ -7,8 +7,14 @@ import { commands } from 'vscode';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { optionalText, optionalTexts, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
-import { onlyContext } from '../options/selection';
+import {
+  readOptionalString,
+  readOptionalStrings,
+  asRawOptions,
+  rejectUnknownOptions,
+  readRequiredString,
+} from '../options/readOptions';
+import { getSingleContext } from '../options/selection';
 
 /**
  * Creates the command that reports whether a context's streams would survive the loss of a server, and how to recover
@@ -18,14 +24,17 @@ export function assessRecovery(recoveries: Recoveries, contexts: ContextPrompts)
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'systemContext', 'without']);
-      const raw = rawOptions(options);
-      const [context, system] = [requiredText(raw, 'context'), optionalText(raw, 'systemContext')];
-      const without = optionalTexts(raw, 'without') ?? [];
-      return await withoutServers(await recoveries.assess(context, system, readToken(options)), without);
+      const raw = asRawOptions(options);
+      const [context, systemContext] = [readRequiredString(raw, 'context'), readOptionalString(raw, 'systemContext')];
+      const simulatedLostServers = readOptionalStrings(raw, 'without') ?? [];
+      return await simulateServerLoss(
+        await recoveries.assess(context, systemContext, readToken(options)),
+        simulatedLostServers,
+      );
     },
     prompt: async (selection) => {
-      const known = onlyContext(selection);
-      const context = await contexts.contextToUse(known, t('Assess recovery for which context?'));
+      const selectedContext = getSingleContext(selection);
+      const context = await contexts.chooseContextToConnect(selectedContext, t('Assess recovery for which context?'));
       if (context === undefined) return;
       await commands.executeCommand(`${viewIds.recovery}.focus`);
       await withViewProgress(viewIds.recovery, () => recoveries.show(context));

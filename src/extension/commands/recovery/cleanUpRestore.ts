@@ -1,25 +1,25 @@
-import { describeLeftByRestore, type CleanedUpStream } from '../../../engine';
+import { describeRestoreLeftover, type CleanedUpStream } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import { viewIds } from '../../ids';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import type { RestoreCleanUps } from '../../services/recovery/restoreCleanUps';
-import { askSteps, pickMany } from '../../ui/questions/ask';
+import { runPromptSteps, pickMany } from '../../ui/questions/ask';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
-import { typedNameSteps } from '../../ui/questions/typedName';
+import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { optionalTexts, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
+import { readOptionalStrings, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
-import { onlyContext, type Selection } from '../options/selection';
+import { getSingleContext, type Selection } from '../options/selection';
 
 /** Maximum number of streams that a prompt names. */
-const maxNamed = 10;
+const maxNamedStreams = 10;
 
 /** The prompts and notifications that the cleanup uses. */
 interface CleanUpPrompts {
@@ -41,10 +41,10 @@ export function cleanUpRestore(
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'streams', 'confirm', 'confirmContext']);
-      const raw = rawOptions(options);
-      const [streams, confirmed] = [optionalTexts(raw, 'streams'), optionalTexts(raw, 'confirm')];
+      const raw = asRawOptions(options);
+      const [streams, confirmed] = [readOptionalStrings(raw, 'streams'), readOptionalStrings(raw, 'confirm')];
       const token = readToken(options);
-      if (confirmed === undefined) return await cleanUps.find(requiredText(raw, 'context'), streams, token);
+      if (confirmed === undefined) return await cleanUps.find(readRequiredString(raw, 'context'), streams, token);
       return await cleanUps.cleanUp(readPermit(guard, options), streams, confirmed, token);
     },
     prompt: async (selection) => {
@@ -67,28 +67,28 @@ async function promptAndCleanUp(
 ): Promise<string | undefined> {
   const { contexts, writes, notifier } = prompts;
   const title = t('Clean up after failed restores');
-  const context = await contexts.contextToUse(onlyContext(selection), title);
+  const context = await contexts.chooseContextToConnect(getSingleContext(selection), title);
   if (context === undefined) return undefined;
   writes.assertWritable(context);
   const streams = selection.contexts[0]?.streams;
-  const found = (await cleanUps.find(context, streams)).streams.filter(({ outcome }) => outcome === 'found');
-  if (found.length === 0) {
-    notifier.info(nothingFound(context, streams));
+  const leftovers = (await cleanUps.find(context, streams)).streams.filter(({ outcome }) => outcome === 'found');
+  if (leftovers.length === 0) {
+    notifier.info(describeNoLeftovers(context, streams));
     return undefined;
   }
-  const chosen = streams === undefined && found.length > 1 ? await choose(context, found) : found;
+  const chosen = streams === undefined && leftovers.length > 1 ? await chooseLeftovers(context, leftovers) : leftovers;
   if (chosen === undefined || !(await confirmed(context, chosen))) return undefined;
-  const permit = await writes.permit(context, title);
+  const permit = await writes.requestPermit(context, title);
   if (permit === undefined) return undefined;
   const names = chosen.map(({ name }) => name);
   const { streams: cleaned } = await cleanUps.cleanUp(permit, names, names);
-  const text = cleaned.map(describeCleanedUp).join(' ');
+  const text = cleaned.map(describeCleanUpOutcome).join(' ');
   if (cleaned.every(({ outcome }) => outcome === 'removed')) notifier.info(text);
-  else notifier.warn(text, notifier.showLog());
+  else notifier.warn(text, notifier.showLogAction());
   return context;
 }
 
-function nothingFound(context: string, streams: readonly string[] | undefined): string {
+function describeNoLeftovers(context: string, streams: readonly string[] | undefined): string {
   return streams === undefined
     ? t(
         'No leftovers of a failed restore were found in {0}, or the restore is still in progress. Nothing was changed.',
@@ -101,8 +101,11 @@ function nothingFound(context: string, streams: readonly string[] | undefined): 
       );
 }
 
-async function choose(context: string, found: readonly CleanedUpStream[]): Promise<CleanedUpStream[] | undefined> {
-  const choices = found.map((stream) => ({
+async function chooseLeftovers(
+  context: string,
+  leftovers: readonly CleanedUpStream[],
+): Promise<CleanedUpStream[] | undefined> {
+  const choices = leftovers.map((stream) => ({
     label: escapeInvisible(stream.name),
     description: describeLeftoverStream(stream),
     value: stream,
@@ -116,10 +119,14 @@ async function choose(context: string, found: readonly CleanedUpStream[]): Promi
  * @returns Whether the user confirmed.
  */
 async function confirmed(context: string, streams: readonly CleanedUpStream[]): Promise<boolean> {
-  const all = new Map(streams.map((stream) => [stream.name, describeLeftoverStream(stream)]));
-  const promptOf = (name: string) => t('{0} Type its name to delete it.', all.get(name) ?? '');
-  const steps = typedNameSteps([...all.keys()], promptOf, t('{0} will be deleted.', listFirstNames([...all.keys()])));
-  return await askSteps(t('Delete the leftovers of failed restores in {0}', context), () => steps);
+  const descriptionsByName = new Map(streams.map((stream) => [stream.name, describeLeftoverStream(stream)]));
+  const formatPrompt = (name: string) => t('{0} Type its name to delete it.', descriptionsByName.get(name) ?? '');
+  const steps = createTypedConfirmationSteps(
+    [...descriptionsByName.keys()],
+    formatPrompt,
+    t('{0} will be deleted.', listFirstNames([...descriptionsByName.keys()])),
+  );
+  return await runPromptSteps(t('Delete the leftovers of failed restores in {0}', context), () => steps);
 }
 
 /**
@@ -127,15 +134,15 @@ async function confirmed(context: string, streams: readonly CleanedUpStream[]): 
  * out of view.
  */
 function listFirstNames(names: readonly string[]): string {
-  const more = names.length > maxNamed ? [countOf(names.length - maxNamed, 'more stream')] : [];
-  return joinNames([...names.slice(0, maxNamed).map(escapeInvisible), ...more]);
+  const overflowNote = names.length > maxNamedStreams ? [countOf(names.length - maxNamedStreams, 'more stream')] : [];
+  return joinNames([...names.slice(0, maxNamedStreams).map(escapeInvisible), ...overflowNote]);
 }
 
 function describeLeftoverStream({ name, left }: CleanedUpStream): string {
-  return left === undefined ? '' : describeLeftByRestore(escapeInvisible(name), left);
+  return left === undefined ? '' : describeRestoreLeftover(escapeInvisible(name), left);
 }
 
-function describeCleanedUp({ name, outcome, error }: CleanedUpStream): string {
+function describeCleanUpOutcome({ name, outcome, error }: CleanedUpStream): string {
   if (error !== undefined) return error.message;
   if (outcome === 'removed')
     return t('Deleted the leftovers of a failed restore of {0}. The name is available again.', escapeInvisible(name));

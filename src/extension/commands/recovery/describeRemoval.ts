@@ -1,13 +1,13 @@
 import type { ReplicaOutcome, ServerRemovalPlan, StreamAtStake } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
-import { andMore, countOf, describeAge } from '../../ui/format';
+import { appendOmittedCount, countOf, describeAge } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 
 /** Maximum number of streams that a dialog lists. The rest are only counted. */
-const maxListed = 12;
+const maxListedStreams = 12;
 
-const losses: Readonly<Record<StreamAtStake['loses'], (stream: string) => string>> = {
+const lossFormatters: Readonly<Record<StreamAtStake['loses'], (stream: string) => string>> = {
   everything: (stream) => t('{0} is stored only on this server', stream),
   newest: (stream) => t('{0} may lose its newest messages', stream),
   notKnown: (stream) => t('{0} may be stored only on this server, because no online server has it', stream),
@@ -16,28 +16,28 @@ const losses: Readonly<Record<StreamAtStake['loses'], (stream: string) => string
 /** Returns a sentence that names the streams that may lose messages if the server is removed. */
 export function describeStreamsAtRisk({ peer, atStake }: ServerRemovalPlan): string {
   if (atStake.length === 0) return t('No visible stream will lose messages when {0} is removed.', peer);
-  const names = atStake.slice(0, maxListed).map(({ name }) => name);
-  const which = andMore(names.join(', '), atStake.length - names.length);
-  return t('When {0} is removed, {1} may lose messages: {2}.', peer, countOf(atStake.length, 'stream'), which);
+  const names = atStake.slice(0, maxListedStreams).map(({ name }) => name);
+  const streamList = appendOmittedCount(names.join(', '), atStake.length - names.length);
+  return t('When {0} is removed, {1} may lose messages: {2}.', peer, countOf(atStake.length, 'stream'), streamList);
 }
 
 /**
  * Returns the dialog text for a server removal: each stream at risk with its last backup, the quorum, and the accounts
  * that could not be checked.
  */
-export function removalDetail(
+export function formatRemovalDetail(
   { peer, atStake, shrunk, before, after, notSeen, caveat }: ServerRemovalPlan,
   now: number,
 ): string {
   const hasSeveralContexts = new Set(atStake.map(({ context }) => context)).size > 1;
-  const lines = atStake.slice(0, maxListed).map(({ context, name, loses, lastVerifiedBackup: backup }) => {
-    const saved =
+  const lines = atStake.slice(0, maxListedStreams).map(({ context, name, loses, lastVerifiedBackup: backup }) => {
+    const backupStatus =
       backup === undefined ? t('no verified backup') : t('backup {0}', describeAge(Date.parse(backup.takenAt), now));
-    return `• ${losses[loses](hasSeveralContexts ? t('{0} in {1}', name, context) : name)}; ${saved}`;
+    return `• ${lossFormatters[loses](hasSeveralContexts ? t('{0} in {1}', name, context) : name)}; ${backupStatus}`;
   });
   return [
     ...lines,
-    ...(atStake.length > maxListed ? [t('• and {0} more', atStake.length - maxListed)] : []),
+    ...(atStake.length > maxListedStreams ? [t('• and {0} more', atStake.length - maxListedStreams)] : []),
     ...(atStake.length > 0
       ? [
           t(
@@ -66,17 +66,17 @@ export function removalDetail(
 /** Summarizes a replica change. Counts the streams whose replicas are current, and names the others with the reason. */
 function summarizeReplicas(outcomes: readonly ReplicaOutcome[]): string {
   const current = outcomes.filter(({ outcome }) => outcome === 'current');
-  const rest = outcomes.filter(({ outcome }) => outcome !== 'current');
-  const reasons = rest.slice(0, 3).map(({ name, why, error }) => error?.message ?? `${name}: ${why}`);
-  const [only] = current;
-  const done =
-    only === undefined
+  const notCurrent = outcomes.filter(({ outcome }) => outcome !== 'current');
+  const reasons = notCurrent.slice(0, 3).map(({ name, why, error }) => error?.message ?? `${name}: ${why}`);
+  const [firstCurrent] = current;
+  const successText =
+    firstCurrent === undefined
       ? ''
       : current.length === 1
-        ? t('{0} has {1} and is fully up to date.', only.name, countOf(only.replicas, 'replica'))
+        ? t('{0} has {1} and is fully up to date.', firstCurrent.name, countOf(firstCurrent.replicas, 'replica'))
         : t('All replicas of {0} are current.', countOf(current.length, 'stream'));
-  const more = rest.length > 3 ? t('Not shown: {0}.', countOf(rest.length - 3, 'more stream')) : '';
-  return [done, ...reasons, more].filter((part) => part !== '').join(' ');
+  const overflowNote = notCurrent.length > 3 ? t('Not shown: {0}.', countOf(notCurrent.length - 3, 'more stream')) : '';
+  return [successText, ...reasons, overflowNote].filter((part) => part !== '').join(' ');
 }
 
 /**
@@ -86,7 +86,7 @@ function summarizeReplicas(outcomes: readonly ReplicaOutcome[]): string {
 export function reportReplicaOutcomes(notifier: Notifier, outcomes: readonly ReplicaOutcome[], before = ''): void {
   const summary = `${before} ${summarizeReplicas(outcomes)}`.trim();
   if (outcomes.every(({ outcome }) => outcome === 'current')) notifier.info(summary);
-  else notifier.warn(summary, notifier.showLog());
+  else notifier.warn(summary, notifier.showLogAction());
 }
 
 function listStreamNames(names: readonly string[]): string {

@@ -9,15 +9,15 @@ import type { RestoreSource } from '../restore/restoreSource';
  */
 export function findRestorableSources(context: string, { atStake }: ServerRemovalPlan): RestoreSource[] {
   const sources = new Map<string, RestoreSource>();
-  for (const { context: of, name, loses, lastVerifiedBackup: backup } of atStake) {
-    if (of !== context || loses === 'newest' || backup === undefined) continue;
+  for (const { context: streamContext, name, loses, lastVerifiedBackup: backup } of atStake) {
+    if (streamContext !== context || loses === 'newest' || backup === undefined) continue;
     const { directory: source, takenAt } = backup;
-    const known = sources.get(source) ?? {
+    const existingSource = sources.get(source) ?? {
       source,
       name: t('the backup taken at {0}', describeTimestamp(takenAt)),
       streams: [],
     };
-    sources.set(source, { ...known, streams: [...known.streams, name] });
+    sources.set(source, { ...existingSource, streams: [...existingSource.streams, name] });
   }
   return [...sources.values()];
 }

@@ -2,18 +2,21 @@ import type { Runbooks } from '../../services/recovery/runbooks';
 import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { Command } from '../options/command';
-import { rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
-import { onlyContext } from '../options/selection';
+import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { getSingleContext } from '../options/selection';
 
 /** Creates the command that opens the ordered recovery steps for an account that has lost a server. */
 export function openRunbook(runbooks: Runbooks, contexts: ContextPrompts): Command<'openRunbook'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context']);
-      await runbooks.open(requiredText(rawOptions(options), 'context'));
+      await runbooks.open(readRequiredString(asRawOptions(options), 'context'));
     },
     prompt: async (selection) => {
-      const context = await contexts.contextToUse(onlyContext(selection), t('Open the runbook for which context?'));
+      const context = await contexts.chooseContextToConnect(
+        getSingleContext(selection),
+        t('Open the runbook for which context?'),
+      );
       if (context !== undefined) await runbooks.open(context);
     },
   };

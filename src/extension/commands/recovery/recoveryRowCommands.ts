@@ -6,24 +6,24 @@ import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveri
 import { pickMany, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
-import { onlyContext } from '../options/selection';
-import { recoveryMarkdown } from './recoveryMarkdown';
+import { getSingleContext } from '../options/selection';
+import { formatRecoveryMarkdown } from './formatRecoveryMarkdown';
 import type { SystemContexts } from './systemContexts';
 
 /** Creates the commands that act on the account shown in the Recovery view. */
-export function recoveryRowCommands(
+export function createRecoveryRowCommands(
   recoveries: Recoveries,
-  systems: SystemContexts,
+  systemContexts: SystemContexts,
 ): Readonly<Record<RecoveryRowCommandName, RowCommand>> {
   return {
     chooseSystemContext: async (selection) => {
-      const context = onlyContext(selection) ?? recoveries.shown?.context;
+      const context = getSingleContext(selection) ?? recoveries.shown?.context;
       if (context === undefined) return;
-      if ((await systems.choose(context)) === undefined) return;
+      if ((await systemContexts.choose(context)) === undefined) return;
       await recoveries.show(context);
     },
     supposeLoss: async () => {
-      const { report, context } = shownOf(recoveries);
+      const { report, context } = getShownRecovery(recoveries);
       if (report.servers.length === 1) return await recoveries.simulateLoss(report.servers.map(({ name }) => name));
       const online = report.servers.filter((server) => server.online).map(({ name }) => ({ label: name, value: name }));
       const lost = await pickMany(t('Simulate server loss in {0}', context), t('Which servers?'), online);
@@ -43,20 +43,22 @@ export function recoveryRowCommands(
     },
     endSupposition: () => recoveries.simulateLoss([]),
     openRecoveryReport: async () => {
-      const { report, context, supposed } = shownOf(recoveries);
-      const form = await pickOne(t('Recovery report for {0}', context), t('Select a format'), [
+      const { report, context, supposed: simulatedLostServers } = getShownRecovery(recoveries);
+      const format = await pickOne(t('Recovery report for {0}', context), t('Select a format'), [
         { label: t('Markdown'), value: 'markdown' },
         { label: 'JSON', value: 'json' },
       ]);
-      if (form === undefined) return;
-      const json = () => `${stringifyJson(report, 2)}\n`;
-      const content = form === 'json' ? json() : recoveryMarkdown(report, supposed);
-      await window.showTextDocument(await workspace.openTextDocument({ language: form, content }), { preview: false });
+      if (format === undefined) return;
+      const formatJson = () => `${stringifyJson(report, 2)}\n`;
+      const content = format === 'json' ? formatJson() : formatRecoveryMarkdown(report, simulatedLostServers);
+      await window.showTextDocument(await workspace.openTextDocument({ language: format, content }), {
+        preview: false,
+      });
     },
   };
 }
 
-function shownOf(recoveries: Recoveries): ShownRecovery & Required<Pick<ShownRecovery, 'report'>> {
+function getShownRecovery(recoveries: Recoveries): ShownRecovery & Required<Pick<ShownRecovery, 'report'>> {
   const { shown } = recoveries;
   if (shown?.report !== undefined) return { ...shown, report: shown.report };
   throw new BackupError('internal', t('No context has been assessed yet. Assess recovery for a context first.'));

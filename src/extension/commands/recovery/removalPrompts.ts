@@ -10,18 +10,18 @@ import { viewIds } from '../../ids';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import { otherContextsAtRisk, type Peers } from '../../services/recovery/peers';
 import type { Recoveries } from '../../services/recovery/recoveries';
-import { askSteps, confirm, pickOne, type Choice, type TextStep } from '../../ui/questions/ask';
+import { runPromptSteps, confirm, pickOne, type Choice, type TextStep } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
-import { nameOrCount } from '../../ui/format';
+import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
-import { typedNameStep } from '../../ui/questions/typedName';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
-import { onlyContext, type Selection } from '../options/selection';
+import { getSingleContext, type Selection } from '../options/selection';
 import type { RestorePrompts } from '../restore/restorePrompts';
-import { describeStreamsAtRisk, removalDetail, reportReplicaOutcomes } from './describeRemoval';
+import { describeStreamsAtRisk, formatRemovalDetail, reportReplicaOutcomes } from './describeRemoval';
 import { findRestorableSources } from './findRestorableSources';
 import type { SystemContexts } from './systemContexts';
 
@@ -31,7 +31,7 @@ export class RemovalPrompts {
     private readonly peers: Peers,
     private readonly recoveries: Recoveries,
     private readonly contexts: ContextPrompts,
-    private readonly systems: SystemContexts,
+    private readonly systemContexts: SystemContexts,
     private readonly writes: WritePrompts,
     private readonly restores: RestorePrompts,
     private readonly notifier: Notifier,
@@ -39,7 +39,7 @@ export class RemovalPrompts {
 
   async remove(selection: Selection): Promise<undefined> {
     const title = t('Remove a peer from which context?');
-    const context = await this.contexts.contextToUse(onlyContext(selection), title);
+    const context = await this.contexts.chooseContextToConnect(getSingleContext(selection), title);
     if (context === undefined) return;
     this.writes.assertWritable(context);
     const selected = selection.contexts[0]?.streams;
@@ -60,24 +60,24 @@ export class RemovalPrompts {
   private async assess(context: string, server: string | undefined): Promise<RecoveryReport | undefined> {
     const inspect = () => withViewProgress(viewIds.recovery, () => this.recoveries.assess(context));
     const report = await inspect();
-    const isKnown = server !== undefined || report.servers.some(({ online }) => !online);
-    if (isKnown || report.allServers) return report;
-    return (await this.systems.find(context)) === undefined ? undefined : await inspect();
+    const isTargetServerKnown = server !== undefined || report.servers.some(({ online }) => !online);
+    if (isTargetServerKnown || report.allServers) return report;
+    return (await this.systemContexts.find(context)) === undefined ? undefined : await inspect();
   }
 
   private async removeFromStreams(report: RecoveryReport, peer: string, names: readonly string[]): Promise<void> {
     const { context } = report;
     const planned = planStreamRemoval(report, { streams: names, peer });
     const streams = planned.filter(({ error }) => error === undefined);
-    const refused = planned.flatMap(({ error }) => error ?? []);
-    if (streams.length === 0) throw refused[0] ?? new BackupError('internal', t('No stream was selected.'));
-    const streamsLabel = nameOrCount(streams.map(({ name }) => name));
+    const rejections = planned.flatMap(({ error }) => error ?? []);
+    if (streams.length === 0) throw rejections[0] ?? new BackupError('internal', t('No stream was selected.'));
+    const streamsLabel = formatStreamNameOrCount(streams.map(({ name }) => name));
     const detail = [
       streams.length === 1
         ? t('Another server will replace it. Other data on {0} is not affected.', peer)
         : t('Another server will replace it in each stream. Other data on {0} is not affected.', peer),
       ...streams.flatMap(({ cautions }) => cautions),
-      ...refused.map(({ message }) => message),
+      ...rejections.map(({ message }) => message),
     ];
     if (
       !(await confirm(
@@ -87,42 +87,47 @@ export class RemovalPrompts {
       ))
     )
       return;
-    const step = typedNameStep(peer, t('Type the name of the server to confirm.'));
-    if (!(await askSteps(t('Remove {0} from {1}', peer, streamsLabel), () => [step]))) return;
-    const permit = await this.writes.permit(context, t('Remove {0} from {1}', peer, streamsLabel));
+    const step = createTypedConfirmationStep(peer, t('Type the name of the server to confirm.'));
+    if (!(await runPromptSteps(t('Remove {0} from {1}', peer, streamsLabel), () => [step]))) return;
+    const permit = await this.writes.requestPermit(context, t('Remove {0} from {1}', peer, streamsLabel));
     if (permit === undefined) return;
     this.reportResult((await this.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
   }
 
   private async removeServer(context: string, peer: string): Promise<void> {
-    const system = await this.systems.find(context);
+    const system = await this.systemContexts.find(context);
     if (system === undefined) return;
     this.writes.assertWritable(system);
-    const others = await this.systems.chooseOthers(context, system);
+    const others = await this.systemContexts.chooseOthers(context, system);
     if (others === undefined) return;
     const inspect = (earlier: { confirmed?: ServerRemovalPlan } = {}) =>
-      withViewProgress(viewIds.recovery, () => this.peers.planServer({ context, system, peer, others, ...earlier }));
+      withViewProgress(viewIds.recovery, () =>
+        this.peers.planServerRemoval({ context, system, peer, others, ...earlier }),
+      );
     const plan = await inspect();
-    const written = [context, system, ...otherContextsAtRisk(context, plan)];
-    for (const each of written) this.writes.assertWritable(each);
-    const [remove, first] = [t('Remove {0}…', peer), t('Restore Them First…')];
-    const saved = findRestorableSources(context, plan);
-    const buttons = saved.length === 0 ? [remove] : [first, remove];
+    const contextsToWrite = [context, system, ...otherContextsAtRisk(context, plan)];
+    for (const each of contextsToWrite) this.writes.assertWritable(each);
+    const [removeButton, restoreFirstButton] = [t('Remove {0}…', peer), t('Restore Them First…')];
+    const restorableSources = findRestorableSources(context, plan);
+    const buttons = restorableSources.length === 0 ? [removeButton] : [restoreFirstButton, removeButton];
     const question = t('Remove {0} from the cluster? {1}', peer, describeStreamsAtRisk(plan));
-    const answer = await showModal('warning', question, removalDetail(plan, Date.now()), ...buttons);
-    if (answer === first) await this.restores.restoreProposed(context, saved);
-    if (answer !== remove || !(await confirmByTyping(plan))) return;
+    const answer = await showModal('warning', question, formatRemovalDetail(plan, Date.now()), ...buttons);
+    if (answer === restoreFirstButton) await this.restores.restoreProposed(context, restorableSources);
+    if (answer !== removeButton || !(await confirmByTyping(plan))) return;
     const permits: WritePermit[] = [];
-    for (const each of written) {
-      const permit = await this.writes.permit(each, t('Remove {0}', peer));
+    for (const each of contextsToWrite) {
+      const permit = await this.writes.requestPermit(each, t('Remove {0}', peer));
       if (permit === undefined) return;
       permits.push(permit);
     }
-    const [own, ofSystem, ...ofOthers] = permits;
-    if (own === undefined || ofSystem === undefined) return;
+    const [contextPermit, systemPermit, ...otherPermits] = permits;
+    if (contextPermit === undefined || systemPermit === undefined) return;
     // Plan again, because reading and typing can take minutes, during which another server may be lost.
-    const now = await inspect({ confirmed: plan });
-    this.reportResult((await this.peers.removeServer(own, ofSystem, ofOthers, now)).streams, peer);
+    const currentPlan = await inspect({ confirmed: plan });
+    this.reportResult(
+      (await this.peers.removeServer(contextPermit, systemPermit, otherPermits, currentPlan)).streams,
+      peer,
+    );
   }
 
   private reportResult(outcomes: readonly ReplicaOutcome[], peer: string): void {
@@ -139,12 +144,12 @@ async function choosePeer(report: RecoveryReport, streams: readonly string[] | u
   const hostsSelectedStream = (server: string) =>
     streams === undefined || selectedPeers.some((peer) => peer.server === server);
   const offline = report.servers.filter(({ name, online }) => !online && hostsSelectedStream(name));
-  const [only] = offline;
-  if (only === undefined) {
+  const [firstOffline] = offline;
+  if (firstOffline === undefined) {
     const text = t('All servers of {0} are online. Stop a server before you remove it.', report.context);
     throw new BackupError('notSupported', text);
   }
-  if (offline.length === 1) return only.name;
+  if (offline.length === 1) return firstOffline.name;
   const choices = offline.map(({ name, offlineSince }) => ({
     ...{ label: name, value: name },
     description: offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince),
@@ -154,14 +159,14 @@ async function choosePeer(report: RecoveryReport, streams: readonly string[] | u
 
 /** Prompts for the scope: the streams from which the server can be removed without loss, or the whole cluster. */
 async function chooseStreams(report: RecoveryReport, peer: string): Promise<string[] | 'all' | undefined> {
-  const held = report.streams
+  const hostedStreams = report.streams
     .filter(({ peers }) => peers.some(({ server }) => server === peer))
     .map(({ name }) => name);
-  const planned = planStreamRemoval(report, { streams: held, peer });
+  const planned = planStreamRemoval(report, { streams: hostedStreams, peer });
   const removable = planned.flatMap(({ name, error }) => (error === undefined ? [name] : []));
   const choices: Choice<string[] | 'all'>[] = [
     {
-      label: t('Remove it from {0}', nameOrCount(removable)),
+      label: t('Remove it from {0}', formatStreamNameOrCount(removable)),
       detail: t(
         'Another server replaces it. Streams stored only on this server are unchanged, in case it comes back online.',
       ),
@@ -185,14 +190,16 @@ async function chooseStreams(report: RecoveryReport, peer: string): Promise<stri
 /** Prompts the user to type the server's name and, if messages may be lost, the number of affected streams. */
 async function confirmByTyping(plan: ServerRemovalPlan): Promise<boolean> {
   const { peer, atStake } = plan;
-  const number = String(atStake.length);
-  const count: TextStep = {
+  const expectedCount = String(atStake.length);
+  const countStep: TextStep = {
     kind: 'text',
     prompt: t('How many streams may lose messages? Type the number to confirm.'),
     validate: (text) =>
-      text === number ? undefined : t('The number does not match. {0}', describeStreamsAtRisk(plan)),
+      text === expectedCount ? undefined : t('The number does not match. {0}', describeStreamsAtRisk(plan)),
     apply: () => undefined,
   };
-  const name = typedNameStep(peer, t('Type the name of the server to confirm.'));
-  return await askSteps(t('Remove {0} from the cluster', peer), () => (atStake.length === 0 ? [name] : [name, count]));
+  const name = createTypedConfirmationStep(peer, t('Type the name of the server to confirm.'));
+  return await runPromptSteps(t('Remove {0} from the cluster', peer), () =>
+    atStake.length === 0 ? [name] : [name, countStep],
+  );
 }

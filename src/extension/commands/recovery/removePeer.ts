@@ -5,15 +5,15 @@ import { t } from '../../ui/l10n';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  flag,
-  optionalInteger,
-  optionalText,
-  optionalTexts,
-  rawOptions,
+  readBooleanOption,
+  readOptionalInteger,
+  readOptionalString,
+  readOptionalStrings,
+  asRawOptions,
   rejectUnknownOptions,
-  requiredText,
+  readRequiredString,
 } from '../options/readOptions';
-import { permitOf, readPermit } from '../options/readPermit';
+import { readPermitForContext, readPermit } from '../options/readPermit';
 import { describeStreamsAtRisk } from './describeRemoval';
 import type { RemovalPrompts } from './removalPrompts';
 
@@ -27,27 +27,30 @@ export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPr
   return {
     run: async (options) => {
       rejectUnknownOptions(options, knownOptions);
-      const raw = rawOptions(options);
-      const [context, peer] = [requiredText(raw, 'context'), requiredText(raw, 'peer')];
-      if (optionalText(raw, 'confirm') !== peer) {
+      const raw = asRawOptions(options);
+      const [context, peer] = [readRequiredString(raw, 'context'), readRequiredString(raw, 'peer')];
+      if (readOptionalString(raw, 'confirm') !== peer) {
         const text = t('Removing {0} requires the option "confirm" with its name.', peer);
         throw new BackupError('confirmationRequired', text, { option: 'confirm' });
       }
       const permit = readPermit(guard, options);
       const [system, force, token] = [
-        optionalText(raw, 'systemContext'),
-        flag(raw, 'force', false),
+        readOptionalString(raw, 'systemContext'),
+        readBooleanOption(raw, 'force', false),
         readToken(options),
       ];
-      const common = { context, peer, force, ...(system === undefined ? {} : { system }) };
+      const commonRequest = { context, peer, force, ...(system === undefined ? {} : { system }) };
       const streams = readStreamNamesOption(raw, 'stream');
       if (streams !== undefined) {
-        const planned = await peers.planStreams({ ...common, streams }, token);
+        const planned = await peers.planStreamRemoval({ ...commonRequest, streams }, token);
         return await peers.removeFromStreams(permit, { peer, streams: planned }, token);
       }
-      const systemPermit = permitOf(guard, options, peers.systemOf(context, system));
-      const confirmedCount = optionalInteger(raw, 'atStake', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0;
-      const plan = await peers.planServer({ ...common, others: optionalTexts(raw, 'contexts') ?? [] }, token);
+      const systemPermit = readPermitForContext(guard, options, peers.requireSystemContext(context, system));
+      const confirmedCount = readOptionalInteger(raw, 'atStake', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0;
+      const plan = await peers.planServerRemoval(
+        { ...commonRequest, others: readOptionalStrings(raw, 'contexts') ?? [] },
+        token,
+      );
       if (plan.atStake.length !== confirmedCount) {
         const text = t(
           '{0} To confirm, set the option "atStake" to {1}.',
@@ -56,15 +59,17 @@ export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPr
         );
         throw new BackupError('confirmationRequired', text, { option: 'atStake' });
       }
-      if (plan.notSeen.length > 0 && !flag(raw, 'unseen', false)) {
+      if (plan.notSeen.length > 0 && !readBooleanOption(raw, 'unseen', false)) {
         const text = t(
           '{0} List their contexts in the option "contexts", or accept the risk with the option "unseen".',
           plan.notSeen.join(' '),
         );
         throw new BackupError('confirmationRequired', text, { option: 'unseen' });
       }
-      const others = otherContextsAtRisk(context, plan).map((other) => permitOf(guard, options, other));
-      return await peers.removeServer(permit, systemPermit, others, plan, token);
+      const otherPermits = otherContextsAtRisk(context, plan).map((other) =>
+        readPermitForContext(guard, options, other),
+      );
+      return await peers.removeServer(permit, systemPermit, otherPermits, plan, token);
     },
     prompt: (selection): Promise<RemovePeerResult | undefined> => prompts.remove(selection),
   };

@@ -2,23 +2,23 @@ import { BackupError, type ReplicaOutcome, type RestoreConfigurationResult } fro
 import type { Configurations } from '../../services/configuration/configurations';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Peers } from '../../services/recovery/peers';
-import { askSteps, pickOne } from '../../ui/questions/ask';
-import { nameOrCount } from '../../ui/format';
+import { runPromptSteps, pickOne } from '../../ui/questions/ask';
+import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedNameStep } from '../../ui/questions/typedName';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  invalidOption,
-  optionalInteger,
-  optionalTexts,
-  rawOptions,
+  invalidOptionError,
+  readOptionalInteger,
+  readOptionalStrings,
+  asRawOptions,
   rejectUnknownOptions,
-  requiredText,
+  readRequiredString,
 } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
-import { onlyContext } from '../options/selection';
+import { getSingleContext } from '../options/selection';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { reportReplicaOutcomes } from './describeRemoval';
@@ -36,22 +36,27 @@ export function scaleReplicas(
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'stream', 'replicas', 'confirm', 'confirmContext']);
-      const raw = rawOptions(options);
+      const raw = asRawOptions(options);
       const streams = readStreamNamesOption(raw, 'stream');
-      const replicas = optionalInteger(raw, 'replicas', { min: 1, max: 5 });
-      if (streams === undefined) throw invalidOption('stream', t('is missing'));
-      if (replicas === undefined) throw invalidOption('replicas', t('is missing'));
+      const replicas = readOptionalInteger(raw, 'replicas', { min: 1, max: 5 });
+      if (streams === undefined) throw invalidOptionError('stream', t('is missing'));
+      if (replicas === undefined) throw invalidOptionError('replicas', t('is missing'));
       const [context, confirmed, token] = [
-        requiredText(raw, 'context'),
-        optionalTexts(raw, 'confirm') ?? [],
+        readRequiredString(raw, 'context'),
+        readOptionalStrings(raw, 'confirm') ?? [],
         readToken(options),
       ];
       const permit = readPermit(guard, options);
-      const begin = performance.now();
+      const startTime = performance.now();
       const plan = await configurations.planChange({ context, streams, change: { num_replicas: replicas } }, token);
       for (const { change } of plan.items) {
-        const scaled = change.changes.find(({ field }) => field === 'num_replicas');
-        if (scaled === undefined || Number(scaled.from ?? 1) <= replicas || confirmed.includes(change.stream)) continue;
+        const replicaChange = change.changes.find(({ field }) => field === 'num_replicas');
+        if (
+          replicaChange === undefined ||
+          Number(replicaChange.from ?? 1) <= replicas ||
+          confirmed.includes(change.stream)
+        )
+          continue;
         const text = t(
           'Reducing the replicas of stream {0} requires the option "confirm" with its name.',
           change.stream,
@@ -59,24 +64,27 @@ export function scaleReplicas(
         throw new BackupError('confirmationRequired', text, { option: 'confirm' });
       }
       const { failed } = await configurations.apply(permit, { confirmed }, plan, token);
-      const refused = new Map(failed.map(({ stream, error }) => [stream, error]));
-      const changed = streams.filter((name) => !refused.has(name));
-      const followed = changed.length === 0 ? [] : (await peers.awaitReplicas(context, changed, token)).streams;
+      const errorsByStream = new Map(failed.map(({ stream, error }) => [stream, error]));
+      const changed = streams.filter((name) => !errorsByStream.has(name));
+      const replicaOutcomes = changed.length === 0 ? [] : (await peers.awaitReplicas(context, changed, token)).streams;
       const outcomes = streams.flatMap((name): ReplicaOutcome[] => {
-        const error = refused.get(name);
-        if (error === undefined) return followed.filter((outcome) => outcome.name === name);
+        const error = errorsByStream.get(name);
+        if (error === undefined) return replicaOutcomes.filter((outcome) => outcome.name === name);
         return [{ name, outcome: 'failed', replicas, current: 0, error }];
       });
-      return { streams: outcomes, seconds: (performance.now() - begin) / 1000 };
+      return { streams: outcomes, seconds: (performance.now() - startTime) / 1000 };
     },
     prompt: async (selection) => {
-      const context = await ui.contexts.contextToUse(onlyContext(selection), t('Scale replicas in which context?'));
+      const context = await ui.contexts.chooseContextToConnect(
+        getSingleContext(selection),
+        t('Scale replicas in which context?'),
+      );
       if (context === undefined) return;
       const chosen = selection.contexts[0]?.streams;
       const streams =
         chosen ?? (await ui.contexts.streams(context, t('Scale the replicas of which streams in {0}?', context)));
       if (streams === undefined) return;
-      const replicas = await pickOne(t('Replicas of {0}', nameOrCount(streams)), t('How many replicas?'), [
+      const replicas = await pickOne(t('Replicas of {0}', formatStreamNameOrCount(streams)), t('How many replicas?'), [
         {
           label: '1',
           detail: t('If its server is lost, the stream is lost unless it has a backup.'),
@@ -87,7 +95,7 @@ export function scaleReplicas(
       ]);
       if (replicas === undefined || !(await confirmScaleDown(context, streams, replicas, ui.contexts))) return;
       const result = await ui.plans.reviewChange({ context, streams, change: { num_replicas: replicas } });
-      const changed = appliedTo(result);
+      const changed = listChangedStreams(result);
       if (changed.length === 0) return;
       const { streams: outcomes } = await peers.awaitReplicas(context, changed);
       reportReplicaOutcomes(ui.notifier, outcomes);
@@ -95,7 +103,7 @@ export function scaleReplicas(
   };
 }
 
-function appliedTo(result: RestoreConfigurationResult | undefined): string[] {
+function listChangedStreams(result: RestoreConfigurationResult | undefined): string[] {
   return result?.applied.filter(({ consumer }) => consumer === undefined).map(({ stream }) => stream) ?? [];
 }
 
@@ -110,17 +118,23 @@ async function confirmScaleDown(
   contexts: ContextPrompts,
 ): Promise<boolean> {
   const chosen = new Set(streams);
-  const fewer = (await contexts.listStreams(context))
+  const streamsScaledDown = (await contexts.listStreams(context))
     .map(({ config }) => config)
-    .filter(({ name, num_replicas: has = 1 }) => chosen.has(name) && has > replicas);
-  const [first] = fewer;
+    .filter(({ name, num_replicas: currentReplicas = 1 }) => chosen.has(name) && currentReplicas > replicas);
+  const [first] = streamsScaledDown;
   if (first === undefined) return true;
   const step =
-    fewer.length === 1
-      ? typedNameStep(first.name, t('The replica count of {0} will be reduced. Type its name to confirm.', first.name))
-      : typedNameStep(
-          String(fewer.length),
-          t('The replica count of {0} streams will be reduced. Type the number of streams to confirm.', fewer.length),
+    streamsScaledDown.length === 1
+      ? createTypedConfirmationStep(
+          first.name,
+          t('The replica count of {0} will be reduced. Type its name to confirm.', first.name),
+        )
+      : createTypedConfirmationStep(
+          String(streamsScaledDown.length),
+          t(
+            'The replica count of {0} streams will be reduced. Type the number of streams to confirm.',
+            streamsScaledDown.length,
+          ),
         );
-  return await askSteps(t('Reduce replicas'), () => [step]);
+  return await runPromptSteps(t('Reduce replicas'), () => [step]);
 }

@@ -6,9 +6,15 @@ import type { Notifier } from '../../ui/notify';
 import { confirm } from '../../ui/questions/ask';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { invalidOption, optionalText, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
-import { permitOf, readPermit } from '../options/readPermit';
-import { onlyContext } from '../options/selection';
+import {
+  invalidOptionError,
+  readOptionalString,
+  asRawOptions,
+  rejectUnknownOptions,
+  readRequiredString,
+} from '../options/readOptions';
+import { readPermitForContext, readPermit } from '../options/readPermit';
+import { getSingleContext } from '../options/selection';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { SystemContexts } from './systemContexts';
@@ -25,26 +31,33 @@ export function stepDown(
         ...['context', 'stream', 'consumer', 'peer', 'confirm'],
         ...['systemContext', 'confirmContext'],
       ]);
-      const raw = rawOptions(options);
-      const [context, stream] = [requiredText(raw, 'context'), optionalText(raw, 'stream')];
-      const consumer = optionalText(raw, 'consumer');
+      const raw = asRawOptions(options);
+      const [context, stream] = [readRequiredString(raw, 'context'), readOptionalString(raw, 'stream')];
+      const consumer = readOptionalString(raw, 'consumer');
       readStreamNamesOption(raw, 'stream');
       if (consumer !== undefined && stream === undefined)
-        throw invalidOption('stream', t('is required when "consumer" is set'));
-      const preferred = optionalText(raw, 'peer');
+        throw invalidOptionError('stream', t('is required when "consumer" is set'));
+      const preferredPeer = readOptionalString(raw, 'peer');
       const permit =
         stream === undefined
-          ? permitOf(guard, options, peers.systemOf(context, optionalText(raw, 'systemContext')))
+          ? readPermitForContext(
+              guard,
+              options,
+              peers.requireSystemContext(context, readOptionalString(raw, 'systemContext')),
+            )
           : readPermit(guard, options);
       const request = {
         ...(stream === undefined ? {} : { stream }),
         ...(consumer === undefined ? {} : { consumer }),
-        ...(preferred === undefined ? {} : { preferred }),
+        ...(preferredPeer === undefined ? {} : { preferred: preferredPeer }),
       };
       return await peers.stepDown(permit, { context, ...request }, readToken(options));
     },
     prompt: async (selection) => {
-      const context = await ui.contexts.contextToUse(onlyContext(selection), t('Step down a leader in which context?'));
+      const context = await ui.contexts.chooseContextToConnect(
+        getSingleContext(selection),
+        t('Step down a leader in which context?'),
+      );
       if (context === undefined) return;
       const [stream, ...others] = selection.contexts[0]?.streams ?? [];
       if (others.length > 0)
@@ -54,19 +67,21 @@ export function stepDown(
       if (targetContext === undefined) return;
       ui.writes.assertWritable(targetContext);
       const groupName = consumer ?? stream ?? t('the meta group');
-      const group = t('{0} in {1}', groupName, context);
+      const groupLabel = t('{0} in {1}', groupName, context);
       const detail = t(
         'A new leader will be elected. No messages are accepted or delivered during the election, which usually takes less than a second.',
       );
-      if (!(await confirm(t('Step down the leader of {0}?', group), detail, t('Step Down Leader')))) return;
-      const permit = await ui.writes.permit(targetContext, t('Step down the leader of {0}', groupName));
+      if (!(await confirm(t('Step down the leader of {0}?', groupLabel), detail, t('Step Down Leader')))) return;
+      const permit = await ui.writes.requestPermit(targetContext, t('Step down the leader of {0}', groupName));
       if (permit === undefined) return;
       const request = { ...(stream === undefined ? {} : { stream }), ...(consumer === undefined ? {} : { consumer }) };
       const { from, to } = await peers.stepDown(permit, { context, ...request });
       if (to === undefined)
-        ui.notifier.warn(t('{0} stepped down as the leader of {1}. No new leader has been elected yet.', from, group));
-      else if (to === from) ui.notifier.info(t('{0} was reelected as the leader of {1}.', from, group));
-      else ui.notifier.info(t('{0} is now the leader of {1}, replacing {2}.', to, group, from));
+        ui.notifier.warn(
+          t('{0} stepped down as the leader of {1}. No new leader has been elected yet.', from, groupLabel),
+        );
+      else if (to === from) ui.notifier.info(t('{0} was reelected as the leader of {1}.', from, groupLabel));
+      else ui.notifier.info(t('{0} is now the leader of {1}, replacing {2}.', to, groupLabel, from));
     },
   };
 }

@@ -2,7 +2,7 @@ import { viewIds } from '../../ids';
 import type { Peers } from '../../services/recovery/peers';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import type { Settings } from '../../services/settings';
-import { askSteps } from '../../ui/questions/ask';
+import { runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import { withViewProgress } from '../../ui/progress';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
@@ -28,7 +28,7 @@ export class SystemContexts {
   /** Prompts for a system context, and saves it only if it reaches the same servers. */
   async choose(context: string): Promise<string | undefined> {
     const title = t('Choose the system context for {0}', context);
-    const system = await this.contexts.contextToUse(undefined, title);
+    const system = await this.contexts.chooseContextToConnect(undefined, title);
     if (system === undefined) return undefined;
     await this.verify(context, system);
     await this.settings.setSystemContext(context, system);
@@ -39,10 +39,10 @@ export class SystemContexts {
 
   /** Prompts for the contexts of other accounts on the same servers. Returns undefined if the user cancels. */
   async chooseOthers(context: string, system: string): Promise<string[] | undefined> {
-    const names = (await this.access.names()).filter((name) => name !== context && name !== system);
+    const names = (await this.access.listNames()).filter((name) => name !== context && name !== system);
     if (names.length === 0) return [];
     let others: string[] = [];
-    const isAnswered = await askSteps(t('Which other contexts use these servers?'), () => [
+    const isAnswered = await runPromptSteps(t('Which other contexts use these servers?'), () => [
       {
         kind: 'tick',
         prompt: t('Select the contexts that use the same servers as {0}. Their streams are also checked.', context),

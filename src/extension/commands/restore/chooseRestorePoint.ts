@@ -1,11 +1,11 @@
-import { latestOf, type VerifiedBackup } from '../../../engine';
+import { latestBackupOf, type VerifiedBackup } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { countOf, describeTime, nameOrCount } from '../../ui/format';
+import { countOf, describeTime, formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { pickOne } from '../../ui/questions/ask';
-import type { Recommendation } from '../backup/chooseBackup';
-import { nameOfSource } from '../options/sourceNames';
+import type { BackupRecommendation } from '../backup/chooseBackup';
+import { readSourceDisplayName } from '../options/sourceNames';
 import type { RestoreSource } from './restoreSource';
 
 /**
@@ -18,37 +18,42 @@ export async function recommendSets(
   sets: BackupSets,
   context?: string,
   streams?: readonly string[],
-): Promise<Recommendation> {
-  const known = new Set((await sets.listAll()).flatMap((each) => (each.kind === 'set' ? each.summary.context : [])));
+): Promise<BackupRecommendation> {
+  const contextsWithBackups = new Set(
+    (await sets.listAll()).flatMap((each) => (each.kind === 'set' ? each.summary.context : [])),
+  );
   const entries: [string, VerifiedBackup][] = [];
   // A context without backups of its own may be the restore target for any other context.
-  for (const each of context !== undefined && known.has(context) ? [context] : known) {
-    for (const entry of await (await sets.readCatalog(each)).backups())
+  for (const each of context !== undefined && contextsWithBackups.has(context) ? [context] : contextsWithBackups) {
+    for (const entry of await (await sets.readCatalog(each)).selectRecoveryBackups())
       if (streams?.includes(entry[0]) ?? true) entries.push(entry);
   }
   const notes = new Map<string, string>();
-  const note = (text: (names: string) => string, select: (backup: VerifiedBackup) => VerifiedBackup | undefined) => {
+  const addNotes = (
+    text: (names: string) => string,
+    select: (backup: VerifiedBackup) => VerifiedBackup | undefined,
+  ) => {
     for (const [directory, group] of groupBy(entries, ([, backup]) => select(backup)?.directory)) {
-      if (directory !== undefined) notes.set(directory, text(nameOrCount(group.map(([name]) => name))));
+      if (directory !== undefined) notes.set(directory, text(formatStreamNameOrCount(group.map(([name]) => name))));
     }
   };
-  note(
+  addNotes(
     (names) => t('only copy of {0}', names),
     (backup) => (backup.safety === undefined ? undefined : backup),
   );
-  note((names) => t('latest backup of {0}', names), latestOf);
-  note(
+  addNotes((names) => t('latest backup of {0}', names), latestBackupOf);
+  addNotes(
     (names) => t('after the reset of {0}', names),
     ({ reset }) => reset?.latest,
   );
-  note(
+  addNotes(
     (names) => t('before the reset of {0}', names),
     (backup) => backup.reset && backup,
   );
   const reset = entries.filter(([, backup]) => backup.reset !== undefined).map(([name]) => name);
-  if (reset.length > 0) return { notes, warning: resetWarning(reset) };
+  if (reset.length > 0) return { notes, warning: formatResetWarning(reset) };
   const [newest] = entries
-    .flatMap(([, backup]) => latestOf(backup) ?? [])
+    .flatMap(([, backup]) => latestBackupOf(backup) ?? [])
     .sort((a, b) => b.takenAt.localeCompare(a.takenAt));
   if (newest !== undefined) return { notes, preselected: newest.directory };
   return notes.size === 0
@@ -61,12 +66,12 @@ export async function recommendSets(
  *
  * @returns Undefined if the user cancels.
  */
-export async function chooseAroundResets(
+export async function chooseBeforeOrAfterReset(
   sets: BackupSets,
   context: string,
   sources: RestoreSource[],
 ): Promise<RestoreSource[] | undefined> {
-  const backups = await (await sets.readCatalog(context)).backups();
+  const backups = await (await sets.readCatalog(context)).selectRecoveryBackups();
   const proposed = sources.flatMap(({ source, streams }) =>
     streams.map((stream) => {
       const before = backups.get(stream);
@@ -75,40 +80,40 @@ export async function chooseAroundResets(
   );
   const reset = proposed.filter(({ after }) => after !== undefined);
   if (reset.length === 0) return sources;
-  const warning = resetWarning(reset.map(({ stream }) => stream));
+  const warning = formatResetWarning(reset.map(({ stream }) => stream));
   const choices = [
     { label: warning, value: 'none' },
     {
       label: t('Before the reset'),
-      description: describePoints(reset.flatMap(({ before }) => before ?? [])),
+      description: describeRestorePoints(reset.flatMap(({ before }) => before ?? [])),
       value: 'before',
     },
     {
       label: t('After the reset'),
-      description: describePoints(reset.flatMap(({ after }) => after ?? [])),
+      description: describeRestorePoints(reset.flatMap(({ after }) => after ?? [])),
       value: 'after',
     },
   ];
   let answer: string | undefined = 'none';
   while (answer === 'none') answer = await pickOne(t('Restore into {0}', context), t('Which backup?'), choices);
   if (answer !== 'after') return answer === undefined ? undefined : sources;
-  const bySet = groupBy(proposed, ({ source, after }) => after?.directory ?? source);
+  const streamsBySet = groupBy(proposed, ({ source, after }) => after?.directory ?? source);
   return await Promise.all(
-    [...bySet].map(async ([source, group]) => ({
+    [...streamsBySet].map(async ([source, group]) => ({
       source,
-      name: await nameOfSource(source),
+      name: await readSourceDisplayName(source),
       streams: group.map(({ stream }) => stream),
     })),
   );
 }
 
-function resetWarning(streams: readonly string[]): string {
+function formatResetWarning(streams: readonly string[]): string {
   return streams.length === 1
-    ? t('{0} was reset, so there is no default. Choose a backup below.', nameOrCount(streams))
-    : t('{0} were reset, so there is no default. Choose a backup below.', nameOrCount(streams));
+    ? t('{0} was reset, so there is no default. Choose a backup below.', formatStreamNameOrCount(streams))
+    : t('{0} were reset, so there is no default. Choose a backup below.', formatStreamNameOrCount(streams));
 }
 
-function describePoints(points: readonly VerifiedBackup[]): string {
+function describeRestorePoints(points: readonly VerifiedBackup[]): string {
   const newest = points.reduce((time, { takenAt }) => Math.max(time, Date.parse(takenAt)), 0);
   return `${describeTime(newest)} · ${countOf(
     points.reduce((sum, { messages }) => sum + messages, 0),

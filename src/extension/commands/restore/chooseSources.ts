@@ -2,17 +2,17 @@ import { BackupError, inspectSource, v2NotExtractableReason, type SourceStream }
 import { formatBytes } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { pickMany } from '../../ui/questions/ask';
-import { countOf, joinNames, joinWithAnd, phrase } from '../../ui/format';
+import { countOf, joinNames, joinWithAnd, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { chooseBackup } from '../backup/chooseBackup';
 import type { Selection } from '../options/selection';
-import { nameOfSource } from '../options/sourceNames';
-import { withWaiting } from '../../ui/progress';
-import { chooseAroundResets, recommendSets } from './chooseRestorePoint';
+import { readSourceDisplayName } from '../options/sourceNames';
+import { withWaitingIndicator } from '../../ui/progress';
+import { chooseBeforeOrAfterReset, recommendSets } from './chooseRestorePoint';
 import type { RestoreSource } from './restoreSource';
 
 /** Prompt texts for each purpose. */
-const questions = {
+const promptTextsByPurpose = {
   restore: {
     whichBackup: (streams: string) => t('Restore {0} from which backup?', streams),
     whichStreams: (backup: string) => t('Restore from {0}', backup),
@@ -27,7 +27,7 @@ const questions = {
   },
 };
 
-type Purpose = keyof typeof questions;
+type SourcePurpose = keyof typeof promptTextsByPurpose;
 
 /**
  * Returns the streams to restore and their backups, from the selection or by prompting. Returns undefined if the user
@@ -40,40 +40,44 @@ type Purpose = keyof typeof questions;
 export async function chooseRestoreSources(
   selection: Selection,
   sets: BackupSets,
-  purpose: Purpose = 'restore',
+  purpose: SourcePurpose = 'restore',
 ): Promise<RestoreSource[] | undefined> {
   const chosen = await chooseSources(selection, sets, purpose);
-  const [into] = selection.contexts;
+  const [targetContext] = selection.contexts;
   // Only the Recovery view and the runbook select a context together with a backup.
-  const isProposed = selection.sources.length > 0 && into !== undefined;
-  return chosen !== undefined && isProposed ? await chooseAroundResets(sets, into.context, chosen) : chosen;
+  const isProposed = selection.sources.length > 0 && targetContext !== undefined;
+  return chosen !== undefined && isProposed
+    ? await chooseBeforeOrAfterReset(sets, targetContext.context, chosen)
+    : chosen;
 }
 
 async function chooseSources(
   { sources, contexts }: Selection,
   sets: BackupSets,
-  purpose: Purpose,
+  purpose: SourcePurpose,
 ): Promise<RestoreSource[] | undefined> {
   const [first, ...others] = sources;
-  const [into] = contexts;
-  const question = questions[purpose].whichBackup(into?.streams ? joinWithAnd(into.streams) : t('streams'));
-  const pick = async () => {
-    const recommendation = await withWaiting(
+  const [targetContext] = contexts;
+  const question = promptTextsByPurpose[purpose].whichBackup(
+    targetContext?.streams ? joinWithAnd(targetContext.streams) : t('streams'),
+  );
+  const pickBackup = async () => {
+    const recommendation = await withWaitingIndicator(
       t('Reading the backups'),
-      recommendSets(sets, into?.context, into?.streams),
+      recommendSets(sets, targetContext?.context, targetContext?.streams),
     );
-    return await chooseBackup(sets, question, 'data', { context: into?.context, recommendation });
+    return await chooseBackup(sets, question, 'data', { context: targetContext?.context, recommendation });
   };
-  const source = first?.source ?? (await pick());
+  const source = first?.source ?? (await pickBackup());
   if (source === undefined) return undefined;
-  if (others.length > 0) return rejectDuplicates(await Promise.all(sources.map(readSelected)));
-  const name = await nameOfSource(source);
+  if (others.length > 0) return rejectDuplicates(await Promise.all(sources.map(readSelectedSource)));
+  const name = await readSourceDisplayName(source);
   const { streams, problem } = await inspectSource(source);
   if (streams.length === 0) {
     const text = t('There are no messages in {0}. Restore its configuration, or choose another backup.', name);
     throw problem ?? new BackupError('notABackup', text);
   }
-  const selected = first === undefined ? into?.streams : first.streams?.map((stream) => stream.name);
+  const selected = first === undefined ? targetContext?.streams : first.streams?.map((stream) => stream.name);
   if (first === undefined) assertContainsStreams(selected ?? [], streams, name);
   const chosen = selected ?? (await chooseStreams(name, streams, purpose));
   return chosen && [{ source, name, streams: chosen }];
@@ -89,7 +93,7 @@ async function chooseSources(
 export async function chooseExtractSources(
   selection: Selection,
   sets: BackupSets,
-  purpose: Purpose,
+  purpose: SourcePurpose,
 ): Promise<RestoreSource[] | undefined> {
   const chosen = await chooseRestoreSources(selection, sets, purpose);
   if (chosen === undefined) return undefined;
@@ -106,8 +110,8 @@ export async function chooseExtractSources(
 
 /** Throws if the backup lacks a requested stream, so that a different stream is never restored in its place. */
 function assertContainsStreams(requested: readonly string[], streams: readonly SourceStream[], backup: string): void {
-  const held = new Set(streams.map(({ name }) => name));
-  const missing = requested.filter((name) => !held.has(name));
+  const backupContents = new Set(streams.map(({ name }) => name));
+  const missing = requested.filter((name) => !backupContents.has(name));
   if (missing.length === 0) return;
   const text = t('There is no data for {0} in {1}. Choose another backup.', joinNames(missing), backup);
   throw new BackupError('streamNotFound', text);
@@ -117,23 +121,23 @@ function assertContainsStreams(requested: readonly string[], streams: readonly S
  * Returns the selected streams of one backup, or all of its streams. Does not prompt, because several backups are
  * selected.
  */
-async function readSelected({ source, streams }: Selection['sources'][number]): Promise<RestoreSource> {
-  const held = await inspectSource(source);
-  const names = new Set((streams ?? held.streams).map(({ name }) => name));
-  return { source, name: await nameOfSource(source), streams: [...names] };
+async function readSelectedSource({ source, streams }: Selection['sources'][number]): Promise<RestoreSource> {
+  const backupContents = await inspectSource(source);
+  const names = new Set((streams ?? backupContents.streams).map(({ name }) => name));
+  return { source, name: await readSourceDisplayName(source), streams: [...names] };
 }
 
 /** Throws if a stream is selected in more than one backup, because the choice is ambiguous. */
 function rejectDuplicates(chosen: RestoreSource[]): RestoreSource[] {
-  const found = new Map<string, string>();
+  const backupByStream = new Map<string, string>();
   for (const { name, streams } of chosen) {
     for (const stream of streams) {
-      const other = found.get(stream);
-      if (other !== undefined) {
-        const text = t('{0} is selected in both {1} and {2}. Select it in only one backup.', stream, other, name);
+      const otherBackup = backupByStream.get(stream);
+      if (otherBackup !== undefined) {
+        const text = t('{0} is selected in both {1} and {2}. Select it in only one backup.', stream, otherBackup, name);
         throw new BackupError('invalidOption', text);
       }
-      found.set(stream, name);
+      backupByStream.set(stream, name);
     }
   }
   return chosen;
@@ -143,7 +147,7 @@ function rejectDuplicates(chosen: RestoreSource[]): RestoreSource[] {
 async function chooseStreams(
   from: string,
   streams: readonly SourceStream[],
-  purpose: Purpose,
+  purpose: SourcePurpose,
 ): Promise<string[] | undefined> {
   const names = streams.map((stream) => stream.name);
   if (names.length <= 1) return names;
@@ -152,8 +156,13 @@ async function chooseStreams(
     description: stream.problem?.message ?? describeContents(stream),
     value: stream.name,
   }));
-  const intact = streams.filter(({ problem }) => problem === undefined).map(({ name }) => name);
-  const picked = await pickMany(questions[purpose].whichStreams(from), t('Which streams?'), choices, intact);
+  const intactStreams = streams.filter(({ problem }) => problem === undefined).map(({ name }) => name);
+  const picked = await pickMany(
+    promptTextsByPurpose[purpose].whichStreams(from),
+    t('Which streams?'),
+    choices,
+    intactStreams,
+  );
   return picked && [...new Set(picked)];
 }
 
@@ -162,5 +171,5 @@ async function chooseStreams(
  */
 function describeContents({ manifestEntry, archiveBytes }: SourceStream): string {
   if (manifestEntry === undefined) return t('{0} archive', formatBytes(archiveBytes));
-  return phrase(countOf(manifestEntry.messages, 'message'), formatBytes(manifestEntry.bytes));
+  return joinWithDots(countOf(manifestEntry.messages, 'message'), formatBytes(manifestEntry.bytes));
 }

@@ -1,5 +1,5 @@
 import { escapeInvisible } from '../../../engine/helpers';
-import { nameOrCount } from '../../ui/format';
+import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { showModal } from '../../ui/questions/dialogs';
 
@@ -7,7 +7,11 @@ import { showModal } from '../../ui/questions/dialogs';
 export async function confirmAssumedLost(context: string, streams: readonly string[]): Promise<boolean> {
   if (streams.length === 0) return true;
   const button = t('Delete Without Backup');
-  const text = t('{0} does not report {1} as lost. Delete anyway?', context, escapeInvisible(nameOrCount(streams)));
+  const text = t(
+    '{0} does not report {1} as lost. Delete anyway?',
+    context,
+    escapeInvisible(formatStreamNameOrCount(streams)),
+  );
   const detail = t(
     'The messages may still exist on a server that is running, restarting or cut off from the network. No backup will be taken, and the deletion cannot be undone. Continue only if you know that the data is lost.',
   );

@@ -6,8 +6,8 @@ import type { Notifier } from '../../ui/notify';
 import { chooseFolder } from '../backup/chooseBackup';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
-import { absolutePath } from '../options/restoreOptions';
+import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { resolveWorkspacePath } from '../options/restoreOptions';
 import { chooseExtractSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
 import { extractSequentially } from './extractSequentially';
@@ -17,11 +17,11 @@ export function exportTgz(extractions: Extractions, sets: BackupSets, notifier: 
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'target', 'streams']);
-      const raw = rawOptions(options);
+      const raw = asRawOptions(options);
       const streams = readStreamsOption(raw);
       const request = {
-        source: absolutePath(requiredText(raw, 'source')),
-        target: absolutePath(requiredText(raw, 'target'), 'target'),
+        source: resolveWorkspacePath(readRequiredString(raw, 'source')),
+        target: resolveWorkspacePath(readRequiredString(raw, 'target'), 'target'),
         ...(streams === undefined ? {} : { streams }),
       };
       return await extractions.exportTgz(request, readToken(options));
@@ -33,11 +33,11 @@ export function exportTgz(extractions: Extractions, sets: BackupSets, notifier: 
       if (target === undefined) return;
       const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
         extractions.exportTgz({ source, streams, target }, token);
-      const done = {
+      const successMessages = {
         one: (stream: string) => t('{0} was exported to {1}.', stream, target),
         several: (streams: string) => t('{0} were exported to {1}.', streams, target),
       };
-      await extractSequentially('exportTgz', sources, extract, done, notifier);
+      await extractSequentially('exportTgz', sources, extract, successMessages, notifier);
     },
   };
 }

@@ -8,7 +8,7 @@ import type { Notifier } from '../../ui/notify';
 import type { RestoreSource } from './restoreSource';
 
 /** Success messages for one stream (`ORDERS`) and for several (`3 streams`). */
-interface DoneText {
+interface SuccessMessages {
   one(stream: string): string;
   several(streams: string): string;
 }
@@ -20,7 +20,7 @@ export async function extractSequentially(
   commandName: ApiCommandName,
   sources: readonly RestoreSource[],
   extract: (source: RestoreSource, token: CancellationToken) => Promise<{ streams: readonly ExtractedStream[] }>,
-  done: DoneText,
+  successMessages: SuccessMessages,
   notifier: Notifier,
 ): Promise<void> {
   const extracted: ExtractedStream[] = [];
@@ -29,15 +29,15 @@ export async function extractSequentially(
       extracted.push(...(await extract(source, token)).streams);
     });
   } finally {
-    if (extracted.length > 0) reportExtracted(commandName, extracted, done, notifier);
+    if (extracted.length > 0) reportExtractedStreams(commandName, extracted, successMessages, notifier);
   }
 }
 
 /** Reports the outcome of an extraction or export. */
-function reportExtracted(
+function reportExtractedStreams(
   commandName: ApiCommandName,
   streams: readonly ExtractedStream[],
-  done: DoneText,
+  successMessages: SuccessMessages,
   notifier: Notifier,
 ): void {
   const failed = streams.flatMap(({ outcome, error }) => (outcome === 'failed' && error !== undefined ? [error] : []));
@@ -45,11 +45,15 @@ function reportExtracted(
   const [first] = extracted;
   const warnings = extracted.flatMap(({ name, warnings: notes }) => notes.map((note) => `${name}: ${note}`));
   if (first !== undefined) {
-    const text = extracted.length === 1 ? done.one(first.name) : done.several(countOf(extracted.length, 'stream'));
+    const text =
+      extracted.length === 1
+        ? successMessages.one(first.name)
+        : successMessages.several(countOf(extracted.length, 'stream'));
     const [note, ...more] = warnings;
-    const others = more.length === 0 ? '' : ` ${t('See the log for {0}.', countOf(more.length, 'more warning'))}`;
-    if (note === undefined) notifier.info(text, notifier.showLog());
-    else notifier.warn(`${text} ${note}${others}`, notifier.showLog());
+    const moreWarningsNote =
+      more.length === 0 ? '' : ` ${t('See the log for {0}.', countOf(more.length, 'more warning'))}`;
+    if (note === undefined) notifier.info(text, notifier.showLogAction());
+    else notifier.warn(`${text} ${note}${moreWarningsNote}`, notifier.showLogAction());
   }
   const [error] = failed;
   if (error === undefined) return;

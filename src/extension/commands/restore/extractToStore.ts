@@ -1,16 +1,16 @@
 import type { CancellationToken } from 'vscode';
-import { findStore, stoppedWord, findFolderUsers, type ServerStore } from '../../../engine';
+import { findStore, stoppedConfirmationText, findFolderUsers, type ServerStore } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Extractions } from '../../services/backups/extractions';
-import { askSteps, pickOne } from '../../ui/questions/ask';
+import { runPromptSteps, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedNameStep } from '../../ui/questions/typedName';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { chooseFolder } from '../backup/chooseBackup';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { optionalText, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
-import { absolutePath, readConfig } from '../options/restoreOptions';
+import { readOptionalString, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { resolveWorkspacePath, readConfig } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
 import { chooseExtractSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
@@ -28,15 +28,15 @@ export function extractToStore(
   return {
     run: async (options) => {
       rejectUnknownOptions(options, knownOptions);
-      const raw = rawOptions(options);
+      const raw = asRawOptions(options);
       const streams = readStreamsOption(raw);
       const config = readConfig(raw['config']);
-      const serverVersion = optionalText(raw, 'serverVersion');
-      const confirm = optionalText(raw, 'confirm');
+      const serverVersion = readOptionalString(raw, 'serverVersion');
+      const confirm = readOptionalString(raw, 'confirm');
       const request = {
-        source: absolutePath(requiredText(raw, 'source')),
-        storeDirectory: absolutePath(requiredText(raw, 'storeDirectory'), 'storeDirectory'),
-        account: requiredText(raw, 'account'),
+        source: resolveWorkspacePath(readRequiredString(raw, 'source')),
+        storeDirectory: resolveWorkspacePath(readRequiredString(raw, 'storeDirectory'), 'storeDirectory'),
+        account: readRequiredString(raw, 'account'),
         ...(streams === undefined ? {} : { streams }),
         ...(config === undefined ? {} : { config }),
         ...(serverVersion === undefined ? {} : { serverVersion }),
@@ -44,11 +44,11 @@ export function extractToStore(
       };
       return await extractions.extractToStore(request, readToken(options));
     },
-    prompt: (selection) => promptFor(selection, extractions, sets, notifier),
+    prompt: (selection) => promptAndExtract(selection, extractions, sets, notifier),
   };
 }
 
-async function promptFor(
+async function promptAndExtract(
   selection: Selection,
   extractions: Extractions,
   sets: BackupSets,
@@ -63,14 +63,14 @@ async function promptFor(
   if (storeDirectory === undefined) return;
   const store = await findStore(storeDirectory);
   const account = await chooseAccount(store);
-  if (account === undefined || !(await confirmStopped(store))) return;
+  if (account === undefined || !(await confirmServerStopped(store))) return;
   const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
-    extractions.extractToStore({ source, streams, storeDirectory, account, confirm: stoppedWord }, token);
-  const done = {
+    extractions.extractToStore({ source, streams, storeDirectory, account, confirm: stoppedConfirmationText }, token);
+  const successMessages = {
     one: (stream: string) => t('{0} was extracted to {1}. Start the server to use it.', stream, store.path),
     several: (streams: string) => t('{0} were extracted to {1}. Start the server to use them.', streams, store.path),
   };
-  await extractSequentially('extractToStore', sources, extract, done, notifier);
+  await extractSequentially('extractToStore', sources, extract, successMessages, notifier);
 }
 
 /**
@@ -88,7 +88,7 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
     'Enter the account name from the server configuration, its public key (A…) in operator mode, or $G if the server has no accounts',
   );
   const validate = (text: string) => (text === '' ? t('Enter an account.') : undefined);
-  await askSteps(title, () => [
+  await runPromptSteps(title, () => [
     { kind: 'text', prompt, value: '$G', validate, apply: (text: string) => (account = text) },
   ]);
   return account;
@@ -98,9 +98,14 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
  * Asks the user to confirm that the server is stopped, but only if the operating system cannot establish it. The
  * extraction itself reports a directory that is in use.
  */
-async function confirmStopped({ path }: ServerStore): Promise<boolean> {
-  const { openBy, uncertainty: doubt } = await findFolderUsers(path);
-  if (doubt === undefined || openBy.length > 0) return true;
-  const prompt = t('{0} Make sure that no server is using {1}, then type "{2}".', doubt, path, stoppedWord);
-  return await askSteps(title, () => [typedNameStep(stoppedWord, prompt)]);
+async function confirmServerStopped({ path }: ServerStore): Promise<boolean> {
+  const { openBy, uncertainty } = await findFolderUsers(path);
+  if (uncertainty === undefined || openBy.length > 0) return true;
+  const prompt = t(
+    '{0} Make sure that no server is using {1}, then type "{2}".',
+    uncertainty,
+    path,
+    stoppedConfirmationText,
+  );
+  return await runPromptSteps(title, () => [createTypedConfirmationStep(stoppedConfirmationText, prompt)]);
 }

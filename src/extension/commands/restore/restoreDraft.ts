@@ -14,12 +14,12 @@ export function withOutputs(planned: StreamConfig, backedUp: StreamConfig, overr
 }
 
 /** Returns the overrides and the new name that an edited draft specifies. A field that the draft lacks is removed. */
-export function changeOf(
+export function buildChangeFromDraft(
   backedUp: StreamConfig,
   { name, ...edited }: JsonObject,
 ): { overrides: RestoreOverrides; renameTo?: string } {
-  const removed = Object.keys(backedUp).filter((field) => field !== 'name' && !(field in edited));
-  const config = { ...edited, ...Object.fromEntries(removed.map((field) => [field, null])) };
+  const removedFields = Object.keys(backedUp).filter((field) => field !== 'name' && !(field in edited));
+  const config = { ...edited, ...Object.fromEntries(removedFields.map((field) => [field, null])) };
   const renamed = typeof name === 'string' && name !== backedUp.name ? { renameTo: name } : {};
   return { overrides: { config }, ...renamed };
 }

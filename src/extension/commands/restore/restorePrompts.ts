@@ -2,7 +2,7 @@ import { commands, workspace } from 'vscode';
 import {
   describeKnownServer,
   inspectSource,
-  knownSource,
+  identifySource,
   type PlannedStream,
   type RestorePlan,
   type RestoreResult,
@@ -13,25 +13,25 @@ import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ResultPages } from '../../services/documents/resultPages';
 import type { Transfers } from '../../services/runs/transfers';
-import { askSteps } from '../../ui/questions/ask';
+import { runPromptSteps } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { countOf, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedNameSteps } from '../../ui/questions/typedName';
+import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { confirmAssumedLost } from './confirmAssumedLost';
-import type { ExistingChoice, ExistingStreams } from './existingStreams';
-import { restoreQuestion, type RestorePart } from './restoreQuestion';
+import type { ExistingStreamsChoice, ExistingStreamPrompts } from './existingStreamPrompts';
+import { buildRestoreQuestion, type RestorePart } from './buildRestoreQuestion';
 import { chooseRestoreSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
 import { summarizeRestore } from './summarizeRestore';
-import { unchanged, type RestoreChange, type RestoreChanges } from './restoreChanges';
-import { onlyContext, type Selection } from '../options/selection';
+import { emptyRestoreChange, type RestoreChange, type RestoreChangePrompts } from './restoreChangePrompts';
+import { getSingleContext, type Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
-import { chooseAroundResets } from './chooseRestorePoint';
+import { chooseBeforeOrAfterReset } from './chooseRestorePoint';
 
 /** Prompts the user before a restore, shows the plan, and reports the result. */
 export class RestorePrompts {
@@ -39,15 +39,15 @@ export class RestorePrompts {
     private readonly transfers: Transfers,
     private readonly sets: BackupSets,
     private readonly contexts: ContextPrompts,
-    private readonly existing: ExistingStreams,
-    private readonly changes: RestoreChanges,
+    private readonly existingStreamPrompts: ExistingStreamPrompts,
+    private readonly changePrompts: RestoreChangePrompts,
     private readonly writes: WritePrompts,
     private readonly pages: ResultPages,
     private readonly notifier: Notifier,
   ) {}
 
   async restore(selection: Selection): Promise<void> {
-    const selected = onlyContext(selection);
+    const selected = getSingleContext(selection);
     if (selected !== undefined) this.writes.assertWritable(selected);
     const sources = await chooseRestoreSources(selection, this.sets);
     const [first] = sources ?? [];
@@ -55,8 +55,13 @@ export class RestorePrompts {
     const title = t('Restore from {0}', joinWithAnd(sources.map(({ name }) => name)));
     // Do not suggest the manifest's context in an untrusted workspace, because a third party may have written the
     // manifest.
-    const likely = workspace.isTrusted ? (await knownSource(first.source)).set?.context : undefined;
-    const context = await this.contexts.contextToUse(selected, title, t('Into which context?'), likely);
+    const suggestedContext = workspace.isTrusted ? (await identifySource(first.source)).set?.context : undefined;
+    const context = await this.contexts.chooseContextToConnect(
+      selected,
+      title,
+      t('Into which context?'),
+      suggestedContext,
+    );
     if (context === undefined) return;
     await this.restoreInto(context, sources);
   }
@@ -66,7 +71,7 @@ export class RestorePrompts {
    * from before or after the reset.
    */
   async restoreProposed(context: string, proposed: RestoreSource[]): Promise<void> {
-    const sources = await chooseAroundResets(this.sets, context, proposed);
+    const sources = await chooseBeforeOrAfterReset(this.sets, context, proposed);
     if (sources !== undefined) await this.restoreInto(context, sources);
   }
 
@@ -77,13 +82,13 @@ export class RestorePrompts {
    */
   async restoreInto(context: string, sources: readonly RestoreSource[]): Promise<RestoreResult | undefined> {
     this.writes.assertWritable(context);
-    const choices = await this.existing.choose(context, sources);
+    const choices = await this.existingStreamPrompts.choose(context, sources);
     if (choices === undefined) return undefined;
     const restored = choices.filter(({ missing, then }) => missing.length > 0 || then !== 'update');
-    const result = restored.length === 0 ? undefined : await this.restoreChosen(context, restored);
+    const result = restored.length === 0 ? undefined : await this.restoreChosenStreams(context, restored);
     if (restored.length > 0 && result === undefined) return undefined;
     for (const { source, existing, then } of choices) {
-      if (then === 'update') await this.existing.update(context, source, existing);
+      if (then === 'update') await this.existingStreamPrompts.update(context, source, existing);
     }
     return result;
   }
@@ -113,13 +118,16 @@ export class RestorePrompts {
    *
    * @returns Undefined if the user cancels.
    */
-  private async restoreChosen(context: string, choices: readonly ExistingChoice[]): Promise<RestoreResult | undefined> {
-    const [only] = choices;
-    if (only?.then !== 'beside') return await this.restoreFrom(context, choices);
-    const { streams } = await inspectSource(only.source);
-    const [name = ''] = only.streams;
+  private async restoreChosenStreams(
+    context: string,
+    choices: readonly ExistingStreamsChoice[],
+  ): Promise<RestoreResult | undefined> {
+    const [firstChoice] = choices;
+    if (firstChoice?.then !== 'beside') return await this.restoreFrom(context, choices);
+    const { streams } = await inspectSource(firstChoice.source);
+    const [name = ''] = firstChoice.streams;
     const config = streams.find((stream) => stream.name === name)?.config ?? { name };
-    const change = await this.changes.askName(context, config);
+    const change = await this.changePrompts.promptForNewName(context, config);
     return change === undefined ? undefined : await this.restoreFrom(context, choices, change);
   }
 
@@ -132,30 +140,30 @@ export class RestorePrompts {
    */
   async restoreFrom(
     context: string,
-    choices: readonly ExistingChoice[],
-    change: RestoreChange = unchanged,
+    choices: readonly ExistingStreamsChoice[],
+    change: RestoreChange = emptyRestoreChange,
     isStillNeeded = () => true,
   ): Promise<RestoreResult | undefined> {
     const planned = await this.plan(context, choices, change);
     const [first] = planned;
     if (first === undefined || !isStillNeeded()) return undefined;
     const parts = planned.map(({ from, plan }) => ({ from, streams: plan.streams }));
-    const answer = await decide(context, parts, first.plan);
+    const answer = await promptForPlanDecision(context, parts, first.plan);
     if (answer === 'keepOutputs') return await this.restoreFrom(context, choices, { ...change, inactive: false });
     if (answer === 'change') {
       const { source } = first.request;
-      const streams = parts.flatMap(({ streams: ofPart }) => ofPart);
+      const streams = parts.flatMap(({ streams: partStreams }) => partStreams);
       const newChange = await withBackNavigation(() =>
-        this.changes.promptForChange({ context, source, streams, change, choices }),
+        this.changePrompts.promptForChange({ context, source, streams, change, choices }),
       );
       return newChange === undefined ? undefined : await this.restoreFrom(context, choices, newChange);
     }
     if (answer === undefined) return undefined;
     const plan = { ...first.plan, streams: parts.flatMap(({ streams }) => streams) };
-    if (!(await confirmAssumedLost(context, assumedLost(plan.streams)))) return undefined;
-    const permit = await this.writes.permit(context, t('Restore streams'));
+    if (!(await confirmAssumedLost(context, listAssumedLostStreams(plan.streams)))) return undefined;
+    const permit = await this.writes.requestPermit(context, t('Restore streams'));
     if (permit === undefined) return undefined;
-    if (!(await confirmReplaced(context, plan.streams))) return undefined;
+    if (!(await confirmStreamReplacement(context, plan.streams))) return undefined;
     const request = { ...first.request, cleanUp: planned.flatMap(({ request: { cleanUp } }) => cleanUp) };
     const result = await this.transfers.restore(permit, request, plan);
     await this.reportResult(context, joinNames(choices.map(({ name }) => name)), result);
@@ -164,12 +172,12 @@ export class RestorePrompts {
 
   private async plan(
     context: string,
-    choices: readonly ExistingChoice[],
+    choices: readonly ExistingStreamsChoice[],
     { overrides, renameTo, inactive }: RestoreChange,
   ): Promise<{ request: ContextRequest<RestoreRequest>; from: string; plan: RestorePlan }[]> {
     const planned: { request: ContextRequest<RestoreRequest>; from: string; plan: RestorePlan }[] = [];
-    for (const { source, name: from, streams: all, missing, existing, then } of choices) {
-      const streams = then === 'update' ? missing : all;
+    for (const { source, name: from, streams: allStreams, missing, existing, then } of choices) {
+      const streams = then === 'update' ? missing : allStreams;
       const before = planned.flatMap(({ plan }) => plan.streams);
       const request: ContextRequest<RestoreRequest> = {
         context,
@@ -186,7 +194,7 @@ export class RestorePrompts {
       };
       planned.push({ request, from, plan: await this.transfers.planRestore(request) });
     }
-    this.transfers.prepare('restore');
+    this.transfers.prestartWorker('restore');
     return planned;
   }
 
@@ -197,45 +205,46 @@ export class RestorePrompts {
       ...restored.filter((stream) => stream.compared === 'notCompared' || stream.replaced?.warnings !== undefined),
     ];
     const page = restored.length === 0 ? undefined : this.pages.open(context, from, result);
-    const show = page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
+    const showResultActions =
+      page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
     const summary = summarizeRestore(context, result, (path) => workspace.asRelativePath(path));
-    if (problemStreams.length === 0) this.notifier.info(summary, ...show, this.notifier.showLog());
-    else this.notifier.warn(summary, ...show, this.notifier.showLog());
+    if (problemStreams.length === 0) this.notifier.info(summary, ...showResultActions, this.notifier.showLogAction());
+    else this.notifier.warn(summary, ...showResultActions, this.notifier.showLogAction());
     // The outcome of the restore has already been reported, even if the result document fails to open.
     await page?.catch((error: unknown) => this.notifier.error(t('showing the result of a restore'), error));
   }
 }
 
 /** Shows the plan and returns the user's decision. Nothing has been sent to the server yet. */
-async function decide(
+async function promptForPlanDecision(
   context: string,
   parts: readonly RestorePart[],
   { server, caution }: RestorePlan,
 ): Promise<'restore' | 'change' | 'keepOutputs' | undefined> {
-  const { text, detail: from, restorable, deletes } = restoreQuestion(context, parts);
-  const into = t('Target: {0}.', escapeInvisible(describeKnownServer(server)));
-  const detail = [from, caution === undefined ? into : `${into} ${caution}`].join('\n\n');
-  const [restoreIt, change] = [deletes ? t('Delete and Replace') : t('Restore'), t('Change…')];
+  const { text, detail: from, isRestorable: restorable, deletesStream: deletes } = buildRestoreQuestion(context, parts);
+  const targetText = t('Target: {0}.', escapeInvisible(describeKnownServer(server)));
+  const detail = [from, caution === undefined ? targetText : `${targetText} ${caution}`].join('\n\n');
+  const [restoreButton, change] = [deletes ? t('Delete and Replace') : t('Restore'), t('Change…')];
   const keepOutputs = t('Keep Outputs Active…');
   const isInactive = parts.some(({ streams }) => streams.some(({ outputs }) => outputs === 'inactive'));
   // A stream whose backup cannot be read cannot be changed either.
   const isChangeable = parts.some(({ streams }) => streams.some(({ upload }) => upload !== undefined));
-  const resolve = t('Resolve Unfinished Operation…');
+  const resolveButton = t('Resolve Unfinished Operation…');
   const isUnfinished = parts.some(({ streams }) => streams.some(({ unfinished }) => unfinished !== undefined));
   const buttons = [
-    ...(restorable ? [restoreIt] : []),
+    ...(restorable ? [restoreButton] : []),
     ...(isInactive ? [keepOutputs] : []),
-    ...(isUnfinished ? [resolve] : []),
+    ...(isUnfinished ? [resolveButton] : []),
     ...(isChangeable ? [change] : []),
   ];
   const answer = await showModal(restorable && !deletes ? 'information' : 'warning', text, detail, ...buttons);
-  if (answer === resolve) void commands.executeCommand(commandId('resolveOperation'));
+  if (answer === resolveButton) void commands.executeCommand(commandId('resolveOperation'));
   if (answer === keepOutputs) return 'keepOutputs';
-  return answer === restoreIt ? 'restore' : answer === change ? 'change' : undefined;
+  return answer === restoreButton ? 'restore' : answer === change ? 'change' : undefined;
 }
 
 /** Returns the names of the streams that would be deleted although the cluster does not report them as lost. */
-function assumedLost(streams: readonly PlannedStream[]): string[] {
+function listAssumedLostStreams(streams: readonly PlannedStream[]): string[] {
   return streams.flatMap(({ name, lossEvidence }) =>
     lossEvidence === undefined || lossEvidence === 'peersOffline' ? [] : [name],
   );
@@ -246,17 +255,17 @@ function assumedLost(streams: readonly PlannedStream[]): string[] {
  *
  * @returns Whether the user confirmed.
  */
-async function confirmReplaced(context: string, streams: readonly PlannedStream[]): Promise<boolean> {
+async function confirmStreamReplacement(context: string, streams: readonly PlannedStream[]): Promise<boolean> {
   const replaced = streams.flatMap(({ name, action }) => (action === 'replace' ? [name] : []));
-  const isUnsaved = (name: string) => streams.some((each) => each.name === name && each.unanswered === true);
-  const promptOf = (name: string) =>
-    isUnsaved(name)
+  const lacksSafetyBackup = (name: string) => streams.some((each) => each.name === name && each.unanswered === true);
+  const formatPrompt = (name: string) =>
+    lacksSafetyBackup(name)
       ? t('{0} will be deleted without a backup and replaced. Type its name to confirm.', escapeInvisible(name))
       : t('{0} will be deleted and replaced. Type its name to confirm.', escapeInvisible(name));
-  const steps = typedNameSteps(
+  const steps = createTypedConfirmationSteps(
     replaced,
-    promptOf,
+    formatPrompt,
     t('{0} will be deleted and replaced.', countOf(replaced.length, 'stream')),
   );
-  return steps.length === 0 || (await askSteps(t('Replace streams in {0}', context), () => steps));
+  return steps.length === 0 || (await runPromptSteps(t('Replace streams in {0}', context), () => steps));
 }

@@ -21,7 +21,7 @@ export function restoreStream(
       return await transfers.restore(permit, request, plan, token);
     },
     prompt: async (selection) => {
-      transfers.prepare('restore');
+      transfers.prestartWorker('restore');
       await prompts.restore(selection);
     },
   };

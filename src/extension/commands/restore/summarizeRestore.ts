@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { describeLeftBehind, type ReplacedStream, type RestoreResult, type StreamRestoreResult } from '../../../engine';
-import { countOf, nameOrCount, streamsOf } from '../../ui/format';
+import { countOf, formatStreamNameOrCount, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Formats a path for display in this workspace. */
@@ -14,47 +14,51 @@ export function summarizeRestore(context: string, result: RestoreResult, formatP
   const { streams } = result;
   const cancelled = streams.filter(({ outcome }) => outcome === 'cancelled');
   // If several streams were canceled, only their count is reported.
-  const hasCause = (stream: StreamRestoreResult) => stream.outcome !== 'cancelled' || cancelled.length === 1;
-  const describeOriginal = ({ restoredAs, replaced }: StreamRestoreResult) =>
-    replaced === undefined ? '' : describeReplaced(restoredAs, replaced, formatPath);
+  const shouldShowCause = (stream: StreamRestoreResult) => stream.outcome !== 'cancelled' || cancelled.length === 1;
+  const describeOriginalStream = ({ restoredAs, replaced }: StreamRestoreResult) =>
+    replaced === undefined ? '' : describeReplacedStream(restoredAs, replaced, formatPath);
   const replaced = streams.filter(
     (stream) => stream.replaced?.now === 'replaced' && stream.replaced.savedIn !== undefined,
   );
-  const together = new Set(replaced.length > 1 ? replaced : []);
-  const location = together.size === 0 ? '' : formatPath(dirname(replaced[0]?.replaced?.savedIn ?? ''));
+  const groupedReplacements = new Set(replaced.length > 1 ? replaced : []);
+  const location = groupedReplacements.size === 0 ? '' : formatPath(dirname(replaced[0]?.replaced?.savedIn ?? ''));
   const parts = [
-    ...outcomeOf(context, result),
-    ...streams.filter(mayBeLost).map(describeOriginal),
+    ...describeRestoreOutcome(context, result),
+    ...streams.filter(mayOriginalBeLost).map(describeOriginalStream),
     ...new Set(streams.flatMap((stream) => stream.replaced?.warnings ?? [])),
     cancelled.length > 1 ? t('{0} were canceled.', countOf(cancelled.length, 'stream')) : '',
     ...streams
       .toSorted((a, b) => severityOf(b) - severityOf(a))
       .flatMap((stream) => [
-        ...(stream.outcome === 'restored' ? comparisonOf(stream) : []),
-        hasCause(stream) ? (stream.error?.message ?? '') : '',
-        mayBeLost(stream) || together.has(stream) ? '' : describeOriginal(stream),
-        isLeftBehind(stream) ? describeLeftBehind(stream.restoredAs, stream.leftBehind) : '',
+        ...(stream.outcome === 'restored' ? describeBackupComparison(stream) : []),
+        shouldShowCause(stream) ? (stream.error?.message ?? '') : '',
+        mayOriginalBeLost(stream) || groupedReplacements.has(stream) ? '' : describeOriginalStream(stream),
+        hasLeftovers(stream) ? describeLeftBehind(stream.restoredAs, stream.leftBehind) : '',
       ]),
-    together.size === 0
+    groupedReplacements.size === 0
       ? ''
-      : t('The safety backups of {0} are in {1}.', nameOrCount(replaced.map(({ restoredAs }) => restoredAs)), location),
+      : t(
+          'The safety backups of {0} are in {1}.',
+          formatStreamNameOrCount(replaced.map(({ restoredAs }) => restoredAs)),
+          location,
+        ),
   ];
   return parts.filter((part) => part !== '').join(' ');
 }
 
-function outcomeOf(context: string, { streams, seconds }: RestoreResult): string[] {
+function describeRestoreOutcome(context: string, { streams, seconds }: RestoreResult): string[] {
   const restored = streams.filter(({ outcome }) => outcome === 'restored');
   if (restored.length === 0) return [t('Nothing was restored into {0}.', context)];
   const unrestored = streams.filter(({ outcome }) => outcome === 'failed' || outcome === 'cancelled');
   const isCancelled = unrestored.some(({ outcome }) => outcome === 'cancelled');
   const messages = restored.reduce((sum, stream) => sum + (stream.actual?.messages ?? 0), 0);
-  const what =
+  const streamsLabel =
     unrestored.length === 0
-      ? nameOrCount(restored.map(({ restoredAs }) => restoredAs))
-      : streamsOf(restored.length, restored.length + unrestored.length);
+      ? formatStreamNameOrCount(restored.map(({ restoredAs }) => restoredAs))
+      : formatStreamCount(restored.length, restored.length + unrestored.length);
   return [
     isCancelled ? t('The restore was canceled.') : unrestored.length > 0 ? t('The restore is incomplete.') : '',
-    t('Restored {0} into {1}: {2} in {3} s.', what, context, countOf(messages, 'message'), seconds.toFixed(1)),
+    t('Restored {0} into {1}: {2} in {3} s.', streamsLabel, context, countOf(messages, 'message'), seconds.toFixed(1)),
     restored.every(({ compared }) => compared === 'equal')
       ? t('The restored state was read back and matches the backup.')
       : '',
@@ -65,7 +69,7 @@ function outcomeOf(context: string, { streams, seconds }: RestoreResult): string
  * Returns whether the original stream may be missing until the user restores it. This is reported before any error
  * messages, which can be long.
  */
-function mayBeLost({ replaced }: StreamRestoreResult): boolean {
+function mayOriginalBeLost({ replaced }: StreamRestoreResult): boolean {
   return replaced?.now === 'onlyInBackup' || replaced?.now === 'unknown';
 }
 
@@ -73,7 +77,7 @@ function mayBeLost({ replaced }: StreamRestoreResult): boolean {
  * Returns a sort weight: leftovers that need the user's action rank highest, then failures and differences, then notes.
  */
 function severityOf(stream: StreamRestoreResult): number {
-  if (isLeftBehind(stream)) return 2;
+  if (hasLeftovers(stream)) return 2;
   return stream.outcome === 'failed' || stream.differences.length > 0 ? 1 : 0;
 }
 
@@ -81,24 +85,25 @@ function severityOf(stream: StreamRestoreResult): number {
  * Returns whether a failed restore left something to delete. Never true for a stream whose restore the server
  * confirmed.
  */
-function isLeftBehind({ leftBehind, actual }: StreamRestoreResult): boolean {
+function hasLeftovers({ leftBehind, actual }: StreamRestoreResult): boolean {
   return leftBehind !== 'nothing' && actual === undefined;
 }
 
-function comparisonOf(stream: StreamRestoreResult): string[] {
+function describeBackupComparison(stream: StreamRestoreResult): string[] {
   const { restoredAs: name, differences, explained, compared, notComparedBecause = '' } = stream;
-  const whatOf = (some: readonly { what: string }[]) => some.map(({ what }) => what).join(', ');
+  const joinDifferences = (items: readonly { what: string }[]) =>
+    items.map(({ what: streamsLabel }) => streamsLabel).join(', ');
   const causes = [...new Set(explained.map(({ because }) => because))].join('; ');
   return [
-    differences.length === 0 ? '' : t('{0} differs from its backup: {1}.', name, whatOf(differences)),
+    differences.length === 0 ? '' : t('{0} differs from its backup: {1}.', name, joinDifferences(differences)),
     causes === ''
       ? ''
-      : t('{0} differs from its backup for a known reason ({1}): {2}.', name, whatOf(explained), causes),
+      : t('{0} differs from its backup for a known reason ({1}): {2}.', name, joinDifferences(explained), causes),
     compared === 'notCompared' ? t('{0} was not compared with its backup. {1}', name, notComparedBecause) : '',
   ];
 }
 
-function describeReplaced(stream: string, replaced: ReplacedStream, formatPath: PathFormatter): string {
+function describeReplacedStream(stream: string, replaced: ReplacedStream, formatPath: PathFormatter): string {
   const { now } = replaced;
   const savedIn = replaced.savedIn === undefined ? '' : formatPath(replaced.savedIn);
   switch (now) {

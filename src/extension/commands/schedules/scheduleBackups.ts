@@ -14,18 +14,18 @@ import { describeRetention } from '../../ui/scheduleText';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { Command } from '../options/command';
 import {
-  flag,
-  invalidOption,
-  optionalText,
-  rawOptions,
+  readBooleanOption,
+  invalidOptionError,
+  readOptionalString,
+  asRawOptions,
   rejectUnknownOptions,
-  requiredInteger,
-  requiredText,
+  readRequiredInteger,
+  readRequiredString,
   type RawOptions,
 } from '../options/readOptions';
-import { onlyContext } from '../options/selection';
+import { getSingleContext } from '../options/selection';
 import type { BackupPrompts } from '../backup/backupPrompts';
-import { askHours, askRetention, askTimeOfDay } from './schedulePrompts';
+import { promptForIntervalHours, promptForScheduleRetention, promptForTimeOfDay } from './schedulePrompts';
 
 /** Creates the command that sets, changes or removes the backup schedule of a context. */
 export function scheduleBackups(
@@ -36,43 +36,51 @@ export function scheduleBackups(
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'hours', 'directory', 'data', 'timeOfDay', 'retention']);
-      const raw = rawOptions(options);
-      const context = requiredText(raw, 'context');
-      const hours = requiredInteger(raw, 'hours', { min: 0, max: maxIntervalHours });
+      const raw = asRawOptions(options);
+      const context = readRequiredString(raw, 'context');
+      const hours = readRequiredInteger(raw, 'hours', { min: 0, max: maxIntervalHours });
       if (hours === 0) return await writeSchedule(context);
-      const optional = { ...readTimeOfDay(raw, hours), ...readRetention(raw) };
+      const optionalSettings = { ...readTimeOfDay(raw, hours), ...readRetention(raw) };
       // Reject an unknown context here, instead of failing at every backup.
       await contexts.store.read(context);
-      const directory = transfers.backupFolder(optionalText(raw, 'directory'));
-      await writeSchedule(context, { hours, directory, data: flag(raw, 'data', true), ...optional });
+      const directory = transfers.backupFolder(readOptionalString(raw, 'directory'));
+      await writeSchedule(context, {
+        hours,
+        directory,
+        data: readBooleanOption(raw, 'data', true),
+        ...optionalSettings,
+      });
     },
     prompt: async (selection) => {
-      const context = await contextPrompts.context(onlyContext(selection), t('Schedule backups of which context?'));
+      const context = await contextPrompts.context(
+        getSingleContext(selection),
+        t('Schedule backups of which context?'),
+      );
       if (context === undefined) return;
-      const before = readSchedules().schedules.find((each) => each.context === context);
+      const existingSchedule = readSchedules().schedules.find((each) => each.context === context);
       const title = t('Schedule backups of {0}', context);
-      const hours = await askHours(title, before);
+      const hours = await promptForIntervalHours(title, existingSchedule);
       if (hours === 0) return await writeSchedule(context);
-      if (hours === undefined || (await contextPrompts.contextToUse(context, '')) === undefined) return;
-      const time = canHaveTimeOfDay(hours) ? await askTimeOfDay(title, hours, before?.timeOfDay) : {};
+      if (hours === undefined || (await contextPrompts.chooseContextToConnect(context, '')) === undefined) return;
+      const time = canHaveTimeOfDay(hours) ? await promptForTimeOfDay(title, hours, existingSchedule?.timeOfDay) : {};
       if (time === undefined) return;
       const data = await backupPrompts.promptForData([context]);
       if (data === undefined) return;
-      const kept = await askRetention(title, before?.retention);
-      if (kept === undefined) return;
-      const directory = before?.directory ?? (await backupPrompts.chooseFolder());
+      const retentionChoice = await promptForScheduleRetention(title, existingSchedule?.retention);
+      if (retentionChoice === undefined) return;
+      const directory = existingSchedule?.directory ?? (await backupPrompts.chooseFolder());
       if (directory === undefined) return;
-      await writeSchedule(context, { hours, directory, data, ...time, ...kept });
+      await writeSchedule(context, { hours, directory, data, ...time, ...retentionChoice });
       notifier.info(
-        kept.retention === undefined
+        retentionChoice.retention === undefined
           ? t('Backups of {0} are scheduled. They are saved in {1} and kept until you prune them.', context, directory)
           : t(
               'Backups of {0} are scheduled. They are saved in {1} and pruned with the rule "{2}".',
               context,
               directory,
-              describeRetention(kept.retention),
+              describeRetention(retentionChoice.retention),
             ),
-        notifier.showLog(),
+        notifier.showLogAction(),
       );
     },
   };
@@ -80,16 +88,16 @@ export function scheduleBackups(
 
 function readTimeOfDay({ timeOfDay }: RawOptions, hours: number): Pick<BackupSchedule, 'timeOfDay'> {
   if (timeOfDay === undefined) return {};
-  if (!isTimeOfDay(timeOfDay)) throw invalidOption('timeOfDay', t('must be a time from 00:00 to 23:59'));
+  if (!isTimeOfDay(timeOfDay)) throw invalidOptionError('timeOfDay', t('must be a time from 00:00 to 23:59'));
   if (!canHaveTimeOfDay(hours))
-    throw invalidOption('timeOfDay', t('requires "hours" to be a divisor or a multiple of 24'));
+    throw invalidOptionError('timeOfDay', t('requires "hours" to be a divisor or a multiple of 24'));
   return { timeOfDay };
 }
 
 function readRetention({ retention }: RawOptions): Pick<BackupSchedule, 'retention'> {
   if (retention === undefined) return {};
   if (isRetentionRule(retention)) return { retention };
-  throw invalidOption(
+  throw invalidOptionError(
     'retention',
     t('must have one or more of "keepLast", "daily", "weekly" and "monthly", each from 1 to {0}', maxRetentionCount),
   );

@@ -1,37 +1,44 @@
 import { isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../engine';
-import { isHours, maxIntervalHours } from '../../services/schedules/scheduleSetting';
+import { isValidIntervalHours, maxIntervalHours } from '../../services/schedules/scheduleSetting';
 import { t } from '../../ui/l10n';
-import { askSteps, pickOne } from '../../ui/questions/ask';
-import { describeHours, describeRetention } from '../../ui/scheduleText';
-import { askRule } from '../sets/retentionRule';
+import { runPromptSteps, pickOne } from '../../ui/questions/ask';
+import { describeIntervalHours, describeRetention } from '../../ui/scheduleText';
+import { promptForRetentionRule } from '../sets/retentionRule';
 
-const usualHours = [1, 6, 12, 24];
+const presetIntervalHours = [1, 6, 12, 24];
 
 /** Prompts for the interval in hours. Returns 0 to end the schedule, or undefined if the user cancels. */
-export async function askHours(title: string, before: BackupSchedule | undefined): Promise<number | undefined> {
-  const offered = [...new Set([...usualHours, ...(before ? [before.hours] : [])])].sort((a, b) => a - b);
+export async function promptForIntervalHours(
+  title: string,
+  existingSchedule: BackupSchedule | undefined,
+): Promise<number | undefined> {
+  const offeredHours = [
+    ...new Set([...presetIntervalHours, ...(existingSchedule ? [existingSchedule.hours] : [])]),
+  ].sort((a, b) => a - b);
   const choices = [
-    ...offered.map((value) => ({
-      label: describeHours(value),
-      description: value === before?.hours ? t('current') : '',
+    ...offeredHours.map((value) => ({
+      label: describeIntervalHours(value),
+      description: value === existingSchedule?.hours ? t('current') : '',
       value,
     })),
     { label: t('Another number of hours…'), value: 'other' as const },
-    ...(before ? [{ label: t('End the schedule'), description: t('existing backups are kept'), value: 0 }] : []),
+    ...(existingSchedule
+      ? [{ label: t('End the schedule'), description: t('existing backups are kept'), value: 0 }]
+      : []),
   ];
   const prompt = t('How often should backups run while VS Code is open?');
-  const picked = await pickOne<number | 'other'>(title, prompt, choices, before?.hours ?? 24);
-  return picked === 'other' ? await typeHours(title) : picked;
+  const picked = await pickOne<number | 'other'>(title, prompt, choices, existingSchedule?.hours ?? 24);
+  return picked === 'other' ? await promptForCustomHours(title) : picked;
 }
 
-async function typeHours(title: string): Promise<number | undefined> {
+async function promptForCustomHours(title: string): Promise<number | undefined> {
   let hours: number | undefined;
-  await askSteps(title, () => [
+  await runPromptSteps(title, () => [
     {
       kind: 'text',
       prompt: t('Hours between backups'),
       validate: (text) =>
-        isHours(Number(text)) ? undefined : t('Type a whole number from 1 to {0}.', maxIntervalHours),
+        isValidIntervalHours(Number(text)) ? undefined : t('Type a whole number from 1 to {0}.', maxIntervalHours),
       apply: (text) => (hours = Number(text)),
     },
   ]);
@@ -39,14 +46,14 @@ async function typeHours(title: string): Promise<number | undefined> {
 }
 
 /** Prompts for the optional time of day. Returns undefined if the user cancels. */
-export async function askTimeOfDay(
+export async function promptForTimeOfDay(
   title: string,
   hours: number,
   current: string | undefined,
 ): Promise<Pick<BackupSchedule, 'timeOfDay'> | undefined> {
   let timeOfDay = '';
   const normalize = (text: string) => text.trim().replace(/^\d:/, '0$&');
-  const isAnswered = await askSteps(title, () => [
+  const isAnswered = await runPromptSteps(title, () => [
     {
       kind: 'text',
       prompt:
@@ -65,7 +72,7 @@ export async function askTimeOfDay(
 }
 
 /** Prompts for the optional retention rule. Returns undefined if the user cancels. */
-export async function askRetention(
+export async function promptForScheduleRetention(
   title: string,
   current: RetentionRule | undefined,
 ): Promise<Pick<BackupSchedule, 'retention'> | undefined> {
@@ -83,6 +90,6 @@ export async function askRetention(
   const picked = await pickOne(title, t('Delete old backups automatically?'), choices);
   if (picked === undefined) return undefined;
   if (picked === 'all') return {};
-  const retention = picked === 'current' ? current : await askRule(title);
+  const retention = picked === 'current' ? current : await promptForRetentionRule(title);
   return retention && { retention };
 }

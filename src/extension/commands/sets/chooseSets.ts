@@ -6,7 +6,7 @@ import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { chooseBackup } from '../backup/chooseBackup';
 import type { Selection } from '../options/selection';
-import { nameOfSource } from '../options/sourceNames';
+import { readSourceDisplayName } from '../options/sourceNames';
 
 /**
  * Returns the selected backup sets, or prompts for one. Returns undefined if the user cancels.
@@ -19,20 +19,20 @@ export async function chooseSets(
   sets: BackupSets,
   question: string,
 ): Promise<string[] | undefined> {
-  const part = sources.find(({ streams }) => streams !== undefined);
-  if (part?.streams !== undefined) {
-    const names = joinNames(part.streams.map(({ name }) => escapeInvisible(name)));
+  const partialSelection = sources.find(({ streams }) => streams !== undefined);
+  if (partialSelection?.streams !== undefined) {
+    const names = joinNames(partialSelection.streams.map(({ name }) => escapeInvisible(name)));
     const text = t(
       'The selection ({0}) is only part of {1}. This command applies to an entire backup, so select the backup itself.',
       names,
-      await nameOfSource(part.source),
+      await readSourceDisplayName(partialSelection.source),
     );
     throw new BackupError('invalidOption', text);
   }
   if (sources.length > 0) return sources.map(({ source }) => source);
-  const [other] = paths;
-  if (other !== undefined)
-    throw new BackupError('invalidOption', t('{0} is not a backup set. Select a backup.', other));
+  const [nonSetPath] = paths;
+  if (nonSetPath !== undefined)
+    throw new BackupError('invalidOption', t('{0} is not a backup set. Select a backup.', nonSetPath));
   const chosen = await chooseBackup(sets, question, 'set');
   return chosen === undefined ? undefined : [chosen];
 }

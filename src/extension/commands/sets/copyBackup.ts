@@ -10,9 +10,9 @@ import type { Notifier } from '../../ui/notify';
 import { chooseFolder } from '../backup/chooseBackup';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
-import { absolutePath } from '../options/restoreOptions';
-import { nameOfSource } from '../options/sourceNames';
+import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { resolveWorkspacePath } from '../options/restoreOptions';
+import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets } from './chooseSets';
 
 /** Creates the command that copies backup sets to another folder and verifies the copies. */
@@ -20,10 +20,10 @@ export function copyBackup(keeper: SetKeeper, sets: BackupSets, notifier: Notifi
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'target']);
-      const raw = rawOptions(options);
-      const source = resolve(absolutePath(requiredText(raw, 'source')));
-      const target = resolve(absolutePath(requiredText(raw, 'target'), 'target'));
-      return await keeper.copy(source, target, await nameOfSource(source), readToken(options));
+      const raw = asRawOptions(options);
+      const source = resolve(resolveWorkspacePath(readRequiredString(raw, 'source')));
+      const target = resolve(resolveWorkspacePath(readRequiredString(raw, 'target'), 'target'));
+      return await keeper.copy(source, target, await readSourceDisplayName(source), readToken(options));
     },
     prompt: async (selection) => {
       const chosen = await chooseSets(selection, sets, t('Copy which backup?'));
@@ -33,7 +33,7 @@ export function copyBackup(keeper: SetKeeper, sets: BackupSets, notifier: Notifi
       const copies: CopyBackupResult[] = [];
       try {
         await runSequentially(chosen, async (source, token) => {
-          copies.push(await keeper.copy(source, target, await nameOfSource(source), token));
+          copies.push(await keeper.copy(source, target, await readSourceDisplayName(source), token));
         });
       } finally {
         reportCopies(copies, target, sets, notifier);
@@ -46,16 +46,16 @@ function reportCopies(copies: readonly CopyBackupResult[], target: string, sets:
   const [first] = copies;
   if (first === undefined) return;
   const bytes = formatBytes(copies.reduce((sum, copy) => sum + copy.bytes, 0));
-  const where = copies.length === 1 ? first.directory : target;
-  const open = async () => {
+  const destination = copies.length === 1 ? first.directory : target;
+  const showCopies = async () => {
     for (const { directory } of copies) await sets.keep(directory);
     sets.show(first.directory);
   };
   const text = t(
     'Copied {0} to {1} and verified every copied file: {2} on disk.',
     countOf(copies.length, 'backup'),
-    where,
+    destination,
     bytes,
   );
-  notifier.info(text, { title: t('Show in Backups'), run: open });
+  notifier.info(text, { title: t('Show in Backups'), run: showCopies });
 }

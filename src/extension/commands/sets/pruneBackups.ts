@@ -1,60 +1,61 @@
 import { basename, resolve } from 'node:path';
-import { isSetFolderName, knownSource, type PrunedSet, type RetentionRule } from '../../../engine';
+import { isSetFolderName, identifySource, type PrunedSet, type RetentionRule } from '../../../engine';
 import { formatBytes } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { PruneParameters, SetKeeper } from '../../services/backups/setKeeper';
 import { pickMany, type Choice } from '../../ui/questions/ask';
-import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
+import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { withWaiting } from '../../ui/progress';
+import { withWaitingIndicator } from '../../ui/progress';
 import { backupContains } from '../backup/chooseBackup';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  flag,
-  invalidOption,
-  optionalInteger,
-  optionalText,
-  optionalTexts,
-  rawOptions,
+  readBooleanOption,
+  invalidOptionError,
+  readOptionalInteger,
+  readOptionalString,
+  readOptionalStrings,
+  asRawOptions,
   rejectUnknownOptions,
   type RawOptions,
 } from '../options/readOptions';
-import { absolutePath } from '../options/restoreOptions';
+import { resolveWorkspacePath } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
 import { isSetConfirmed } from './chooseSets';
-import { confirmPermanentDeletion, throwFailures } from './deleteBackup';
-import { askRule } from './retentionRule';
+import { confirmPermanentDeletion, throwIfAnyDeletionFailed } from './deleteBackup';
+import { promptForRetentionRule } from './retentionRule';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 
 const ruleOptions = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
-const bounds = { min: 1, max: 9999 };
+const retentionCountBounds = { min: 1, max: 9999 };
 
 /** Creates the command that removes the backup sets that a retention rule does not keep. */
 export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Notifier): Command<'pruneBackups'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['folder', 'context', ...ruleOptions, 'dryRun', 'confirm', 'forGood']);
-      const raw = rawOptions(options);
-      const folder = optionalText(raw, 'folder');
-      const context = optionalText(raw, 'context');
+      const raw = asRawOptions(options);
+      const folder = readOptionalString(raw, 'folder');
+      const context = readOptionalString(raw, 'context');
       const request: PruneParameters = {
-        folders: folder === undefined ? ownFolders(sets) : [resolve(absolutePath(folder, 'folder'))],
+        folders:
+          folder === undefined ? listConfiguredBackupFolders(sets) : [resolve(resolveWorkspacePath(folder, 'folder'))],
         ...(context === undefined ? {} : { context }),
-        rule: readNumbers(raw),
+        rule: readRetentionRule(raw),
       };
-      const confirmed = flag(raw, 'dryRun', false) ? [] : (optionalTexts(raw, 'confirm') ?? []);
+      const confirmed = readBooleanOption(raw, 'dryRun', false) ? [] : (readOptionalStrings(raw, 'confirm') ?? []);
       const isConfirmed = (directory: string) => isSetConfirmed(confirmed, directory);
-      const forGood = flag(raw, 'forGood', false);
+      const forGood = readBooleanOption(raw, 'forGood', false);
       return await keeper.prune(request, isConfirmed, () => forGood, readToken(options));
     },
     prompt: async (selection) => {
-      const where = await scopeOf(selection, sets);
-      const title = where.context === undefined ? t('Prune backups') : t('Prune the backups of {0}', where.context);
-      const rule = await askRule(title);
+      const scope = await resolvePruneScope(selection, sets);
+      const title = scope.context === undefined ? t('Prune backups') : t('Prune the backups of {0}', scope.context);
+      const rule = await promptForRetentionRule(title);
       if (rule === undefined) return;
-      const planned = await withWaiting(t('Scanning backups'), keeper.plan({ ...where, rule }));
+      const planned = await withWaitingIndicator(t('Scanning backups'), keeper.plan({ ...scope, rule }));
       const toRemove = planned.filter(({ action }) => action === 'remove');
       if (toRemove.length === 0) {
         notifier.info(t('Nothing to prune. Kept {0}.', countOf(planned.length, 'backup')));
@@ -66,17 +67,17 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
         toRemove.length,
         countOf(planned.length, 'backup'),
       );
-      const choices = [...toRemove, ...toKeep].map((set) => choiceOf(set, Date.now()));
+      const choices = [...toRemove, ...toKeep].map((set) => buildSetChoice(set, Date.now()));
       const directories = toRemove.map(({ directory }) => directory);
       const chosen = await pickMany(title, question, choices, directories);
       if (chosen === undefined) return;
       let confirmation: Promise<boolean | undefined> | undefined;
-      const mayDelete = async () =>
+      const confirmPermanentDeletionOnce = async () =>
         (await (confirmation ??= withBackNavigation(() => confirmPermanentDeletion(chosen)))) === true;
       const { sets: pruned } = await keeper.prune(
-        { ...where, rule },
+        { ...scope, rule },
         (directory) => chosen.includes(directory),
-        mayDelete,
+        confirmPermanentDeletionOnce,
       );
       const deletedCount = pruned.filter(({ outcome = 'failed' }) => outcome !== 'failed').length;
       const keptCount = pruned.filter(
@@ -88,53 +89,56 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
           'Kept {0} that you selected, because a newer backup is damaged or no longer exists.',
           countOf(keptCount, 'backup'),
         );
-        notifier.warn(`${text} ${summary}`, notifier.showLog());
+        notifier.warn(`${text} ${summary}`, notifier.showLogAction());
       } else if (deletedCount > 0) notifier.info(summary);
-      throwFailures(pruned.filter(({ error }) => error?.code !== 'confirmationRequired'));
+      throwIfAnyDeletionFailed(pruned.filter(({ error }) => error?.code !== 'confirmationRequired'));
     },
   };
 }
 
-function readNumbers(raw: RawOptions): RetentionRule {
-  const given = ruleOptions.flatMap((name) => {
-    const value = optionalInteger(raw, name, bounds);
+function readRetentionRule(raw: RawOptions): RetentionRule {
+  const ruleEntries = ruleOptions.flatMap((name) => {
+    const value = readOptionalInteger(raw, name, retentionCountBounds);
     return value === undefined ? [] : [[name, value] as const];
   });
-  if (given.length === 0)
-    throw invalidOption('keepLast', t('is required unless "daily", "weekly" or "monthly" is set'));
-  return Object.fromEntries(given);
+  if (ruleEntries.length === 0)
+    throw invalidOptionError('keepLast', t('is required unless "daily", "weekly" or "monthly" is set'));
+  return Object.fromEntries(ruleEntries);
 }
 
 /**
  * Returns the folders that backups are written to. Excludes folders that the user opened, which may hold disaster
  * recovery copies.
  */
-function ownFolders(sets: BackupSets): string[] {
-  const own = sets.folders().filter(({ opened }) => !opened);
-  if (own.length === 0) throw invalidOption('folder', t('is required because no folder is open'));
-  return own.map(({ path }) => path);
+function listConfiguredBackupFolders(sets: BackupSets): string[] {
+  const configuredFolders = sets.folders().filter(({ opened }) => !opened);
+  if (configuredFolders.length === 0) throw invalidOptionError('folder', t('is required because no folder is open'));
+  return configuredFolders.map(({ path }) => path);
 }
 
 /**
  * Returns the scope to prune. A backup row selects its context's sets in the same folder, and a folder row selects all
  * sets in it.
  */
-async function scopeOf({ sources, paths }: Selection, sets: BackupSets): Promise<Omit<PruneParameters, 'rule'>> {
+async function resolvePruneScope(
+  { sources, paths }: Selection,
+  sets: BackupSets,
+): Promise<Omit<PruneParameters, 'rule'>> {
   const [source] = sources;
   const path = source?.source ?? paths[0];
   const folder = path === undefined ? undefined : sets.folders().find((each) => backupContains(each.path, path));
-  if (path === undefined || folder === undefined) return { folders: ownFolders(sets) };
-  const context = source === undefined ? undefined : (await knownSource(path)).set?.context;
+  if (path === undefined || folder === undefined) return { folders: listConfiguredBackupFolders(sets) };
+  const context = source === undefined ? undefined : (await identifySource(path)).set?.context;
   return { folders: [folder.path], ...(context === undefined ? {} : { context }) };
 }
 
-function choiceOf({ directory, context, started, bytes, action, why }: PrunedSet, now: number): Choice<string> {
+function buildSetChoice({ directory, context, started, bytes, action, why }: PrunedSet, now: number): Choice<string> {
   const time = Date.parse(started);
   const name = isSetFolderName(basename(directory)) ? '' : basename(directory);
   const isKept = action === 'keep';
   return {
     label: describeTime(time),
-    description: phrase(
+    description: joinWithDots(
       isKept ? t('kept') : '',
       name,
       context,

@@ -1,13 +1,13 @@
 import { basename, resolve } from 'node:path';
-import { BackupError, knownSource, setNameProblem } from '../../../engine';
+import { BackupError, identifySource, findSetNameProblem } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
-import { askSteps } from '../../ui/questions/ask';
+import { runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
-import { rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
-import { absolutePath } from '../options/restoreOptions';
-import { nameOfSource } from '../options/sourceNames';
+import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { resolveWorkspacePath } from '../options/restoreOptions';
+import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets } from './chooseSets';
 
 /** Creates the command that gives a backup set a custom name. */
@@ -15,15 +15,18 @@ export function renameBackup(keeper: SetKeeper, sets: BackupSets): Command<'rena
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'name']);
-      const raw = rawOptions(options);
-      return await keeper.rename(resolve(absolutePath(requiredText(raw, 'source'))), requiredText(raw, 'name'));
+      const raw = asRawOptions(options);
+      return await keeper.rename(
+        resolve(resolveWorkspacePath(readRequiredString(raw, 'source'))),
+        readRequiredString(raw, 'name'),
+      );
     },
     prompt: async (selection) => {
       const chosen = await chooseSets(selection, sets, t('Rename which backup?'));
       const [path, ...others] = chosen ?? [];
       if (path === undefined) return;
       if (others.length > 0) throw new BackupError('invalidOption', t('Select one backup to rename.'));
-      const name = await askName(path);
+      const name = await promptForSetName(path);
       if (name === undefined || name === basename(path)) return;
       const { directory } = await keeper.rename(path, name);
       sets.show(directory);
@@ -31,15 +34,15 @@ export function renameBackup(keeper: SetKeeper, sets: BackupSets): Command<'rena
   };
 }
 
-async function askName(path: string): Promise<string | undefined> {
-  const { set } = await knownSource(path);
+async function promptForSetName(path: string): Promise<string | undefined> {
+  const { set } = await identifySource(path);
   const started = set && new Date(set.started);
   let name: string | undefined;
   const validate = (text: string) => {
-    const problem = text === basename(path) ? undefined : setNameProblem(text, started);
+    const problem = text === basename(path) ? undefined : findSetNameProblem(text, started);
     return problem === undefined ? undefined : t('The name {0}.', problem);
   };
-  await askSteps(t('Rename {0}', await nameOfSource(path)), () => [
+  await runPromptSteps(t('Rename {0}', await readSourceDisplayName(path)), () => [
     {
       kind: 'text',
       prompt: t('Enter a new name. The date and contents of the backup are not changed.'),

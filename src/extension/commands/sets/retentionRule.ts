@@ -1,11 +1,11 @@
 import type { RetentionRule } from '../../../engine';
-import { askSteps, type Choice, type Step } from '../../ui/questions/ask';
+import { runPromptSteps, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 
-const kinds = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
+const ruleFields = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
 
 /** Keyword for each part of a rule, as in `last 3, daily 7`. */
-const kindLabels: Readonly<Record<(typeof kinds)[number], string>> = {
+const keywordsByRuleField: Readonly<Record<(typeof ruleFields)[number], string>> = {
   keepLast: 'last',
   daily: 'daily',
   weekly: 'weekly',
@@ -21,41 +21,41 @@ const presets: readonly Choice<RetentionRule>[] = [
     description: examples.year,
     value: { keepLast: 3, daily: 7, weekly: 4, monthly: 12 },
   },
-  { label: t('The last 10'), description: `${kindLabels.keepLast} 10`, value: { keepLast: 10 } },
-  { label: t('The last 3'), description: `${kindLabels.keepLast} 3`, value: { keepLast: 3 } },
+  { label: t('The last 10'), description: `${keywordsByRuleField.keepLast} 10`, value: { keepLast: 10 } },
+  { label: t('The last 3'), description: `${keywordsByRuleField.keepLast} 3`, value: { keepLast: 3 } },
 ];
 
 /** Prompts for a retention rule. Returns undefined if the user cancels. */
-export async function askRule(title: string): Promise<RetentionRule | undefined> {
+export async function promptForRetentionRule(title: string): Promise<RetentionRule | undefined> {
   let rule: RetentionRule | undefined;
-  const other: Choice<undefined> = { label: t('Other…'), value: undefined };
-  let isOther = false;
-  const which: Step = {
+  const customChoice: Choice<undefined> = { label: t('Other…'), value: undefined };
+  let isCustomRule = false;
+  const presetStep: Step = {
     kind: 'pick',
     prompt: t('Which backups of each stream do you want to keep?'),
-    choices: [...presets, other],
+    choices: [...presets, customChoice],
     apply: (value: RetentionRule | undefined) => {
-      isOther = value === undefined;
+      isCustomRule = value === undefined;
       rule = value;
     },
   };
-  const typed: Step = {
+  const customRuleStep: Step = {
     kind: 'text',
     prompt: t('Enter the number of most recent, daily, weekly and monthly backups to keep.'),
     placeholder: examples.year,
-    validate: (text) => (readRule(text) === undefined ? t('Use this format: {0}', examples.week) : undefined),
-    apply: (text) => (rule = readRule(text)),
+    validate: (text) => (parseRetentionRule(text) === undefined ? t('Use this format: {0}', examples.week) : undefined),
+    apply: (text) => (rule = parseRetentionRule(text)),
   };
-  const isAnswered = await askSteps(title, () => (isOther ? [which, typed] : [which]));
+  const isAnswered = await runPromptSteps(title, () => (isCustomRule ? [presetStep, customRuleStep] : [presetStep]));
   return isAnswered ? rule : undefined;
 }
 
 /** Parses a rule such as `last 3, daily 7`. Returns undefined if the text is invalid. */
-function readRule(text: string): RetentionRule | undefined {
+function parseRetentionRule(text: string): RetentionRule | undefined {
   const rule: RetentionRule = {};
   for (const part of text.toLowerCase().split(',')) {
     const [, word, count] = /^\s*([a-z]+)\s+([1-9]\d{0,3})\s*$/.exec(part) ?? [];
-    const kind = kinds.find((each) => kindLabels[each] === word);
+    const kind = ruleFields.find((each) => keywordsByRuleField[each] === word);
     if (kind === undefined || rule[kind] !== undefined) return undefined;
     rule[kind] = Number(count);
   }

@@ -19,7 +19,7 @@ import type { OpenedFolders } from './openedFolders';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
 import { Conditions, streamLocationOf } from './conditions';
-import { mayConcern } from '../isWithin';
+import { mayAffectPath } from '../isWithin';
 import { SetChecks } from './setChecks';
 import { SetOutlines } from './setOutlines';
 import { maxConcurrentFileChecks, Verifications, type Condition } from './verifications';
@@ -85,7 +85,7 @@ export class BackupSets implements Disposable {
   private readonly recheckRunner = new CoalescingRunner();
   /** Cached contents of intact sets that were inspected. An entry is valid while the set's files are unchanged. */
   private readonly contents = new WeakMap<SetChanges, BackupSource>();
-  private lists = new Map<string, Promise<ListedBackup[]>>();
+  private listingsByFolder = new Map<string, Promise<ListedBackup[]>>();
 
   constructor(
     private readonly settings: Settings,
@@ -95,7 +95,7 @@ export class BackupSets implements Disposable {
     const refresh = () => this.refresh();
     this.owned.add(
       this.watch.onDidChange((paths) => {
-        this.checks.forget(paths);
+        this.checks.markChanged(paths);
         this.refresh();
         this.recheckProblems(paths);
       }),
@@ -110,7 +110,7 @@ export class BackupSets implements Disposable {
     this.owned.add(
       requests.onDidRequest(({ context }) => {
         if (context !== undefined) return;
-        this.checks.forget();
+        this.checks.markChanged();
         this.refresh();
       }),
     );
@@ -145,10 +145,10 @@ export class BackupSets implements Disposable {
    */
   async list(folder: string): Promise<ListedBackup[]> {
     this.watch.watch(this.folders().map(({ path }) => path));
-    const known = this.lists.get(folder);
-    if (known !== undefined) return await known;
+    const cached = this.listingsByFolder.get(folder);
+    if (cached !== undefined) return await cached;
     const search = this.search(folder);
-    this.lists.set(folder, search);
+    this.listingsByFolder.set(folder, search);
     return await search;
   }
 
@@ -216,9 +216,9 @@ export class BackupSets implements Disposable {
 
   /** Reloads the backups from disk. */
   refresh(): void {
-    this.lists = new Map();
-    this.conditions.forget();
-    this.watch.forgetVisits();
+    this.listingsByFolder = new Map();
+    this.conditions.clearCache();
+    this.watch.closeDirectWatchers();
     this.checks.keepOnly(this.folders().map(({ path }) => path));
     this.emitter.fire();
   }
@@ -231,14 +231,14 @@ export class BackupSets implements Disposable {
   }
 
   private async inspect(path: string): Promise<OpenedBackup> {
-    const { source, changes } = await this.contentOf(path);
+    const { source, changes } = await this.readContents(path);
     if (changes === undefined && !source.isOutline) for (const { folder } of source.streams) this.watch.visit(folder);
     const conditions = new Map(
       await inParallel(source.streams, maxConcurrentFileChecks, async (stream) => {
-        return [streamLocationOf(stream), await this.conditions.ofStream(source, stream)] as const;
+        return [streamLocationOf(stream), await this.conditions.readStreamCondition(source, stream)] as const;
       }),
     );
-    const whole = await this.conditions.outside(source);
+    const whole = await this.conditions.findNonStreamProblem(source);
     return { source, conditions, ...(whole === undefined ? {} : { whole }), ...(changes && { changes }) };
   }
 
@@ -246,15 +246,15 @@ export class BackupSets implements Disposable {
    * Returns the contents of a backup. A set with thousands of streams takes seconds to read, which would delay every
    * new row, so the contents are cached until a check finds that a file was modified.
    */
-  private async contentOf(path: string): Promise<Pick<OpenedBackup, 'source' | 'changes'>> {
+  private async readContents(path: string): Promise<Pick<OpenedBackup, 'source' | 'changes'>> {
     const last = this.checks.of(path);
     const outline = await this.outlines.find(path);
     if (outline !== undefined) return { source: outline, ...(last && { changes: last }) };
-    const known = last && this.contents.get(last);
-    if (last !== undefined && known !== undefined) return { source: known, changes: last };
+    const cached = last && this.contents.get(last);
+    if (last !== undefined && cached !== undefined) return { source: cached, changes: last };
     // Check the files before reading the set, so that the next check detects concurrent writes. If the check fails, the
     // read below reports why.
-    const checked = this.checks.follows(path) ? await this.checks.check(path).catch(() => undefined) : undefined;
+    const checked = this.checks.isTracked(path) ? await this.checks.check(path).catch(() => undefined) : undefined;
     const source = await inspectSource(path);
     if (source.kind !== 'set' || source.manifest === undefined) return { source };
     // Do not cache a set that has problems, because a problem can disappear without any file being modified.
@@ -270,18 +270,18 @@ export class BackupSets implements Disposable {
       visitLink: (path: string) => this.watch.visitLink(path),
       summaries: this.summaries,
     };
-    for await (const found of findBackups(folder, options)) listed.push(await this.listedOf(found));
-    listed.sort((a, b) => rankOf(a) - rankOf(b) || b.time - a.time);
-    this.checks.follow(
+    for await (const found of findBackups(folder, options)) listed.push(await this.toListedBackup(found));
+    listed.sort((a, b) => sortRankOf(a) - sortRankOf(b) || b.time - a.time);
+    this.checks.trackSets(
       folder,
       listed.flatMap(({ kind, path }) => (kind === 'set' ? path : [])),
     );
     return listed;
   }
 
-  private async listedOf(found: FoundBackup): Promise<ListedBackup> {
+  private async toListedBackup(found: FoundBackup): Promise<ListedBackup> {
     const { path, kind } = found;
-    const time = kind === 'set' ? Date.parse(found.summary.started) : await lastWritten(path);
+    const time = kind === 'set' ? Date.parse(found.summary.started) : await readModifiedTime(path);
     if (kind !== 'streamFolder') {
       const added = this.checks.of(path)?.added.length ?? 0;
       return { ...found, time, condition: await this.readOverallCondition(found), ...(added > 0 ? { added } : {}) };
@@ -289,14 +289,14 @@ export class BackupSets implements Disposable {
     const { source, conditions } = await this.inspect(path);
     const stream = source.streams[0];
     const condition =
-      (stream && conditions.get(streamLocationOf(stream))) ?? (await this.conditions.readOverall(found));
+      (stream && conditions.get(streamLocationOf(stream))) ?? (await this.conditions.readOverallCondition(found));
     return { ...found, time, condition, ...(stream === undefined ? {} : { stream }) };
   }
 
   private async readOverallCondition(found: FoundBackup): Promise<Condition> {
     const problemText = this.problemsByPath.get(found.path);
     if (problemText !== undefined && found.kind !== 'damaged') return { state: 'damaged', reason: problemText };
-    return await this.conditions.readOverall(found);
+    return await this.conditions.readOverallCondition(found);
   }
 
   /** Records a problem that only an inspection finds, so that the set's own row shows it too. */
@@ -314,7 +314,7 @@ export class BackupSets implements Disposable {
    */
   private recheckProblems(paths?: readonly string[]): void {
     for (const backup of this.problemsByPath.keys()) {
-      if (paths === undefined || mayConcern(paths, backup)) this.pendingRechecks.add(backup);
+      if (paths === undefined || mayAffectPath(paths, backup)) this.pendingRechecks.add(backup);
     }
     void this.recheckRunner.run(async () => {
       for (const backup of this.pendingRechecks) {
@@ -327,7 +327,7 @@ export class BackupSets implements Disposable {
 }
 
 /** Returns a sort rank that puts entries without a backup time above the others. */
-function rankOf({ kind }: FoundBackup): number {
+function sortRankOf({ kind }: FoundBackup): number {
   return { partial: 0, configurationFolder: 1, undoFolder: 2 }[kind as string] ?? 3;
 }
 
@@ -335,7 +335,7 @@ function firstDamageReason(conditions: ReadonlyMap<string, Condition>): string |
   return [...conditions.values()].find(({ state }) => state === 'damaged')?.reason;
 }
 
-async function lastWritten(path: string): Promise<number> {
+async function readModifiedTime(path: string): Promise<number> {
   return await stat(path).then(
     ({ mtimeMs }) => mtimeMs,
     () => 0,

@@ -26,7 +26,7 @@ const maxReasons = 3;
 
 /** Describes the condition of backups and their streams. For sets, it formats the catalog's assessment. */
 export class Conditions {
-  private readonly healths = new Map<string, { changes: SetChanges; health: Promise<SetHealth> }>();
+  private readonly healthBySet = new Map<string, { changes: SetChanges; health: Promise<SetHealth> }>();
 
   /** @param verifications The results for backups that are not sets. */
   constructor(
@@ -36,17 +36,18 @@ export class Conditions {
   ) {}
 
   /** Discards cached assessments, so that stored verifications are read again. */
-  forget(): void {
-    this.healths.clear();
+  clearCache(): void {
+    this.healthBySet.clear();
   }
 
-  async readOverall(found: FoundBackup): Promise<Condition> {
+  async readOverallCondition(found: FoundBackup): Promise<Condition> {
     if (found.kind === 'damaged') return { state: 'damaged', reason: found.problem.message };
     if (found.kind !== 'set') return (await this.verifications.find(found.path)) ?? notVerified;
     const { damage, unverified, verifiedAt } = await this.healthOf(found.path);
-    if (damage.size > 0) return damaged([...damage.values()].flat());
-    const [open] = unverified;
-    if (open !== undefined) return { state: 'notVerified', reason: `${archiveLocationOf(open[0])}: ${open[1]}` };
+    if (damage.size > 0) return damagedCondition([...damage.values()].flat());
+    const [firstUnverified] = unverified;
+    if (firstUnverified !== undefined)
+      return { state: 'notVerified', reason: `${archiveLocationOf(firstUnverified[0])}: ${firstUnverified[1]}` };
     const { verified, outcomes } = found.summary;
     if (verifiedAt.size > 0 && verifiedAt.size >= outcomes.backedUp) {
       return verifiedCondition([...verifiedAt.values()].reduce((a, b) => Math.min(a, b)));
@@ -54,7 +55,7 @@ export class Conditions {
     return outcomes.backedUp === 0 || verified < outcomes.backedUp ? notVerified : verifiedAtBackup;
   }
 
-  async ofStream(source: BackupSource, stream: SourceStream): Promise<Condition> {
+  async readStreamCondition(source: BackupSource, stream: SourceStream): Promise<Condition> {
     if (stream.problem !== undefined) return { state: 'damaged', reason: stream.problem.message };
     const streamLocation = streamLocationOf(stream);
     if (source.manifest === undefined) return (await this.verifications.find(streamLocation)) ?? notVerified;
@@ -64,14 +65,14 @@ export class Conditions {
       verifiedAt.get(streamLocation),
       unverified.get(streamLocation),
     ];
-    if (problems !== undefined) return damaged(problems);
+    if (problems !== undefined) return damagedCondition(problems);
     if (time !== undefined) return verifiedCondition(time);
     if (reason !== undefined) return { state: 'notVerified', reason };
     return stream.manifestEntry?.verified === true ? verifiedAtBackup : notVerified;
   }
 
   /** Returns the first problem of a backup that is not specific to one of its streams. */
-  async outside({ kind, path, problem }: BackupSource): Promise<string | undefined> {
+  async findNonStreamProblem({ kind, path, problem }: BackupSource): Promise<string | undefined> {
     if (problem !== undefined) return problem.message;
     if (kind === 'set') return (await this.healthOf(path)).damage.get(undefined)?.[0];
     return (await this.verifications.find(path))?.outside;
@@ -79,10 +80,10 @@ export class Conditions {
 
   private healthOf(set: string): Promise<SetHealth> {
     const changes = this.checks.of(set) ?? noChanges;
-    const cached = this.healths.get(set);
+    const cached = this.healthBySet.get(set);
     if (cached?.changes === changes) return cached.health;
     const health = this.catalog.verifications.read(set).then((results) => assessSet(set, changes, results));
-    this.healths.set(set, { changes, health });
+    this.healthBySet.set(set, { changes, health });
     return health;
   }
 }
@@ -101,7 +102,7 @@ export function verifiedCondition(time: number): Condition {
   return { state: 'verified', reason: t('Fully verified at {0}.', describeTime(time)) };
 }
 
-function damaged(reasons: readonly string[]): Condition {
+function damagedCondition(reasons: readonly string[]): Condition {
   const more = reasons.length > maxReasons ? [t('And {0} more.', reasons.length - maxReasons)] : [];
   return { state: 'damaged', reason: [...reasons.slice(0, maxReasons), ...more].join('\n') };
 }

@@ -1,5 +1,5 @@
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
-import { isCancelled, latestOf, type VerifiedBackup } from '../../../engine';
+import { isCancelled, latestBackupOf, type VerifiedBackup } from '../../../engine';
 import { CoalescingRunner } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
@@ -25,7 +25,7 @@ export interface LastBackupsChange {
   streams: readonly string[];
 }
 
-interface Followed {
+interface TrackedContext {
   listed?: ListedStreams;
   /** Backups by stream name. Undefined until the disk has been read. */
   backups?: ReadonlyMap<string, VerifiedBackup>;
@@ -42,8 +42,8 @@ export class LastBackups implements Disposable {
   private readonly owned = new Disposables();
   private readonly emitter = this.owned.add(new EventEmitter<LastBackupsChange>());
   readonly onDidChange: Event<LastBackupsChange> = this.emitter.event;
-  private readonly contexts = new Map<string, Followed>();
-  private readonly end = new AbortController();
+  private readonly contexts = new Map<string, TrackedContext>();
+  private readonly abortController = new AbortController();
   /** Cached, because reading a setting for each of thousands of rows is slow. */
   private reminderDays: number;
 
@@ -60,10 +60,10 @@ export class LastBackups implements Disposable {
     );
     this.owned.add(
       workspace.onDidChangeConfiguration((event) => {
-        if (event.affectsConfiguration('jetstream.backupReminderDays')) this.evaluateAll();
+        if (event.affectsConfiguration('jetstream.backupReminderDays')) this.recomputeAllOverdue();
       }),
     );
-    const timer = setInterval(() => this.evaluateAll(), checkIntervalMs);
+    const timer = setInterval(() => this.recomputeAllOverdue(), checkIntervalMs);
     this.owned.add({ dispose: () => clearInterval(timer) });
   }
 
@@ -74,21 +74,21 @@ export class LastBackups implements Disposable {
 
   /** Reads the backups of a context, and reads them again whenever the disk changes. */
   follow(context: string): void {
-    const followed = this.contexts.get(context) ?? newlyFollowed();
-    this.contexts.set(context, followed);
-    followed.reads
-      .run(() => this.read(context, followed))
+    const tracked = this.contexts.get(context) ?? createTrackedContext();
+    this.contexts.set(context, tracked);
+    tracked.reads
+      .run(() => this.read(context, tracked))
       .catch((error: unknown) => {
         if (!isCancelled(error)) this.log.error(t('reading the backups of context {0}', context), error);
       });
   }
 
   /** Records the complete list of a context's streams. */
-  streamsListed(context: string, listed: ListedStreams): void {
-    const followed = this.contexts.get(context);
-    if (followed === undefined) return;
-    followed.listed = listed;
-    this.evaluate(followed);
+  recordStreamListing(context: string, listed: ListedStreams): void {
+    const tracked = this.contexts.get(context);
+    if (tracked === undefined) return;
+    tracked.listed = listed;
+    this.recomputeOverdue(tracked);
     // No stream is named, because the context's rows are about to be rendered anyway.
     this.emitter.fire({ context, streams: [] });
   }
@@ -114,24 +114,25 @@ export class LastBackups implements Disposable {
   }
 
   dispose(): void {
-    this.end.abort();
+    this.abortController.abort();
     this.contexts.clear();
     this.owned.dispose();
   }
 
-  private async read(context: string, followed: Followed): Promise<void> {
+  private async read(context: string, tracked: TrackedContext): Promise<void> {
     const listed = (await this.sets.listAll()).filter((each) => each.kind === 'set');
-    this.sets.catalog.keepOnly(new Set(listed.map(({ path }) => path)));
+    this.sets.catalog.pruneCache(new Set(listed.map(({ path }) => path)));
     const directories = listed.filter(({ summary }) => summary.context === context).map(({ path }) => path);
-    const catalog = await this.sets.catalog.readSets(directories, context, { signal: this.end.signal });
-    const backups = await catalog.backups();
-    if (this.contexts.get(context) !== followed) return;
-    this.emitter.fire({ context, streams: this.evaluate(followed, backups) });
+    const catalog = await this.sets.catalog.readSets(directories, context, { signal: this.abortController.signal });
+    const backups = await catalog.selectRecoveryBackups();
+    if (this.contexts.get(context) !== tracked) return;
+    this.emitter.fire({ context, streams: this.recomputeOverdue(tracked, backups) });
   }
 
-  private evaluateAll(): void {
+  private recomputeAllOverdue(): void {
     this.reminderDays = this.settings.backupReminderDays();
-    for (const [context, followed] of this.contexts) this.emitter.fire({ context, streams: this.evaluate(followed) });
+    for (const [context, tracked] of this.contexts)
+      this.emitter.fire({ context, streams: this.recomputeOverdue(tracked) });
   }
 
   /**
@@ -139,16 +140,17 @@ export class LastBackups implements Disposable {
    *
    * @returns The streams whose backup status changed.
    */
-  private evaluate(followed: Followed, backups = followed.backups): string[] {
+  private recomputeOverdue(tracked: TrackedContext, backups = tracked.backups): string[] {
     if (backups === undefined) return [];
-    const { backups: before, overdue: wasOverdue, listed } = followed;
+    const { backups: before, overdue: wasOverdue, listed } = tracked;
     const names = listed?.names ?? [];
     const overdue = new Set(
-      names.filter((name) => !listed?.notBackedUp.has(name) && this.isTooOld(latestOf(backups.get(name)))),
+      names.filter((name) => !listed?.notBackedUp.has(name) && this.isTooOld(latestBackupOf(backups.get(name)))),
     );
-    Object.assign(followed, { backups, overdue });
+    Object.assign(tracked, { backups, overdue });
     const hasChanged = (name: string) =>
-      keyOf(before?.get(name)) !== keyOf(backups.get(name)) || wasOverdue.has(name) !== overdue.has(name);
+      backupFingerprintOf(before?.get(name)) !== backupFingerprintOf(backups.get(name)) ||
+      wasOverdue.has(name) !== overdue.has(name);
     return names.filter(hasChanged);
   }
 
@@ -159,10 +161,10 @@ export class LastBackups implements Disposable {
 }
 
 /** Returns a key that changes whenever the stream's row may need to be updated. */
-function keyOf(backup: VerifiedBackup | undefined): string {
-  return [backup?.takenAt, latestOf(backup)?.takenAt, backup?.reset?.count, backup?.baseline?.lastSeq].join();
+function backupFingerprintOf(backup: VerifiedBackup | undefined): string {
+  return [backup?.takenAt, latestBackupOf(backup)?.takenAt, backup?.reset?.count, backup?.baseline?.lastSeq].join();
 }
 
-function newlyFollowed(): Followed {
+function createTrackedContext(): TrackedContext {
   return { overdue: new Set(), reads: new CoalescingRunner() };
 }

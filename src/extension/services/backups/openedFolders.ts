@@ -1,6 +1,6 @@
 import { EventEmitter, type Disposable, type Event, type Memento } from 'vscode';
 
-const key = 'jetstream.openedBackupFolders';
+const storageKey = 'jetstream.openedBackupFolders';
 
 /**
  * The folders that the user opened in the Backups view. They are stored with the workspace and persist across restarts.
@@ -13,20 +13,20 @@ export class OpenedFolders implements Disposable {
 
   /** Absolute paths, in the order in which they were opened. */
   get paths(): readonly string[] {
-    return this.memory.get<string[]>(key, []);
+    return this.memory.get<string[]>(storageKey, []);
   }
 
   async add(path: string): Promise<void> {
     if (this.paths.includes(path)) return;
-    await this.memory.update(key, [...this.paths, path]);
+    await this.memory.update(storageKey, [...this.paths, path]);
     this.emitter.fire();
   }
 
   /** Replaces a folder with another at the same position in the list. */
-  async replace(path: string, other: string): Promise<void> {
+  async replace(path: string, newPath: string): Promise<void> {
     await this.memory.update(
-      key,
-      this.paths.map((each) => (each === path ? other : each)),
+      storageKey,
+      this.paths.map((each) => (each === path ? newPath : each)),
     );
     this.emitter.fire();
   }
@@ -34,7 +34,7 @@ export class OpenedFolders implements Disposable {
   /** Removes a folder from the list without changing anything on disk. */
   async remove(path: string): Promise<void> {
     await this.memory.update(
-      key,
+      storageKey,
       this.paths.filter((each) => each !== path),
     );
     this.emitter.fire();

@@ -1,15 +1,15 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
-import { changesOfSet, toBackupError, type BackupError, type SetChanges } from '../../../engine';
+import { detectSetChanges, toBackupError, type BackupError, type SetChanges } from '../../../engine';
 import { CoalescingRunner } from '../../../engine/helpers';
 import type { FolderWatch } from '../folderWatch';
-import { mayConcern } from '../isWithin';
+import { mayAffectPath } from '../isWithin';
 
 /** Minimum interval before a set is checked again without a change event. The interval grows if checks are slow. */
 const recheckIntervalMs = 10_000;
 /** Maximum fraction of time spent on checks that no change event triggered. */
 const maxTimeFraction = 1 / 50;
 /** Maximum number of changed paths that are matched individually. With more, all sets count as changed. */
-const maxPaths = 200;
+const maxMatchedPaths = 200;
 
 /** Placeholder for a set that has not been checked yet. */
 export const noChanges: SetChanges = {
@@ -24,7 +24,7 @@ export const noChanges: SetChanges = {
 interface CheckResult {
   changes: SetChanges;
   /** Start time of the check, from `performance.now()`. The check may have missed later changes. */
-  at: number;
+  checkedAt: number;
 }
 
 /**
@@ -38,10 +38,10 @@ export class SetChecks implements Disposable {
   /** The sets of each folder, the newest first. */
   private readonly sets = new Map<string, readonly string[]>();
   /** Time of the last change event for each set. */
-  private readonly changed = new Map<string, number>();
+  private readonly changedAtBySet = new Map<string, number>();
   private readonly checkRunner = new CoalescingRunner();
-  private roundMs = 0;
-  private ended = false;
+  private roundDurationMs = 0;
+  private isDisposed = false;
 
   constructor(private readonly watch: FolderWatch) {}
 
@@ -51,7 +51,7 @@ export class SetChecks implements Disposable {
   }
 
   /** Returns whether a set is checked automatically. */
-  follows(set: string): boolean {
+  isTracked(set: string): boolean {
     return [...this.sets.values()].some((sets) => sets.includes(set));
   }
 
@@ -65,12 +65,12 @@ export class SetChecks implements Disposable {
     try {
       return await this.read(set);
     } finally {
-      if (differ(before, this.of(set))) this.emitter.fire();
+      if (resultsDiffer(before, this.of(set))) this.emitter.fire();
     }
   }
 
   /** Updates the list of a folder's sets, and schedules a check of those that may have changed. */
-  follow(folder: string, sets: readonly string[]): void {
+  trackSets(folder: string, sets: readonly string[]): void {
     this.sets.set(folder, sets);
     void this.checkRunner.run(() => this.checkAll());
   }
@@ -83,15 +83,15 @@ export class SetChecks implements Disposable {
   }
 
   /** Marks the sets at these paths as changed. Without paths, marks all sets. */
-  forget(paths?: readonly string[]): void {
-    const all = paths === undefined || paths.length > maxPaths;
+  markChanged(paths?: readonly string[]): void {
+    const all = paths === undefined || paths.length > maxMatchedPaths;
     for (const set of [...this.sets.values()].flat()) {
-      if (all || mayConcern(paths, set)) this.changed.set(set, performance.now());
+      if (all || mayAffectPath(paths, set)) this.changedAtBySet.set(set, performance.now());
     }
   }
 
   dispose(): void {
-    this.ended = true;
+    this.isDisposed = true;
     this.emitter.dispose();
   }
 
@@ -101,59 +101,59 @@ export class SetChecks implements Disposable {
     const startedAt = performance.now();
     let hasChanged = false;
     for (const set of sets) {
-      if (this.ended) return;
+      if (this.isDisposed) return;
       const known = this.results.get(set);
       const since = Math.max(
-        this.changed.get(set) ?? -Infinity,
-        startedAt - Math.max(recheckIntervalMs, this.roundMs / maxTimeFraction),
+        this.changedAtBySet.get(set) ?? -Infinity,
+        startedAt - Math.max(recheckIntervalMs, this.roundDurationMs / maxTimeFraction),
       );
-      if (known !== undefined && known.at > since) continue;
+      if (known !== undefined && known.checkedAt > since) continue;
       // The reason for a failed check is stored as the set's problem.
       await this.read(set).catch(() => undefined);
-      hasChanged ||= differ(known?.changes, this.of(set));
+      hasChanged ||= resultsDiffer(known?.changes, this.of(set));
     }
-    this.roundMs = Math.max(performance.now() - startedAt, this.roundMs / 2);
-    if (hasChanged && !this.ended) this.emitter.fire();
+    this.roundDurationMs = Math.max(performance.now() - startedAt, this.roundDurationMs / 2);
+    if (hasChanged && !this.isDisposed) this.emitter.fire();
   }
 
   private async read(set: string): Promise<SetChanges> {
     const at = performance.now();
-    const keep = (changes: SetChanges) => {
+    const storeResult = (changes: SetChanges) => {
       // A check that started later may have finished first.
-      if (at >= (this.results.get(set)?.at ?? at)) this.results.set(set, { changes, at });
+      if (at >= (this.results.get(set)?.checkedAt ?? at)) this.results.set(set, { changes, checkedAt: at });
     };
-    this.watch.forgetVisits(set);
+    this.watch.closeDirectWatchers(set);
     try {
-      const changes = await changesOfSet(set, this.of(set), (folder) => this.watch.visit(folder, set));
-      keep(changes);
+      const changes = await detectSetChanges(set, this.of(set), (folder) => this.watch.visit(folder, set));
+      storeResult(changes);
       return changes;
     } catch (error) {
-      keep(unreadable(set, toBackupError(error)));
+      storeResult(createUnreadableResult(set, toBackupError(error)));
       throw error;
     }
   }
 
   private drop(set: string): void {
     this.results.delete(set);
-    this.changed.delete(set);
-    this.watch.forgetVisits(set);
+    this.changedAtBySet.delete(set);
+    this.watch.closeDirectWatchers(set);
   }
 }
 
 /**
  * Returns the result for an unreadable set. Its stamp matches no real set, so the next check reads everything again.
  */
-function unreadable(path: string, problem: BackupError): SetChanges {
+function createUnreadableResult(path: string, problem: BackupError): SetChanges {
   return { ...noChanges, problems: [{ path, problem }] };
 }
 
 /** Returns whether two results differ. A modified file counts, because it may change the rows of the set's streams. */
-function differ(before: SetChanges | undefined, now: SetChanges | undefined): boolean {
+function resultsDiffer(before: SetChanges | undefined, now: SetChanges | undefined): boolean {
   return (before !== undefined && before.stamp !== now?.stamp) || displayKeyOf(before) !== displayKeyOf(now);
 }
 
 /** Serializes everything that the set's row shows. */
 function displayKeyOf(changes: SetChanges | undefined): string {
-  const { problems = [], added = [], unverified: unproved = [] } = changes ?? {};
-  return JSON.stringify([problems.map(({ problem }) => problem.message), added, [...unproved]]);
+  const { problems = [], added = [], unverified: unverifiedArchives = [] } = changes ?? {};
+  return JSON.stringify([problems.map(({ problem }) => problem.message), added, [...unverifiedArchives]]);
 }

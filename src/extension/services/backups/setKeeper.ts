@@ -8,7 +8,7 @@ import {
   messageOf,
   planPruning,
   pruneSets,
-  renamedSet,
+  resolveRenameTarget,
   toPlainError,
   type CopyBackupResult,
   type DeleteBackupResult,
@@ -75,7 +75,7 @@ export class SetKeeper {
    * @throws BackupError If the name is not allowed or the set is in use.
    */
   async rename(directory: string, name: string): Promise<RenameBackupResult> {
-    const path = await renamedSet(directory, name);
+    const path = await resolveRenameTarget(directory, name);
     try {
       // Rename through VS Code, so that editors for the set's files stay open.
       await workspace.fs.rename(Uri.file(directory), Uri.file(path), { overwrite: false });

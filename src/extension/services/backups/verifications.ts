@@ -1,4 +1,4 @@
-import { fileStamp, inParallel } from '../../../engine/helpers';
+import { readFileFingerprint, inParallel } from '../../../engine/helpers';
 
 /** Maximum number of files checked for changes concurrently. A backup can contain tens of thousands. */
 export const maxConcurrentFileChecks = 16;
@@ -12,7 +12,7 @@ export interface Condition {
   outside?: string;
 }
 
-interface Remembered {
+interface CachedVerification {
   condition: Condition;
   /** The files that the result applies to, each with its file system stamp at that time. */
   stamps: ReadonlyMap<string, string>;
@@ -23,7 +23,7 @@ interface Remembered {
  * results for sets. A result is valid until the window closes or one of its files changes.
  */
 export class Verifications {
-  private readonly remembered = new Map<string, Remembered>();
+  private readonly resultsByPath = new Map<string, CachedVerification>();
 
   /**
    * Stores a verification result.
@@ -32,22 +32,22 @@ export class Verifications {
    * @param files Absolute paths of the files that the result depends on. They do not need to exist.
    */
   async remember(cacheKey: string, condition: Condition, files: readonly string[]): Promise<void> {
-    this.remembered.set(cacheKey, { condition, stamps: await stampsOf(files) });
+    this.resultsByPath.set(cacheKey, { condition, stamps: await readFileStamps(files) });
   }
 
   async find(cacheKey: string): Promise<Condition | undefined> {
-    const found = this.remembered.get(cacheKey);
+    const found = this.resultsByPath.get(cacheKey);
     if (found === undefined) return undefined;
-    const now = await stampsOf([...found.stamps.keys()]);
-    if ([...found.stamps].every(([file, stamp]) => now.get(file) === stamp)) return found.condition;
+    const currentStamps = await readFileStamps([...found.stamps.keys()]);
+    if ([...found.stamps].every(([file, stamp]) => currentStamps.get(file) === stamp)) return found.condition;
     // Another verification may have stored a newer result during the check.
-    if (this.remembered.get(cacheKey) === found) this.remembered.delete(cacheKey);
+    if (this.resultsByPath.get(cacheKey) === found) this.resultsByPath.delete(cacheKey);
     return undefined;
   }
 }
 
-async function stampsOf(files: readonly string[]): Promise<Map<string, string>> {
+async function readFileStamps(files: readonly string[]): Promise<Map<string, string>> {
   return new Map(
-    await inParallel(files, maxConcurrentFileChecks, async (file) => [file, await fileStamp(file)] as const),
+    await inParallel(files, maxConcurrentFileChecks, async (file) => [file, await readFileFingerprint(file)] as const),
   );
 }

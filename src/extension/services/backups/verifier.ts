@@ -1,7 +1,7 @@
 import { basename, dirname, join } from 'node:path';
 import type { CancellationToken } from 'vscode';
 import {
-  knownSource,
+  identifySource,
   verifyBackup,
   type VerifiedArchive,
   type VerifyProblem,
@@ -40,29 +40,29 @@ export class BackupVerifier {
     };
     const title = t('Verifying backup {0}', basename(source));
     const result = await this.runner.run(title, (signal) => verifyBackup(request, signal), token);
-    if ((await knownSource(source)).set === undefined) await this.remember(result);
+    if ((await identifySource(source)).set === undefined) await this.cacheResult(result);
     this.sets.refresh();
     return result;
   }
 
-  private async remember(result: VerifyResult): Promise<void> {
-    await Promise.all(result.archives.map((archive) => this.rememberArchive(result.source, archive)));
-    await this.rememberOverallResult(result);
+  private async cacheResult(result: VerifyResult): Promise<void> {
+    await Promise.all(result.archives.map((archive) => this.cacheArchiveResult(result.source, archive)));
+    await this.cacheOverallResult(result);
   }
 
-  private async rememberArchive(source: string, { path, problems }: VerifiedArchive): Promise<void> {
-    const found = withoutCancellations(problems);
-    if (found.length === 0 && problems.length > 0) return;
-    const files = [path, join(dirname(path), 'backup.json'), ...found.map(({ file }) => join(source, file))];
-    await this.sets.verifications.remember(path, conditionOf(found), files);
+  private async cacheArchiveResult(source: string, { path, problems }: VerifiedArchive): Promise<void> {
+    const actualProblems = withoutCancellations(problems);
+    if (actualProblems.length === 0 && problems.length > 0) return;
+    const files = [path, join(dirname(path), 'backup.json'), ...actualProblems.map(({ file }) => join(source, file))];
+    await this.sets.verifications.remember(path, conditionOf(actualProblems), files);
   }
 
-  private async rememberOverallResult({ source, whole, archives, problems }: VerifyResult): Promise<void> {
-    const found = withoutCancellations([...archives.flatMap((archive) => archive.problems), ...problems]);
-    if (found.length === 0 && !whole) return;
-    const files = whole ? archives.map(({ path }) => path) : found.map(({ file }) => join(source, file));
+  private async cacheOverallResult({ source, whole, archives, problems }: VerifyResult): Promise<void> {
+    const actualProblems = withoutCancellations([...archives.flatMap((archive) => archive.problems), ...problems]);
+    if (actualProblems.length === 0 && !whole) return;
+    const files = whole ? archives.map(({ path }) => path) : actualProblems.map(({ file }) => join(source, file));
     const outside = withoutCancellations(problems)[0]?.message;
-    const condition = { ...conditionOf(found), ...(outside === undefined ? {} : { outside }) };
+    const condition = { ...conditionOf(actualProblems), ...(outside === undefined ? {} : { outside }) };
     await this.sets.verifications.remember(source, condition, files);
   }
 }
@@ -72,8 +72,8 @@ export function withoutCancellations(problems: readonly VerifyProblem[]): Verify
   return problems.filter(({ code }) => code !== 'cancelled');
 }
 
-function conditionOf(found: readonly VerifyProblem[]): Condition {
-  if (found.length > 0)
-    return { state: 'damaged', reason: found.map(({ message }) => escapeInvisible(message)).join('\n') };
+function conditionOf(actualProblems: readonly VerifyProblem[]): Condition {
+  if (actualProblems.length > 0)
+    return { state: 'damaged', reason: actualProblems.map(({ message }) => escapeInvisible(message)).join('\n') };
   return verifiedCondition(Date.now());
 }

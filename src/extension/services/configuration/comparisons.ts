@@ -4,7 +4,7 @@ import {
   compareBackups,
   compareConfiguration,
   configurationFileName,
-  knownSource,
+  identifySource,
   type BackupComparison,
   type CompareBackupsRequest,
   type ComparedConfiguration,
@@ -39,7 +39,7 @@ export class Comparisons {
    *
    * @throws BackupError if nothing can be compared.
    */
-  async withLive(
+  async compareWithLive(
     { context, ...rest }: ContextRequest<CompareConfigurationRequest>,
     token?: CancellationToken,
     shouldOpenDiffs = true,
@@ -47,7 +47,7 @@ export class Comparisons {
     const request = { ...rest, settings: await this.resolve(context), workerFile: this.workerFile };
     const title = t('Comparing configuration with {0}', context);
     const comparison = await this.runner.run(title, (signal) => compareConfiguration(request, signal), token);
-    if (shouldOpenDiffs) await this.openLive(context, comparison);
+    if (shouldOpenDiffs) await this.openLiveDiffs(context, comparison);
     return comparison;
   }
 
@@ -56,7 +56,7 @@ export class Comparisons {
    *
    * @throws BackupError if nothing can be compared.
    */
-  async ofBackups(
+  async compareBackups(
     sides: Omit<CompareBackupsRequest, 'workerFile'>,
     token?: CancellationToken,
     shouldOpenDiffs = true,
@@ -67,24 +67,24 @@ export class Comparisons {
       (signal) => compareBackups(request, signal),
       token,
     );
-    if (shouldOpenDiffs) await this.openBackups(comparison);
+    if (shouldOpenDiffs) await this.openBackupDiffs(comparison);
     return comparison;
   }
 
-  private async openLive(context: string, { source, pairs }: LiveComparison): Promise<void> {
+  private async openLiveDiffs(context: string, { source, pairs }: LiveComparison): Promise<void> {
     const differing = pairs.filter(({ compared }) => compared.state !== 'same');
-    const side = await sideName(source.path);
+    const side = await describeComparisonSide(source.path);
     const diffs = differing.map(({ compared, left, right, server }): ConfigurationDiff => {
       const { stream, consumer } = compared;
       const name = fileNameOf(left ?? compared);
-      const leftUri = left && this.documentOf(left, source.path, side);
+      const leftUri = left && this.createSideUri(left, source.path, side);
       const of = { context, stream, ...(consumer === undefined ? {} : { consumer }) };
       const rightUri = liveUri(leftUri === undefined ? of : { ...of, form: leftUri }, undefined, name);
-      this.live.expect(rightUri, { ...server, ...(right === undefined ? {} : { config: right.config }) });
+      this.live.storePrefetched(rightUri, { ...server, ...(right === undefined ? {} : { config: right.config }) });
       const emptyRight = right === undefined ? { rightIsEmpty: true } : {};
       return { name, right: rightUri, ...emptyRight, ...(leftUri === undefined ? {} : { left: leftUri }) };
     });
-    const left = await titleOf(source.path, diffs.length === 1 && differing[0]?.left?.form === 'plain');
+    const left = await describeLeftSide(source.path, diffs.length === 1 && differing[0]?.left?.form === 'plain');
     await openDiffs(diffs, { ...(left === undefined ? {} : { left }), right: t('live in {0}', context) });
   }
 
@@ -92,16 +92,16 @@ export class Comparisons {
    * Opens the diffs between two backups. Both sides use the layout of the older backup, so that only real differences
    * appear.
    */
-  private async openBackups({ left, right, pairs }: BackupComparison): Promise<void> {
-    const isSameMinute = (await sideName(left.path)) === (await sideName(right.path));
+  private async openBackupDiffs({ left, right, pairs }: BackupComparison): Promise<void> {
+    const isSameMinute = (await describeComparisonSide(left.path)) === (await describeComparisonSide(right.path));
     const isSameContext = left.context === right.context;
     const nameOf = async ({ path, context }: ConfigurationSource) =>
-      `${await sideName(path, isSameMinute)}${isSameContext || context === undefined ? '' : ` ${t('of {0}', context)}`}`;
+      `${await describeComparisonSide(path, isSameMinute)}${isSameContext || context === undefined ? '' : ` ${t('of {0}', context)}`}`;
     const sides = { left: await nameOf(left), right: await nameOf(right) };
     const differing = pairs.filter(({ compared }) => !hasNoDifference(compared));
     const diffs = differing.map((pair): ConfigurationDiff => {
-      const leftUri = pair.left && this.documentOf(pair.left, left.path, sides.left);
-      const rightUri = pair.right && this.documentOf(pair.right, right.path, sides.right, leftUri);
+      const leftUri = pair.left && this.createSideUri(pair.left, left.path, sides.left);
+      const rightUri = pair.right && this.createSideUri(pair.right, right.path, sides.right, leftUri);
       return {
         name: fileNameOf(pair.left ?? pair.right ?? pair.compared),
         ...(leftUri === undefined ? {} : { left: leftUri }),
@@ -116,7 +116,7 @@ export class Comparisons {
    * Returns the URI for one side of a diff. A plain configuration file is opened directly, so that it can be edited in
    * the diff.
    */
-  private documentOf(configuration: SourceConfiguration, source: string, side: string, form?: Uri): Uri {
+  private createSideUri(configuration: SourceConfiguration, source: string, side: string, form?: Uri): Uri {
     if (configuration.form === 'plain' && form === undefined) return Uri.file(configuration.file);
     const { stream } = configuration;
     const consumer = configuration.kind === 'consumer' ? { consumer: configuration.consumer } : {};
@@ -138,8 +138,8 @@ export function hasNoDifference({ state }: ComparedConfiguration<string>): boole
  * Returns the name of one side of a comparison: `backup 2026-11-23 12:00` for a set or its contents, `backup
  * before-migration` for a renamed set, and otherwise the workspace-relative path.
  */
-export async function sideName(path: string, withSeconds = false): Promise<string> {
-  const { set } = await knownSource(path);
+export async function describeComparisonSide(path: string, withSeconds = false): Promise<string> {
+  const { set } = await identifySource(path);
   if (set?.renamed !== undefined) return t('backup {0}', set.renamed);
   const time = set === undefined ? setTimeOf(path) : Date.parse(set.started);
   if (time === undefined) return workspace.asRelativePath(path);
@@ -160,9 +160,9 @@ export function setTimeOf(path: string): number | undefined {
 }
 
 /** Returns the title of the left side, or undefined for a single file outside a backup, whose name is sufficient. */
-async function titleOf(path: string, isFile: boolean): Promise<string | undefined> {
-  const isSaved = setTimeOf(path) !== undefined || (await knownSource(path)).set !== undefined;
-  return isFile && !isSaved ? undefined : await sideName(path);
+async function describeLeftSide(path: string, isFile: boolean): Promise<string | undefined> {
+  const isBackup = setTimeOf(path) !== undefined || (await identifySource(path)).set !== undefined;
+  return isFile && !isBackup ? undefined : await describeComparisonSide(path);
 }
 
 function fileNameOf(named: SourceConfiguration | NamedConfiguration | { stream: string; consumer?: string }): string {

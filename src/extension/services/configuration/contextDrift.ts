@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
-  changesBetween,
+  findEffectiveChanges,
   compareNames,
   configurationFileName,
-  differencesOf,
+  diffConfigurations,
   relatedStreamName,
   type ConfigurationProblem,
   type ConsumerConfig,
   type FieldChange,
-  type FolderContent,
+  type FolderConfigurations,
   type JsonObject,
   type ServerDefaults,
   type SourceConfiguration,
@@ -45,7 +45,7 @@ export interface LiveListing {
 
 /** The result of comparing a context's configuration files with its listed streams and consumers. */
 export interface DriftReport {
-  /** States of the listed streams and consumers, keyed by {@link keyOf}. */
+  /** States of the listed streams and consumers, keyed by {@link driftKeyOf}. */
   states: ReadonlyMap<string, DriftState>;
   /** Files whose stream or consumer does not exist on the server. Streams come before their consumers. */
   onlyInFiles: readonly SourceConfiguration[];
@@ -60,11 +60,11 @@ export type ComparisonCache = WeakMap<
   { live: JsonObject; version: string; related?: StreamConfig | undefined; changes: FieldChange[] }
 >;
 
-export function keyOf({ stream, consumer }: DriftName): string {
+export function driftKeyOf({ stream, consumer }: DriftName): string {
   return consumer === undefined ? stream : `${stream}\0${consumer}`;
 }
 
-export function nameOfKey(key: string): DriftName {
+export function parseDriftKey(key: string): DriftName {
   const [stream = '', consumer] = key.split('\0');
   return { stream, ...(consumer === undefined ? {} : { consumer }) };
 }
@@ -75,26 +75,29 @@ export function nameOfKey(key: string): DriftName {
  */
 export async function compareDrift(
   live: LiveListing,
-  folders: readonly FolderContent[],
+  folders: readonly FolderConfigurations[],
   cache: ComparisonCache,
 ): Promise<DriftReport> {
   const yielder = new EventLoopYielder();
   const files = new Map<string, SourceConfiguration[]>();
   for (const each of folders.flatMap(({ configurations }) => configurations)) {
     await yielder.yieldIfDue();
-    const known = files.get(keyOf(each));
-    if (known === undefined) files.set(keyOf(each), [each]);
+    const known = files.get(driftKeyOf(each));
+    if (known === undefined) files.set(driftKeyOf(each), [each]);
     else known.push(each);
   }
   const states = new Map<string, DriftState>();
   for (const { name, config } of liveConfigurations(live)) {
-    states.set(keyOf(name), stateOf(name, config, files.get(keyOf(name)) ?? [], { live, folders, cache }));
+    states.set(
+      driftKeyOf(name),
+      computeDriftState(name, config, files.get(driftKeyOf(name)) ?? [], { live, folders, cache }),
+    );
     await yielder.yieldIfDue();
   }
-  const firstOfEach = [...files.values()].flatMap(([first]) => first ?? []);
-  const onlyInFiles = firstOfEach
+  const firstFilePerKey = [...files.values()].flatMap(([first]) => first ?? []);
+  const onlyInFiles = firstFilePerKey
     .filter((each) => isOnlyInFile(each, live))
-    .sort((a, b) => compareNames(keyOf(a), keyOf(b)));
+    .sort((a, b) => compareNames(driftKeyOf(a), driftKeyOf(b)));
   const problems = folders.flatMap((each) => each.problems);
   return { states, onlyInFiles, problems, folders: folders.map(({ folder }) => folder) };
 }
@@ -108,11 +111,11 @@ function* liveConfigurations({ streams, consumers }: LiveListing): Generator<{ n
 
 interface ComparisonInputs {
   live: LiveListing;
-  folders: readonly FolderContent[];
+  folders: readonly FolderConfigurations[];
   cache: ComparisonCache;
 }
 
-function stateOf(
+function computeDriftState(
   name: DriftName,
   config: JsonObject,
   files: SourceConfiguration[],
@@ -121,7 +124,7 @@ function stateOf(
   const [first] = files;
   if (first === undefined) return stateWithoutUsableFile(name, sides.folders);
   for (const each of files) {
-    const changes = changesOf(each, config, sides);
+    const changes = findFieldChanges(each, config, sides);
     if (changes.length > 0) return { kind: 'differs', file: each.file, changes };
   }
   return { kind: 'same', file: first.file };
@@ -131,7 +134,7 @@ function stateOf(
  * Returns the differences between a file and the live configuration. Server rules are skipped if both are identical, as
  * they are after an export.
  */
-function changesOf(
+function findFieldChanges(
   file: SourceConfiguration,
   live: JsonObject,
   { live: listed, cache }: ComparisonInputs,
@@ -143,24 +146,26 @@ function changesOf(
     // Compare by value, because each listing returns new objects.
     if (isDeepStrictEqual([known.live, known.related], [live, related])) return known.changes;
   }
-  const equal = differencesOf(file.config, live).length === 0;
-  const changes = equal ? [] : plannedChanges(file, live, related === undefined ? server : { ...server, related });
+  const equal = diffConfigurations(file.config, live).length === 0;
+  const changes = equal
+    ? []
+    : computePlannedChanges(file, live, related === undefined ? server : { ...server, related });
   cache.set(file.config, { live, version: server.version, related, changes });
   return changes;
 }
 
 /** Returns what applying the file would change. Anything that a plan considers unchanged is not drift. */
-function plannedChanges(
+function computePlannedChanges(
   { kind, config }: SourceConfiguration,
   live: JsonObject,
   server: ServerDefaults,
 ): FieldChange[] {
-  return changesBetween(kind, live, config, server)
+  return findEffectiveChanges(kind, live, config, server)
     .filter(({ verdict }) => verdict !== 'ignored')
     .map((change) => ({ ...change, from: change.to, to: change.from }));
 }
 
-function stateWithoutUsableFile({ stream, consumer }: DriftName, folders: readonly FolderContent[]): DriftState {
+function stateWithoutUsableFile({ stream, consumer }: DriftName, folders: readonly FolderConfigurations[]): DriftState {
   const name = configurationFileName(stream, consumer);
   const unusable = folders.some(({ files }) => files.has(name));
   return unusable ? { kind: 'unreadable', file: name } : { kind: 'withoutFile' };

@@ -5,7 +5,7 @@ import {
   ConfigurationReader,
   type AccountInfo,
   type ConsumerInfo,
-  type FolderContent,
+  type FolderConfigurations,
   type SourceConfiguration,
   type StreamInfo,
   type StreamListing,
@@ -16,8 +16,8 @@ import type { Log } from '../../ui/log';
 import type { BackupSets } from '../backups/backupSets';
 import {
   compareDrift,
-  keyOf,
-  nameOfKey,
+  driftKeyOf,
+  parseDriftKey,
   type ComparisonCache,
   type DriftName,
   type DriftReport,
@@ -34,16 +34,16 @@ export interface DriftChange {
   /** Streams and consumers whose drift state has changed. */
   names: readonly DriftName[];
   /** Whether the context's configuration folder has appeared or disappeared. */
-  folder: boolean;
+  hasFolderChanged: boolean;
 }
 
 interface WatchedContext {
   live: Mutable<LiveListing>;
   /** Readers by folder path. */
   readers: Map<string, ConfigurationReader>;
-  contents: FolderContent[];
+  contents: FolderConfigurations[];
   /** Whether the files may have changed since they were read. */
-  stale: boolean;
+  isStale: boolean;
   cache: ComparisonCache;
   report?: DriftReport;
   readonly updates: CoalescingRunner;
@@ -72,15 +72,15 @@ export class Drift implements Disposable {
     requests: RefreshRequests,
     private readonly log: Log,
   ) {
-    const readAgain = () => this.readAgain();
-    this.owned.add(this.watch.onDidChange(readAgain));
-    this.owned.add(workspace.onDidChangeWorkspaceFolders(readAgain));
+    const reloadFiles = () => this.reloadFiles();
+    this.owned.add(this.watch.onDidChange(reloadFiles));
+    this.owned.add(workspace.onDidChangeWorkspaceFolders(reloadFiles));
     this.owned.add(
       workspace.onDidChangeConfiguration(
-        (event) => event.affectsConfiguration('jetstream.backupFolder') && readAgain(),
+        (event) => event.affectsConfiguration('jetstream.backupFolder') && reloadFiles(),
       ),
     );
-    this.owned.add(requests.onDidRequest(({ context }) => context ?? readAgain()));
+    this.owned.add(requests.onDidRequest(({ context }) => context ?? reloadFiles()));
   }
 
   /**
@@ -90,7 +90,7 @@ export class Drift implements Disposable {
    * @param account The account, whose limits provide consumer defaults. Undefined if the user is not permitted to read
    * it.
    */
-  streamsListed(
+  recordStreamListing(
     context: string,
     { streams, missing }: StreamListing,
     server: { version: string; clustered: boolean },
@@ -114,7 +114,7 @@ export class Drift implements Disposable {
   }
 
   /** Records one stream and its consumers. Ephemeral consumers are ignored because they have no files. */
-  streamListed(context: string, { config }: StreamInfo, consumers: readonly ConsumerInfo[]): void {
+  recordStream(context: string, { config }: StreamInfo, consumers: readonly ConsumerInfo[]): void {
     const known = this.contexts.get(context);
     if (known === undefined) return;
     const durable = consumers.filter((consumer) => consumer.config.durable_name !== undefined);
@@ -127,14 +127,14 @@ export class Drift implements Disposable {
   forget(context: string): void {
     const folder = this.reportOf(context) !== undefined;
     this.contexts.delete(context);
-    if (folder) this.emitter.fire({ context, names: [], folder });
+    if (folder) this.emitter.fire({ context, names: [], hasFolderChanged: folder });
   }
 
   /** Sets whether the tree is visible. Changed files are not read while it is hidden. */
-  show(visible: boolean): void {
+  setVisible(visible: boolean): void {
     if (this.visible === visible) return;
     this.visible = visible;
-    if (visible) this.readAgain();
+    if (visible) this.reloadFiles();
   }
 
   /**
@@ -142,7 +142,7 @@ export class Drift implements Disposable {
    * yet.
    */
   of(context: string, name: DriftName): DriftState | undefined {
-    return this.contexts.get(context)?.report?.states.get(keyOf(name));
+    return this.contexts.get(context)?.report?.states.get(driftKeyOf(name));
   }
 
   /** Returns the drift report of a context, or undefined if it has no configuration folder. */
@@ -151,10 +151,10 @@ export class Drift implements Disposable {
   }
 
   /** Returns the number of streams and consumers that differ from their files, by context. */
-  counts(): ReadonlyMap<string, number> {
-    const differing = ({ report }: WatchedContext) =>
+  countDriftByContext(): ReadonlyMap<string, number> {
+    const countDiffering = ({ report }: WatchedContext) =>
       [...(report?.states.values() ?? [])].filter(({ kind }) => kind === 'differs').length;
-    return new Map([...this.contexts].map(([context, watched]) => [context, differing(watched)]));
+    return new Map([...this.contexts].map(([context, watched]) => [context, countDiffering(watched)]));
   }
 
   /** Returns the absolute paths of the context's configuration folders. */
@@ -176,11 +176,11 @@ export class Drift implements Disposable {
     this.owned.dispose();
   }
 
-  private readAgain(): void {
+  private reloadFiles(): void {
     if (!this.visible) return;
-    this.watch.forgetVisits();
+    this.watch.closeDirectWatchers();
     for (const [context, watched] of this.contexts) {
-      watched.stale = true;
+      watched.isStale = true;
       void this.update(context);
     }
   }
@@ -191,31 +191,31 @@ export class Drift implements Disposable {
     try {
       await watched.updates.run(() => this.compare(context, watched));
     } catch (error) {
-      watched.stale = true;
+      watched.isStale = true;
       this.log.error(t('comparing the files of context {0}', context), error);
     }
   }
 
   private async compare(context: string, watched: WatchedContext): Promise<void> {
     if (this.isDisposed) return;
-    if (watched.stale) {
-      watched.stale = false;
+    if (watched.isStale) {
+      watched.isStale = false;
       watched.contents = await this.read(context, watched);
     }
     const { contents, live, cache, report: before } = watched;
     const report = contents.length === 0 ? undefined : await compareDrift(live, contents, cache);
-    const names = await changedNames(before, report);
+    const names = await findChangedNames(before, report);
     if (this.contexts.get(context) !== watched) return;
     if (report === undefined) delete watched.report;
     else watched.report = report;
     const folder = (before === undefined) !== (report === undefined);
-    if (names.length > 0 || folder) this.emitter.fire({ context, names, folder });
+    if (names.length > 0 || folder) this.emitter.fire({ context, names, hasFolderChanged: folder });
   }
 
-  private async read(context: string, { readers }: WatchedContext): Promise<FolderContent[]> {
+  private async read(context: string, { readers }: WatchedContext): Promise<FolderConfigurations[]> {
     this.watch.watch([...this.contexts.keys()].flatMap((each) => this.foldersOf(each)));
     const folders = this.foldersOf(context);
-    const contents: FolderContent[] = [];
+    const contents: FolderConfigurations[] = [];
     for (const folder of folders) {
       this.watch.visitWithParents(folder);
       const reader = readers.get(folder) ?? new ConfigurationReader(folder);
@@ -229,20 +229,20 @@ export class Drift implements Disposable {
 
 function createWatchedContext(live: WatchedContext['live']): WatchedContext {
   const cache: ComparisonCache = new WeakMap();
-  return { live, cache, readers: new Map(), contents: [], stale: true, updates: new CoalescingRunner() };
+  return { live, cache, readers: new Map(), contents: [], isStale: true, updates: new CoalescingRunner() };
 }
 
-async function changedNames(before: DriftReport | undefined, after: DriftReport | undefined): Promise<DriftName[]> {
-  const [previous, current] = [before, after].map((report) => new Set(report?.onlyInFiles.map(keyOf)));
+async function findChangedNames(before: DriftReport | undefined, after: DriftReport | undefined): Promise<DriftName[]> {
+  const [previous, current] = [before, after].map((report) => new Set(report?.onlyInFiles.map(driftKeyOf)));
   const keys = new Set<string>();
-  for (const some of [before?.states.keys(), after?.states.keys(), previous, current]) {
-    await mapYielding(some ?? [], (key) => {
+  for (const keyGroup of [before?.states.keys(), after?.states.keys(), previous, current]) {
+    await mapYielding(keyGroup ?? [], (key) => {
       const isSame =
         isSameState(before?.states.get(key), after?.states.get(key)) && previous?.has(key) === current?.has(key);
       if (!isSame) keys.add(key);
     });
   }
-  return await mapYielding(keys, nameOfKey);
+  return await mapYielding(keys, parseDriftKey);
 }
 
 /**

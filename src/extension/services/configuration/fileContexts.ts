@@ -1,6 +1,6 @@
 import { isAbsolute, relative, sep } from 'node:path';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
-import { contextFolderName, knownSource } from '../../../engine';
+import { contextFolderName, identifySource } from '../../../engine';
 import type { BackupSets, ListedBackup } from '../backups/backupSets';
 import type { Contexts } from '../contexts/contexts';
 import { Disposables } from '../disposables';
@@ -56,8 +56,8 @@ export class FileContexts implements Disposable {
    * @throws BackupError `fileAccess` if the contexts cannot be read.
    */
   async of(path: string): Promise<ContextOfFile> {
-    const { set } = await knownSource(path);
-    const isBackup = set !== undefined || (await this.backupOf(path)) !== undefined;
+    const { set } = await identifySource(path);
+    const isBackup = set !== undefined || (await this.findContainingBackup(path)) !== undefined;
     if (!workspace.isTrusted) return isBackup ? { isBackup } : {};
     const { entries, selected } = await this.contexts.list();
     const names = entries.map(({ name }) => name);
@@ -76,7 +76,7 @@ export class FileContexts implements Disposable {
   }
 
   /** Returns the context whose backup folder contains the path, without falling back to the selected context. */
-  async byFolder(path: string): Promise<string | undefined> {
+  async findContextByFolder(path: string): Promise<string | undefined> {
     if (!workspace.isTrusted) return undefined;
     const { entries } = await this.contexts.list();
     const names = entries.map(({ name }) => name);
@@ -88,14 +88,14 @@ export class FileContexts implements Disposable {
    * the Backups view.
    */
   async isInBackup(path: string): Promise<boolean> {
-    return (await knownSource(path)).set !== undefined || (await this.backupOf(path)) !== undefined;
+    return (await identifySource(path)).set !== undefined || (await this.findContainingBackup(path)) !== undefined;
   }
 
   /**
    * Returns the backup in the Backups view that contains a file. Configuration files kept in Git are not part of any
    * backup.
    */
-  private async backupOf(path: string): Promise<ListedBackup | undefined> {
+  private async findContainingBackup(path: string): Promise<ListedBackup | undefined> {
     for (const folder of this.sets.folders()) {
       const parts = relativeSegments(folder.path, path);
       // Files kept in Git are never in a set, so listing the sets is unnecessary.
@@ -121,6 +121,8 @@ function isInContextFolder(path: string, backupFolder: string, context: string):
 
 /** Returns the path segments from `folder` to `path`, or an empty array if the path is not inside the folder. */
 function relativeSegments(folder: string, path: string): string[] {
-  const below = relative(folder, path);
-  return below === '' || below.startsWith('..') || isAbsolute(below) ? [] : below.split(sep);
+  const relativePath = relative(folder, path);
+  return relativePath === '' || relativePath.startsWith('..') || isAbsolute(relativePath)
+    ? []
+    : relativePath.split(sep);
 }

@@ -22,21 +22,24 @@ export interface AccountReading {
  * response has changed.
  */
 export class AccountReader {
-  private readonly pace = new DutyCycleThrottle();
-  private readonly account = stopAfterPermissionDenied<AccountInfo>();
-  private readonly listing = stopAfterPermissionDenied<StreamListing>();
+  private readonly listingThrottle = new DutyCycleThrottle();
+  private readonly requestAccountInfo = stopAfterPermissionDenied<AccountInfo>();
+  private readonly requestListing = stopAfterPermissionDenied<StreamListing>();
   private lastUsage: string | undefined;
   /** Whether there is a change that no listing reflects yet. */
   private isListingStale = false;
-  private failed: PromiseRejectedResult | undefined;
+  private failedListing: PromiseRejectedResult | undefined;
 
   /**
    * Requests the account info and the stream listing concurrently.
    *
-   * @param onFirst Receives the first streams of a long listing.
+   * @param onFirstPage Receives the first streams of a long listing.
    */
-  async read(api: JetStreamApi, onFirst?: (first: FirstStreamPage) => void): Promise<Required<AccountReading>> {
-    const [account, listing] = await Promise.all([this.account(() => api.accountInfo()), this.list(api, onFirst)]);
+  async read(api: JetStreamApi, onFirstPage?: (first: FirstStreamPage) => void): Promise<Required<AccountReading>> {
+    const [account, listing] = await Promise.all([
+      this.requestAccountInfo(() => api.accountInfo()),
+      this.list(api, onFirstPage),
+    ]);
     this.lastUsage = usageFingerprintOf(account);
     return { account, listing };
   }
@@ -47,18 +50,18 @@ export class AccountReader {
    * @param hasAdvisory Whether the servers sent an advisory that streams changed.
    */
   async refresh(api: JetStreamApi, hasAdvisory: boolean): Promise<AccountReading> {
-    const account = await this.account(() => api.accountInfo());
+    const account = await this.requestAccountInfo(() => api.accountInfo());
     const usage = usageFingerprintOf(account);
     this.isListingStale ||= hasAdvisory || usage === undefined || usage !== this.lastUsage;
     this.lastUsage = usage;
-    if (this.pace.isDue(this.isListingStale)) return { account, listing: await this.list(api) };
-    return this.failed === undefined ? { account } : { account, listing: this.failed };
+    if (this.listingThrottle.isDue(this.isListingStale)) return { account, listing: await this.list(api) };
+    return this.failedListing === undefined ? { account } : { account, listing: this.failedListing };
   }
 
-  private async list(api: JetStreamApi, onFirst?: (first: FirstStreamPage) => void) {
-    const listing = await this.pace.measure(() => this.listing(() => api.listStreams(onFirst)));
-    this.failed = listing.status === 'rejected' ? listing : undefined;
-    this.isListingStale = this.failed !== undefined;
+  private async list(api: JetStreamApi, onFirstPage?: (first: FirstStreamPage) => void) {
+    const listing = await this.listingThrottle.measure(() => this.requestListing(() => api.listStreams(onFirstPage)));
+    this.failedListing = listing.status === 'rejected' ? listing : undefined;
+    this.isListingStale = this.failedListing !== undefined;
     return listing;
   }
 }

@@ -25,9 +25,9 @@ export class Connections implements Disposable {
   private readonly changes = this.owned.add(new EventEmitter<ConnectionChange>());
   readonly onDidChangeState: Event<ConnectionChange> = this.changes.event;
   private isDisposed = false;
-  private readonly shared = new Map<string, SharedConnection>();
+  private readonly connectionsByContext = new Map<string, SharedConnection>();
   /** Last connection error by context, so that the same error is logged only once across retries. */
-  private readonly problems = new Map<string, string>();
+  private readonly lastErrorByContext = new Map<string, string>();
 
   constructor(
     private readonly contexts: Contexts,
@@ -39,7 +39,7 @@ export class Connections implements Disposable {
   }
 
   stateOf(context: string): ConnectionState {
-    return this.shared.get(context)?.state ?? { kind: 'closed' };
+    return this.connectionsByContext.get(context)?.state ?? { kind: 'closed' };
   }
 
   /**
@@ -76,12 +76,12 @@ export class Connections implements Disposable {
    * Prevents a context's connection from being closed as idle until the result is disposed. Does not open a connection.
    */
   hold(context: string): Disposable {
-    return { dispose: this.sharedFor(context).hold() };
+    return { dispose: this.getOrCreateConnection(context).hold() };
   }
 
   /** Closes a context's connection. The next use reopens it with the context's current settings. */
   async close(context: string): Promise<void> {
-    await this.shared.get(context)?.close();
+    await this.connectionsByContext.get(context)?.close();
   }
 
   dispose(): void {
@@ -103,16 +103,16 @@ export class Connections implements Disposable {
   /**
    * Runs a request, and repeats it if the connection is closed because the context changed.
    *
-   * @param check Throws if opening a connection is not currently allowed.
+   * @param assertMayConnect Throws if opening a connection is not currently allowed.
    */
   private async runRequest<T>(
     context: string,
     request: (api: JetStreamApi) => Promise<T>,
-    check: () => void,
+    assertMayConnect: () => void,
     quietly = false,
   ): Promise<T> {
-    check();
-    const shared = this.sharedFor(context);
+    assertMayConnect();
+    const shared = this.getOrCreateConnection(context);
     const release = shared.hold();
     try {
       for (;;) {
@@ -121,7 +121,7 @@ export class Connections implements Disposable {
           return await request(await shared.api(quietly));
         } catch (error) {
           if (shared.timesClosed === timesClosed || this.isDisposed) throw error;
-          check();
+          assertMayConnect();
         }
       }
     } finally {
@@ -130,11 +130,11 @@ export class Connections implements Disposable {
   }
 
   private closeAll(): void {
-    for (const context of this.shared.keys()) void this.close(context);
+    for (const context of this.connectionsByContext.keys()) void this.close(context);
   }
 
-  private sharedFor(context: string): SharedConnection {
-    let shared = this.shared.get(context);
+  private getOrCreateConnection(context: string): SharedConnection {
+    let shared = this.connectionsByContext.get(context);
     if (shared === undefined) {
       shared = new SharedConnection({
         settings: (signal) => this.contexts.settingsOf(context, signal),
@@ -142,7 +142,7 @@ export class Connections implements Disposable {
         onState: (state, before) => this.reportStateChange({ context, state, before }),
         onRefused: (error) => this.log.warn(error.message),
       });
-      this.shared.set(context, shared);
+      this.connectionsByContext.set(context, shared);
     }
     return shared;
   }
@@ -150,11 +150,11 @@ export class Connections implements Disposable {
   private reportStateChange(change: ConnectionChange): void {
     const { context, state } = change;
     const problem = 'error' in state ? state.error.message : undefined;
-    if ('error' in state && problem !== this.problems.get(context))
+    if ('error' in state && problem !== this.lastErrorByContext.get(context))
       this.log.error(t('context {0}', context), state.error);
     else this.log.debug(t('context {0}: {1}', context, state.kind));
-    if (problem !== undefined) this.problems.set(context, problem);
-    else if (state.kind === 'connected') this.problems.delete(context);
+    if (problem !== undefined) this.lastErrorByContext.set(context, problem);
+    else if (state.kind === 'connected') this.lastErrorByContext.delete(context);
     this.changes.fire(change);
   }
 }

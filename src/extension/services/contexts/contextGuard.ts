@@ -1,5 +1,5 @@
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
-import { BackupError, readOnlyContext } from '../../../engine';
+import { BackupError, readOnlyContextError } from '../../../engine';
 import { t } from '../../ui/l10n';
 import { Disposables } from '../disposables';
 import type { Settings } from '../settings';
@@ -10,14 +10,14 @@ import type { Settings } from '../settings';
  */
 export type Protection = 'none' | 'protected' | 'readOnly';
 
-declare const granted: unique symbol;
+declare const permitBrand: unique symbol;
 
 /**
  * Proof that a context may be written to. Only a {@link ContextGuard} issues it, and every write operation requires it.
  */
 export interface WritePermit {
   readonly context: string;
-  readonly [granted]: true;
+  readonly [permitBrand]: true;
 }
 
 /** Tracks which contexts the user has protected, and blocks writes to them without confirmation. */
@@ -50,12 +50,12 @@ export class ContextGuard implements Disposable {
    * Issues a permit to write to a context.
    *
    * @param confirmed The context name that the user typed or that an options object provides as confirmation.
-   * @throws BackupError `readOnlyContext`, or `confirmationRequired` if the context is protected and `confirmed` is not
+   * @throws BackupError `readOnlyContextError`, or `confirmationRequired` if the context is protected and `confirmed` is not
    * its name.
    */
   permit(context: string, confirmed?: string): WritePermit {
     const protection = this.protectionOf(context);
-    if (protection === 'readOnly') throw readOnlyContext(context);
+    if (protection === 'readOnly') throw readOnlyContextError(context);
     if (protection === 'protected' && confirmed !== context) {
       const message = t(
         'Context "{0}" is protected. To write to it, set the option "confirmContext" to its name.',

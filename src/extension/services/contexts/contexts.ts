@@ -1,6 +1,6 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
-  contextPrograms,
+  listCredentialCommands,
   messageOf,
   resolveContext,
   type ConnectionSettings,
@@ -11,12 +11,12 @@ import {
 import { stringifyJson } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import { completeStep } from '../../ui/walkthrough';
+import { completeWalkthroughStep } from '../../ui/walkthrough';
 import type { ContextGuard } from './contextGuard';
 import type { ContextSecrets } from './secrets';
 import { Disposables } from '../disposables';
 import { FolderWatch } from '../folderWatch';
-import { mayConcern } from '../isWithin';
+import { mayAffectPath } from '../isWithin';
 import type { ProgramConsent } from './programConsent';
 
 /** All contexts as last read, and the name of the selected one. */
@@ -40,10 +40,10 @@ export class Contexts implements Disposable {
   private readonly owned = new Disposables();
   private readonly changes = this.owned.add(new EventEmitter<ContextsChange>());
   readonly onDidChange: Event<ContextsChange> = this.changes.event;
-  private known: ContextList | undefined;
+  private cachedList: ContextList | undefined;
   private readonly watch = this.owned.add(new FolderWatch());
   private isDisposed = false;
-  private reading: Promise<ContextList> | undefined;
+  private pendingRead: Promise<ContextList> | undefined;
 
   constructor(
     readonly store: ContextStore,
@@ -54,13 +54,13 @@ export class Contexts implements Disposable {
   ) {
     this.owned.add(
       secrets.onDidChangeElsewhere((path) => {
-        const changed = this.known?.entries.find((entry) => entry.path === path);
+        const changed = this.cachedList?.entries.find((entry) => entry.path === path);
         if (changed !== undefined) this.announce(changed.name);
       }),
     );
     this.owned.add(
       this.watch.onDidChange((paths) => {
-        if (!mayConcern(paths, store.root)) return;
+        if (!mayAffectPath(paths, store.root)) return;
         this.reload().catch((error: unknown) => log.warn(t('Could not read the contexts: {0}', messageOf(error))));
       }),
     );
@@ -72,7 +72,7 @@ export class Contexts implements Disposable {
    * @throws BackupError `fileAccess`
    */
   list(): Promise<ContextList> {
-    if (this.known !== undefined) return Promise.resolve(this.known);
+    if (this.cachedList !== undefined) return Promise.resolve(this.cachedList);
     return this.reload();
   }
 
@@ -83,9 +83,9 @@ export class Contexts implements Disposable {
    */
   async reload(): Promise<ContextList> {
     // A read in progress may miss recent writes, so wait for it to finish and then start another.
-    await this.reading?.catch(() => undefined);
-    this.reading ??= this.read().finally(() => (this.reading = undefined));
-    return this.reading;
+    await this.pendingRead?.catch(() => undefined);
+    this.pendingRead ??= this.read().finally(() => (this.pendingRead = undefined));
+    return this.pendingRead;
   }
 
   /** Notifies listeners of a change to a context that is not reflected in its file. */
@@ -101,8 +101,8 @@ export class Contexts implements Disposable {
    */
   async settingsOf(name: string, signal?: AbortSignal): Promise<ConnectionSettings> {
     const path = this.store.path(name);
-    const file = await this.completeFile(name);
-    const programs = contextPrograms(file);
+    const file = await this.readFileWithSecrets(name);
+    const programs = listCredentialCommands(file);
     const allowPrograms = programs.length > 0 && this.consent.isAllowed(path, programs);
     const settings = await resolveContext(name, file, { allowPrograms, ...(signal === undefined ? {} : { signal }) });
     return this.guard.protectionOf(name) === 'readOnly' ? { ...settings, readOnly: true } : settings;
@@ -115,7 +115,7 @@ export class Contexts implements Disposable {
    */
   async canAutoConnect(name: string): Promise<boolean> {
     if (!this.guard.canAutoConnect(name)) return false;
-    const programs = await this.completeFile(name).then(contextPrograms, () => []);
+    const programs = await this.readFileWithSecrets(name).then(listCredentialCommands, () => []);
     return programs.length === 0;
   }
 
@@ -125,7 +125,7 @@ export class Contexts implements Disposable {
    * @throws BackupError `contextNotFound` or `invalidContext`.
    */
   async programsToAllow(name: string): Promise<string[]> {
-    const programs = contextPrograms(await this.completeFile(name));
+    const programs = listCredentialCommands(await this.readFileWithSecrets(name));
     return this.consent.isAllowed(this.store.path(name), programs) ? [] : programs;
   }
 
@@ -134,24 +134,24 @@ export class Contexts implements Disposable {
     this.owned.dispose();
   }
 
-  private async completeFile(name: string): Promise<ContextFile> {
-    return this.secrets.complete(name, this.store.path(name), await this.store.read(name));
+  private async readFileWithSecrets(name: string): Promise<ContextFile> {
+    return this.secrets.fillInSecrets(name, this.store.path(name), await this.store.read(name));
   }
 
   private async read(): Promise<ContextList> {
     this.refreshWatch();
-    const before = this.known;
+    const before = this.cachedList;
     // Clear the cache first, because it is no longer valid if the read fails.
-    this.known = undefined;
-    const [entries, selected] = await Promise.all([this.store.list(), this.store.selected()]);
-    this.known = { entries, ...(selected === undefined ? {} : { selected }) };
-    if (entries.some(({ file }) => file !== undefined)) completeStep('context');
-    const names = changedNames(before?.entries ?? [], entries);
+    this.cachedList = undefined;
+    const [entries, selected] = await Promise.all([this.store.list(), this.store.readSelectedName()]);
+    this.cachedList = { entries, ...(selected === undefined ? {} : { selected }) };
+    if (entries.some(({ file }) => file !== undefined)) completeWalkthroughStep('context');
+    const names = findChangedNames(before?.entries ?? [], entries);
     if (before !== undefined && (names.size > 0 || before.selected !== selected)) {
       const present = new Set(entries.map((entry) => entry.name));
       this.changes.fire({ names, removed: [...names].filter((name) => !present.has(name)) });
     }
-    return this.known;
+    return this.cachedList;
   }
 
   /**
@@ -161,12 +161,12 @@ export class Contexts implements Disposable {
   private refreshWatch(): void {
     if (this.isDisposed) return;
     this.watch.watch([this.store.root]);
-    this.watch.forgetVisits();
+    this.watch.closeDirectWatchers();
     this.watch.visitWithParents(this.store.folder);
   }
 }
 
-function changedNames(before: readonly ContextEntry[], after: readonly ContextEntry[]): Set<string> {
+function findChangedNames(before: readonly ContextEntry[], after: readonly ContextEntry[]): Set<string> {
   const old = new Map(before.map((entry) => [entry.name, contentOf(entry)]));
   const names = new Set<string>();
   for (const entry of after) {

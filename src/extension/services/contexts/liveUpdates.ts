@@ -53,32 +53,32 @@ export class LiveUpdates implements Disposable {
     private readonly settings: Settings,
     private readonly log: Log,
   ) {
-    this.owned.add(window.onDidChangeWindowState(({ focused }) => this.focusChanged(focused)));
+    this.owned.add(window.onDidChangeWindowState(({ focused }) => this.handleFocusChange(focused)));
     // If several windows open together, only one of them has focus.
-    this.focusChanged(window.state.focused);
+    this.handleFocusChange(window.state.focused);
     this.owned.add(
       workspace.onDidChangeConfiguration((event) => {
-        if (event.affectsConfiguration('jetstream.liveRefreshSeconds')) this.wake();
+        if (event.affectsConfiguration('jetstream.liveRefreshSeconds')) this.scheduleEarlyRefresh();
       }),
     );
   }
 
   /** Starts refreshing a context after the first interval, until the result is disposed. */
   follow(context: string, update: RefreshCallback, missed: RefreshErrorCallback = () => undefined): Disposable {
-    const followed = new ContextPoller(this.connections, {
+    const poller = new ContextPoller(this.connections, {
       context,
       update,
       intervalMs: () => (this.visible && !this.isWindowIdle ? this.settings.liveRefreshSeconds() * 1000 : 0),
       mayConnect: (state) => this.mayConnect(context, state),
-      missed,
+      onRefreshMissed: missed,
       onError: (error) => this.log.debug(t('refreshing context {0}: {1}', context, messageOf(error))),
     });
-    this.pollers.add(followed);
-    followed.schedule();
+    this.pollers.add(poller);
+    poller.schedule();
     return {
       dispose: () => {
-        this.pollers.delete(followed);
-        followed.dispose();
+        this.pollers.delete(poller);
+        poller.dispose();
       },
     };
   }
@@ -87,26 +87,26 @@ export class LiveUpdates implements Disposable {
   setVisible(visible: boolean): void {
     if (this.visible === visible) return;
     this.visible = visible;
-    this.wake();
+    this.scheduleEarlyRefresh();
   }
 
   dispose(): void {
     clearTimeout(this.idleTimer);
-    for (const followed of this.pollers) followed.dispose();
+    for (const poller of this.pollers) poller.dispose();
     this.pollers.clear();
     this.owned.dispose();
   }
 
-  private focusChanged(focused: boolean): void {
+  private handleFocusChange(focused: boolean): void {
     clearTimeout(this.idleTimer);
     if (!focused) this.idleTimer = setTimeout(() => (this.isWindowIdle = true), windowIdleDelayMs);
     if (!focused || !this.isWindowIdle) return;
     this.isWindowIdle = false;
-    this.wake();
+    this.scheduleEarlyRefresh();
   }
 
-  private wake(): void {
-    for (const followed of this.pollers) followed.schedule(true);
+  private scheduleEarlyRefresh(): void {
+    for (const poller of this.pollers) poller.schedule(true);
   }
 
   private async mayConnect(context: string, state: ConnectionState): Promise<boolean> {
@@ -123,7 +123,7 @@ interface ContextPollerOptions {
   /** Returns the refresh interval in milliseconds, or 0 while refreshing is paused. */
   intervalMs: () => number;
   mayConnect: (state: ConnectionState) => Promise<boolean>;
-  missed: RefreshErrorCallback;
+  onRefreshMissed: RefreshErrorCallback;
   onError: (error: unknown) => void;
 }
 
@@ -136,7 +136,7 @@ class ContextPoller implements Disposable {
   private hasAdvisory = false;
   /** Duration of the last refresh in milliseconds. */
   private lastDurationMs = 0;
-  private failures = 0;
+  private consecutiveFailures = 0;
   private subscription: { connection: ServerConnection; end: () => void } | undefined;
 
   constructor(
@@ -154,7 +154,7 @@ class ContextPoller implements Disposable {
     const interval = this.options.intervalMs();
     if (this.isDisposed || this.isRunning || interval === 0) return;
     const minDelayMs = Math.max(debounceDelayMs, this.lastDurationMs / maxDutyCycle);
-    const wait = soon ? Math.min(minDelayMs, interval) : interval * 2 ** this.failures;
+    const wait = soon ? Math.min(minDelayMs, interval) : interval * 2 ** this.consecutiveFailures;
     this.timer = setTimeout(() => void this.run(), Math.min(wait, Math.max(interval, maxBackoffMs)));
   }
 
@@ -165,7 +165,7 @@ class ContextPoller implements Disposable {
   }
 
   private async run(): Promise<void> {
-    const { context, mayConnect, missed, onError } = this.options;
+    const { context, mayConnect, onRefreshMissed: missed, onError } = this.options;
     this.isRunning = true;
     const startTime = performance.now();
     let wasRead = false;
@@ -177,9 +177,9 @@ class ContextPoller implements Disposable {
       } else if ('error' in state && !this.isDisposed) {
         missed(state.error);
       }
-      this.failures = 0;
+      this.consecutiveFailures = 0;
     } catch (error) {
-      this.failures += 1;
+      this.consecutiveFailures += 1;
       onError(error);
       if (!this.isDisposed) missed(toBackupError(error));
     } finally {

@@ -1,6 +1,6 @@
 import type { Memento } from 'vscode';
 
-const key = 'allowedPrograms';
+const storageKey = 'allowedPrograms';
 
 /**
  * Stores which programs the user allows a context to run to obtain its credentials. Consent is tied to the context file
@@ -10,22 +10,24 @@ export class ProgramConsent {
   constructor(private readonly memento: Memento) {}
 
   isAllowed(contextPath: string, programs: readonly string[]): boolean {
-    const allowed = this.memento.get<string[]>(key, []);
-    return programs.every((program) => allowed.includes(entry(contextPath, program)));
+    const allowed = this.memento.get<string[]>(storageKey, []);
+    return programs.every((program) => allowed.includes(formatConsentEntry(contextPath, program)));
   }
 
   async allow(contextPath: string, programs: readonly string[]): Promise<void> {
-    const entries = programs.map((program) => entry(contextPath, program));
-    await this.memento.update(key, [...new Set([...this.memento.get<string[]>(key, []), ...entries])]);
+    const entries = programs.map((program) => formatConsentEntry(contextPath, program));
+    await this.memento.update(storageKey, [...new Set([...this.memento.get<string[]>(storageKey, []), ...entries])]);
   }
 
   /** Revokes all consent given for a context. */
   async forget(contextPath: string): Promise<void> {
-    const others = this.memento.get<string[]>(key, []).filter((each) => !each.startsWith(entry(contextPath, '')));
-    await this.memento.update(key, others);
+    const others = this.memento
+      .get<string[]>(storageKey, [])
+      .filter((each) => !each.startsWith(formatConsentEntry(contextPath, '')));
+    await this.memento.update(storageKey, others);
   }
 }
 
-function entry(contextPath: string, program: string): string {
+function formatConsentEntry(contextPath: string, program: string): string {
   return `${contextPath}\n${program}`;
 }

@@ -22,7 +22,7 @@ interface SecretRecord {
  */
 export class ContextSecrets {
   /** Stored values as this window last read or wrote them. */
-  private readonly seen = new Map<string, string | undefined>();
+  private readonly lastSeenValues = new Map<string, string | undefined>();
 
   constructor(private readonly storage: Pick<SecretStorage, 'get' | 'store' | 'delete' | 'onDidChange'>) {}
 
@@ -31,22 +31,22 @@ export class ContextSecrets {
     return this.storage.onDidChange(async ({ key }) => {
       if (!key.startsWith(keyPrefix)) return;
       // Ignore read errors here. They are reported to the caller that needs the secret.
-      const kept = await this.storage.get(key).then(undefined, () => undefined);
-      if (kept === this.seen.get(key)) return;
+      const stored = await this.storage.get(key).then(undefined, () => undefined);
+      if (stored === this.lastSeenValues.get(key)) return;
       listener(key.slice(keyPrefix.length));
     });
   }
 
   async save(path: string, file: ContextFile, secrets: StoredSecrets): Promise<void> {
-    const kept: SecretRecord = { of: identityOf(file), secrets };
-    const text = JSON.stringify(kept);
-    this.seen.set(keyOf(path), text);
-    await this.storage.store(keyOf(path), text);
+    const stored: SecretRecord = { of: identityOf(file), secrets };
+    const text = JSON.stringify(stored);
+    this.lastSeenValues.set(storageKeyOf(path), text);
+    await this.storage.store(storageKeyOf(path), text);
   }
 
   async forget(path: string): Promise<void> {
-    this.seen.delete(keyOf(path));
-    await this.storage.delete(keyOf(path));
+    this.lastSeenValues.delete(storageKeyOf(path));
+    await this.storage.delete(storageKeyOf(path));
   }
 
   /**
@@ -55,10 +55,12 @@ export class ContextSecrets {
    * different server.
    */
   async of(path: string, file: ContextFile): Promise<StoredSecrets> {
-    const kept = await this.read(path);
-    if (kept === undefined) return {};
-    const isSame = kept.of === identityOf(file);
-    return Object.fromEntries(fieldsMissingFrom(file, kept).map((field) => [field, isSame ? kept.secrets[field] : '']));
+    const stored = await this.read(path);
+    if (stored === undefined) return {};
+    const isSame = stored.of === identityOf(file);
+    return Object.fromEntries(
+      fieldsMissingFrom(file, stored).map((field) => [field, isSame ? stored.secrets[field] : '']),
+    );
   }
 
   /**
@@ -66,12 +68,12 @@ export class ContextSecrets {
    *
    * @throws BackupError `invalidContext` if the file no longer matches the one that the secrets were entered for.
    */
-  async complete(name: string, path: string, file: ContextFile): Promise<ContextFile> {
-    const kept = await this.read(path);
-    if (kept === undefined) return file;
-    const missing = fieldsMissingFrom(file, kept);
+  async fillInSecrets(name: string, path: string, file: ContextFile): Promise<ContextFile> {
+    const stored = await this.read(path);
+    if (stored === undefined) return file;
+    const missing = fieldsMissingFrom(file, stored);
     if (missing.length === 0) return file;
-    if (kept.of !== identityOf(file)) {
+    if (stored.of !== identityOf(file)) {
       const message = t(
         'The file for context "{0}" has changed since you entered its {1} in VS Code.',
         name,
@@ -81,16 +83,16 @@ export class ContextSecrets {
         context: name,
       });
     }
-    return { ...file, ...Object.fromEntries(missing.map((field) => [field, kept.secrets[field]])) };
+    return { ...file, ...Object.fromEntries(missing.map((field) => [field, stored.secrets[field]])) };
   }
 
   private async read(path: string): Promise<SecretRecord | undefined> {
-    const text = await this.storage.get(keyOf(path));
-    this.seen.set(keyOf(path), text);
+    const text = await this.storage.get(storageKeyOf(path));
+    this.lastSeenValues.set(storageKeyOf(path), text);
     if (text === undefined) return undefined;
-    const kept = parseJson(text) as unknown as SecretRecord;
-    rememberSecrets(Object.values(kept.secrets));
-    return kept;
+    const stored = parseJson(text) as unknown as SecretRecord;
+    rememberSecrets(Object.values(stored.secrets));
+    return stored;
   }
 }
 
@@ -99,7 +101,7 @@ function fieldsMissingFrom(file: ContextFile, { secrets }: SecretRecord): (keyof
   return secretFields.filter((field) => secrets[field] !== undefined && !file[field]);
 }
 
-function keyOf(path: string): string {
+function storageKeyOf(path: string): string {
   return `${keyPrefix}${path}`;
 }
 

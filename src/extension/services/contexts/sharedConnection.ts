@@ -42,21 +42,21 @@ export class SharedConnection {
   /** API client for the current connection. It is reset on reconnect, because a different server may respond. */
   private apiPromise: Promise<JetStreamApi> | undefined;
   private lifetime = new AbortController();
-  private uses = 0;
+  private holdCount = 0;
   private idleTimer: NodeJS.Timeout | undefined;
 
   constructor(private readonly options: SharedConnectionOptions) {}
 
   /** Keeps an open connection open until the returned function is called. Does not open a connection. */
   hold(): () => void {
-    this.uses += 1;
+    this.holdCount += 1;
     clearTimeout(this.idleTimer);
     let isHeld = true;
     return () => {
       if (!isHeld) return;
       isHeld = false;
-      this.uses -= 1;
-      if (this.uses === 0) this.idleTimer = setTimeout(() => void this.close(), this.options.idleMs);
+      this.holdCount -= 1;
+      if (this.holdCount === 0) this.idleTimer = setTimeout(() => void this.close(), this.options.idleMs);
     };
   }
 
@@ -139,7 +139,7 @@ export class SharedConnection {
   }
 
   private setState(state: ConnectionState): void {
-    if (isSame(state, this.state)) return;
+    if (isSameState(state, this.state)) return;
     const before = this.state;
     this.state = state;
     this.apiPromise = undefined;
@@ -148,7 +148,7 @@ export class SharedConnection {
 }
 
 /** Compares two states. Failing again with the same message does not count as a change. */
-function isSame(a: ConnectionState, b: ConnectionState): boolean {
+function isSameState(a: ConnectionState, b: ConnectionState): boolean {
   if (a.kind !== 'failed' || b.kind !== 'failed') return a.kind === b.kind;
   return a.error.message === b.error.message;
 }

@@ -5,7 +5,7 @@ import {
   canonicalStreamConfig,
   formatToMatch,
   messageOf,
-  newestServer,
+  newestServerDefaults,
   readConfigurations,
   type ConfigurationSource,
   type SourceConfiguration,
@@ -38,18 +38,18 @@ export class BackupDocuments {
 
   /** Returns the text of a backup document. The text is empty if the URI does not identify a configuration. */
   async textOf(uri: Uri): Promise<string> {
-    const of = readBackupUri(uri);
-    if (of === undefined) return '';
+    const backup = readBackupUri(uri);
+    if (backup === undefined) return '';
     try {
-      return await this.render(this.cached.get(uri.query) ?? (await this.read(of)), of.form);
+      return await this.render(this.cached.get(uri.query) ?? (await this.read(backup)), backup.form);
     } catch (error) {
-      const text = t('The configuration of {0} cannot be read.', escapeInvisible(of.consumer ?? of.stream));
+      const text = t('The configuration of {0} cannot be read.', escapeInvisible(backup.consumer ?? backup.stream));
       return `// ${text}\n// ${escapeInvisible(messageOf(error))}\n`;
     }
   }
 
   private async read({ source, stream, consumer }: BackupConfiguration): Promise<SourceConfiguration | undefined> {
-    const { configurations } = await this.sourceAt(source);
+    const { configurations } = await this.readSourceCached(source);
     return configurations.find(
       (each) => each.stream === stream && (each.kind === 'stream' ? undefined : each.consumer) === consumer,
     );
@@ -59,12 +59,12 @@ export class BackupDocuments {
     if (found === undefined) return '';
     if (form !== undefined) {
       const text = (await workspace.openTextDocument(form)).getText();
-      return formatToMatch(found.kind, found.config, text, newestServer);
+      return formatToMatch(found.kind, found.config, text, newestServerDefaults);
     }
     return found.kind === 'stream' ? canonicalStreamConfig(found.config) : canonicalConsumerConfig(found.config);
   }
 
-  private sourceAt(path: string): Promise<ConfigurationSource> {
+  private readSourceCached(path: string): Promise<ConfigurationSource> {
     const known = this.sources.get(path);
     if (known !== undefined) return known;
     const reading = readConfigurations(path);

@@ -36,7 +36,7 @@ export class DraftFiles implements FileSystemProvider, Disposable {
   }
 
   set(uri: Uri | string, text: string): void {
-    this.files.set(uri.toString(), fileOf(Buffer.from(text)));
+    this.files.set(uri.toString(), createDraftFile(Buffer.from(text)));
   }
 
   delete(uri: Uri | string): void {
@@ -61,7 +61,7 @@ export class DraftFiles implements FileSystemProvider, Disposable {
   /** Writes a file. *Save As* can create new files, but only in the drafts folder. */
   writeFile(uri: Uri, bytes: Uint8Array): void {
     if (posix.dirname(uri.path) !== this.folder) throw FileSystemError.NoPermissions(uri);
-    this.files.set(uri.toString(), fileOf(bytes));
+    this.files.set(uri.toString(), createDraftFile(bytes));
     this.writes.fire();
   }
 
@@ -94,6 +94,6 @@ export class DraftFiles implements FileSystemProvider, Disposable {
   }
 }
 
-function fileOf(bytes: Uint8Array): DraftFile {
+function createDraftFile(bytes: Uint8Array): DraftFile {
   return { bytes, mtime: Date.now() };
 }

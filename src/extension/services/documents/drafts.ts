@@ -35,7 +35,7 @@ export interface Draft {
 const maxDrafts = 20;
 // Not translated: `contributes.languages` in the extension manifest assigns the draft language to documents in this
 // folder.
-const folder = '/JetStream drafts';
+const draftsFolder = '/JetStream drafts';
 
 /**
  * The drafts of this workspace. Each is a file in an in-memory file system, so that saving it can create a plan and
@@ -47,15 +47,15 @@ export class Drafts implements Disposable {
   private readonly emitter = this.owned.add(new EventEmitter<void>());
   readonly onDidChange: Event<void> = this.emitter.event;
   private readonly files: DraftFiles;
-  private lastActive: string | undefined;
+  private lastActiveUri: string | undefined;
 
   constructor(private readonly memory: PersistentText) {
-    const kept = readStoredDrafts(memory);
-    this.drafts = new Map(kept.map(({ uri, draft }) => [uri, draft]));
+    const storedDrafts = readStoredDrafts(memory);
+    this.drafts = new Map(storedDrafts.map(({ uri, draft }) => [uri, draft]));
     this.files = this.owned.add(
       new DraftFiles(
-        folder,
-        kept.map(({ uri, text }) => [uri, text]),
+        draftsFolder,
+        storedDrafts.map(({ uri, text }) => [uri, text]),
       ),
     );
     this.owned.add(workspace.registerFileSystemProvider(uriSchemes.draft, this.files, { isCaseSensitive: true }));
@@ -69,7 +69,7 @@ export class Drafts implements Disposable {
     this.owned.add(workspace.onDidSaveTextDocument((document) => this.registerCopy(document)));
     const trackActiveDraft = (editor = window.activeTextEditor) => {
       const uri = editor?.document.uri.toString();
-      if (uri !== undefined && this.drafts.has(uri)) this.lastActive = uri;
+      if (uri !== undefined && this.drafts.has(uri)) this.lastActiveUri = uri;
     };
     trackActiveDraft();
     this.owned.add(window.onDidChangeActiveTextEditor((editor) => trackActiveDraft(editor)));
@@ -90,7 +90,7 @@ export class Drafts implements Disposable {
     draft: Draft,
     show: (uri: Uri) => Thenable<unknown> = (uri) => window.showTextDocument(uri, { preview: false }),
   ): Promise<void> {
-    const uri = this.freeUri(draft.name);
+    const uri = this.findUnusedUri(draft.name);
     this.drafts.set(uri.toString(), draft);
     this.files.set(uri, text);
     this.dropOldest();
@@ -100,8 +100,8 @@ export class Drafts implements Disposable {
   }
 
   /** Resolves when all drafts are persisted and would survive a window reload. */
-  async kept(): Promise<void> {
-    await this.memory.written();
+  async waitUntilPersisted(): Promise<void> {
+    await this.memory.waitUntilWritten();
   }
 
   /** Closes the tabs of a draft that is no longer needed. It can be reopened like any closed editor. */
@@ -121,7 +121,7 @@ export class Drafts implements Disposable {
     const isCopied = (each: string) => [texts.get(each), this.files.textOf(each)].includes(copy.getText());
     const copied = [...this.drafts].filter(([each]) => isCopied(each));
     // Prefer the last active draft, because two restores of one stream to different contexts start with the same text.
-    const original = copied.find(([each]) => each === this.lastActive) ?? copied.at(-1);
+    const original = copied.find(([each]) => each === this.lastActiveUri) ?? copied.at(-1);
     if (original === undefined) return;
     this.drafts.set(uri, original[1]);
     this.persist();
@@ -139,18 +139,18 @@ export class Drafts implements Disposable {
     }
   }
 
-  private freeUri(name: string): Uri {
+  private findUnusedUri(name: string): Uri {
     const file = name.replaceAll('/', '∕');
     for (let count = 1; ; count += 1) {
-      const path = `${folder}/${file}${count === 1 ? '' : ` (${count})`}.jsonc`;
+      const path = `${draftsFolder}/${file}${count === 1 ? '' : ` (${count})`}.jsonc`;
       const uri = Uri.from({ scheme: uriSchemes.draft, path });
       if (!this.drafts.has(uri.toString())) return uri;
     }
   }
 
   private persist(): void {
-    const kept = [...this.drafts].map(([uri, draft]) => ({ uri, draft, text: this.files.textOf(uri) ?? '' }));
-    this.memory.write(stringifyJson(kept));
+    const storedDrafts = [...this.drafts].map(([uri, draft]) => ({ uri, draft, text: this.files.textOf(uri) ?? '' }));
+    this.memory.write(stringifyJson(storedDrafts));
   }
 
   private notifyChanged(): void {

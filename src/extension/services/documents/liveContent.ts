@@ -1,6 +1,6 @@
 import { isBackupError, type JetStreamApi, type NamedConfiguration } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
-import { consumerInformation, streamInformation } from '../../ui/informationText';
+import { renderConsumerInformation, renderStreamInformation } from '../../ui/informationText';
 import { t } from '../../ui/l10n';
 import type { LiveConfiguration } from './uris';
 
@@ -26,19 +26,23 @@ export async function readLiveConfiguration(
 export async function readInformationText(api: JetStreamApi, { stream, consumer }: LiveConfiguration): Promise<string> {
   if (consumer === undefined) {
     const [info, consumers] = await Promise.all([api.streamInfo(stream), api.listConsumers(stream)]);
-    return textOfLines([t('Information for Stream {0}', stream), '', ...streamInformation({ info, consumers })]);
+    return joinEscapedLines([
+      t('Information for Stream {0}', stream),
+      '',
+      ...renderStreamInformation({ info, consumers }),
+    ]);
   }
   const info = await api.findConsumer(stream, consumer);
   const title = t('Information for Consumer {0} of Stream {1}', consumer, stream);
-  return textOfLines(
+  return joinEscapedLines(
     info === undefined
       ? [t('Stream {0} has no consumer {1}.', stream, consumer)]
-      : [title, '', ...consumerInformation(info)],
+      : [title, '', ...renderConsumerInformation(info)],
   );
 }
 
 /** Joins lines after escaping them, because a name in a line can contain line breaks. */
-function textOfLines(lines: readonly string[]): string {
+function joinEscapedLines(lines: readonly string[]): string {
   return [...lines.map(escapeInvisible), ''].join('\n');
 }
 

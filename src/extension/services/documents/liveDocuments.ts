@@ -63,9 +63,9 @@ export class LiveDocuments implements Disposable {
   private readonly changes = this.owned.add(new EventEmitter<Uri>());
   /** Fires when the text of a document has changed. */
   readonly onDidChange: Event<Uri> = this.changes.event;
-  private readonly open = new Map<string, LiveDocument>();
+  private readonly openDocuments = new Map<string, LiveDocument>();
   /** URIs whose new text is already cached when VS Code requests it. */
-  private readonly announced = new Set<string>();
+  private readonly preRenderedUris = new Set<string>();
   /** Prefetched responses, keyed by the URI query that identifies the document's content. */
   private readonly prefetched = new Map<string, DocumentResponse>();
   private lastVisible: ReadonlySet<LiveDocument> = new Set();
@@ -77,14 +77,16 @@ export class LiveDocuments implements Disposable {
     requests: RefreshRequests,
   ) {
     this.owned.add(requests.onDidRequest((request) => void this.refresh(request)));
-    this.owned.add(connections.onDidChangeState((change) => void this.connectionChanged(change)));
-    this.owned.add(workspace.onDidChangeTextDocument(({ document }) => void this.formChanged(document.uri)));
+    this.owned.add(connections.onDidChangeState((change) => void this.handleConnectionChange(change)));
+    this.owned.add(
+      workspace.onDidChangeTextDocument(({ document }) => void this.handleLayoutSourceChange(document.uri)),
+    );
     this.owned.add(workspace.onDidCloseTextDocument(({ uri }) => this.forget(uri)));
-    this.owned.add(window.onDidChangeVisibleTextEditors(() => void this.visibilityChanged()));
+    this.owned.add(window.onDidChangeVisibleTextEditors(() => void this.handleVisibilityChange()));
   }
 
   /** Stores a response that was just read for a document that is about to open, so that it is not requested again. */
-  expect(uri: Uri, answer: LiveResponse): void {
+  storePrefetched(uri: Uri, answer: LiveResponse): void {
     this.prefetched.set(uri.query, answer);
     setTimeout(() => this.prefetched.delete(uri.query), prefetchTtlMs).unref();
   }
@@ -94,8 +96,8 @@ export class LiveDocuments implements Disposable {
    * {@link onDidChange} fired.
    */
   async textOf(uri: Uri): Promise<string> {
-    const known = this.open.get(uri.toString());
-    if (known !== undefined && this.announced.delete(uri.toString())) return known.text;
+    const known = this.openDocuments.get(uri.toString());
+    if (known !== undefined && this.preRenderedUris.delete(uri.toString())) return known.text;
     const of = readLiveUri(uri);
     if (of === undefined) return t('This URI does not identify a configuration.');
     const document = known ?? {
@@ -106,7 +108,7 @@ export class LiveDocuments implements Disposable {
       form: '',
       fetchedAt: 0,
     };
-    this.open.set(uri.toString(), document);
+    this.openDocuments.set(uri.toString(), document);
     this.updateWatchers();
     const expected = this.prefetched.get(uri.query);
     if (expected === undefined) await this.query(document);
@@ -124,13 +126,13 @@ export class LiveDocuments implements Disposable {
   }
 
   private async refresh({ context, stream }: RefreshRequest): Promise<void> {
-    const affected = [...this.open.values()].filter(
+    const affected = [...this.openDocuments.values()].filter(
       ({ of }) => (context === undefined || of.context === context) && (stream === undefined || of.stream === stream),
     );
-    await this.readAgain(affected);
+    await this.reloadDocuments(affected);
   }
 
-  private async readAgain(documents: LiveDocument[]): Promise<void> {
+  private async reloadDocuments(documents: LiveDocument[]): Promise<void> {
     await inParallel(documents, maxConcurrentRequests, async (document) => {
       await this.query(document);
       await this.update(document);
@@ -140,9 +142,9 @@ export class LiveDocuments implements Disposable {
   /** Renders the document again from the server's last response. */
   private async update(document: LiveDocument): Promise<void> {
     const text = await this.render(document);
-    if (text === document.text || !this.open.has(document.uri.toString())) return;
+    if (text === document.text || !this.openDocuments.has(document.uri.toString())) return;
     document.text = text;
-    this.announced.add(document.uri.toString());
+    this.preRenderedUris.add(document.uri.toString());
     this.changes.fire(document.uri);
   }
 
@@ -150,8 +152,8 @@ export class LiveDocuments implements Disposable {
   private query(document: LiveDocument): Promise<void> {
     document.asking ??= this.fetchResponse(document.of).then((answer) => {
       // A document never causes a protected context to connect, so keep what was read earlier.
-      const keep = 'unasked' in answer && document.fetchedAt > 0;
-      if (!keep) document.answer = answer;
+      const shouldKeepPrevious = 'unasked' in answer && document.fetchedAt > 0;
+      if (!shouldKeepPrevious) document.answer = answer;
       document.fetchedAt = Date.now();
       delete document.asking;
     });
@@ -176,41 +178,41 @@ export class LiveDocuments implements Disposable {
     if ('problem' in answer) return unreadableConfigurationText(of, answer.problem);
     if ('words' in answer) return answer.words;
     if (answer.config === undefined) return '';
-    const form = of.form === undefined ? '' : await textOfDocument(of.form);
+    const form = of.form === undefined ? '' : await readDocumentText(of.form);
     // While the user types, the file is sometimes invalid JSON. Use the last valid text for the layout.
     if (isJson(form)) document.form = form;
     return formatToMatch(of.consumer === undefined ? 'stream' : 'consumer', answer.config, document.form, answer);
   }
 
-  private async formChanged(form: Uri): Promise<void> {
-    const followers = [...this.open.values()].filter(({ of }) => of.form?.toString() === form.toString());
+  private async handleLayoutSourceChange(form: Uri): Promise<void> {
+    const followers = [...this.openDocuments.values()].filter(({ of }) => of.form?.toString() === form.toString());
     for (const document of followers) await this.update(document);
   }
 
-  private async connectionChanged({ context, state, before }: ConnectionChange): Promise<void> {
-    const documents = [...this.open.values()].filter(({ of, asking }) => of.context === context && !asking);
+  private async handleConnectionChange({ context, state, before }: ConnectionChange): Promise<void> {
+    const documents = [...this.openDocuments.values()].filter(({ of, asking }) => of.context === context && !asking);
     const visible = this.visibleDocuments();
     if (state.kind === 'connected') {
       const isReconnect = before.kind === 'disconnected';
-      await this.readAgain(documents.filter(({ answer }) => isReconnect || 'problem' in answer));
+      await this.reloadDocuments(documents.filter(({ answer }) => isReconnect || 'problem' in answer));
     } else if (state.kind === 'disconnected' || state.kind === 'failed') {
       // Earlier responses may be stale and must not be presented as live.
       for (const document of documents) document.answer = { problem: state.error.message };
       await Promise.all(documents.map((document) => this.update(document)));
     } else if (state.kind === 'closed') {
       // The context was changed or removed.
-      await this.readAgain(documents.filter((document) => visible.includes(document)));
+      await this.reloadDocuments(documents.filter((document) => visible.includes(document)));
     }
     this.schedulePoll();
   }
 
   /** Immediately refreshes documents that became visible, because they were not polled while hidden. */
-  private async visibilityChanged(): Promise<void> {
+  private async handleVisibilityChange(): Promise<void> {
     const before = this.lastVisible;
     const visible = this.visibleDocuments();
     this.lastVisible = new Set(visible);
     const now = Date.now();
-    await this.readAgain(
+    await this.reloadDocuments(
       visible.filter((document) => !before.has(document) && now - document.fetchedAt > maxFreshAgeMs),
     );
     this.schedulePoll();
@@ -218,14 +220,14 @@ export class LiveDocuments implements Disposable {
 
   private forget(uri: Uri): void {
     if (uri.scheme !== uriSchemes.live) return;
-    this.open.delete(uri.toString());
-    this.announced.delete(uri.toString());
+    this.openDocuments.delete(uri.toString());
+    this.preRenderedUris.delete(uri.toString());
     this.updateWatchers();
   }
 
   /** Watches the folders of the files whose layout the documents follow, even if no editor shows those files. */
   private updateWatchers(): void {
-    const forms = [...this.open.values()].flatMap(({ of }) => (of.form?.scheme === 'file' ? [of.form] : []));
+    const forms = [...this.openDocuments.values()].flatMap(({ of }) => (of.form?.scheme === 'file' ? [of.form] : []));
     const folders = new Map(forms.map((form) => [posix.dirname(form.path), form]));
     for (const [folder, watcher] of this.watchers) {
       if (folders.has(folder)) continue;
@@ -236,7 +238,7 @@ export class LiveDocuments implements Disposable {
       if (this.watchers.has(folder)) continue;
       const watcher = workspace.createFileSystemWatcher(new RelativePattern(form.with({ path: folder }), '*.json'));
       const listeners = [watcher.onDidCreate, watcher.onDidChange, watcher.onDidDelete].map((event) =>
-        event((uri) => void this.formChanged(uri)),
+        event((uri) => void this.handleLayoutSourceChange(uri)),
       );
       this.watchers.set(folder, Disposable.from(watcher, ...listeners));
     }
@@ -244,7 +246,7 @@ export class LiveDocuments implements Disposable {
 
   private visibleDocuments(): LiveDocument[] {
     const visible = new Set(window.visibleTextEditors.map(({ document }) => document.uri.toString()));
-    return [...this.open.values()].filter(({ uri }) => visible.has(uri.toString()));
+    return [...this.openDocuments.values()].filter(({ uri }) => visible.has(uri.toString()));
   }
 
   private schedulePoll(): void {
@@ -255,7 +257,7 @@ export class LiveDocuments implements Disposable {
     const allFailed = documents.every((document) => stateOf(document).kind === 'failed');
     this.timer = setTimeout(
       () => {
-        void this.readAgain(documentsToPoll()).finally(() => {
+        void this.reloadDocuments(documentsToPoll()).finally(() => {
           this.timer = undefined;
           this.schedulePoll();
         });
@@ -275,7 +277,7 @@ function shouldPoll(state: ConnectionState): boolean {
 }
 
 /** Returns the text of a document including unsaved changes, or an empty string if it cannot be read. */
-async function textOfDocument(uri: Uri): Promise<string> {
+async function readDocumentText(uri: Uri): Promise<string> {
   try {
     return (await workspace.openTextDocument(uri)).getText();
   } catch {

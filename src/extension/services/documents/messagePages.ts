@@ -19,14 +19,14 @@ import { t } from '../../ui/l10n';
 export type MessageOrigin = { context: string; stream: string } | BackedUpStream;
 
 /** How message bodies are shown: as JSON or text if possible, or always as a hex dump. */
-export type BodyForm = 'readable' | 'bytes';
+export type BodyFormat = 'readable' | 'bytes';
 
 /** A document that shows one page of messages and links to the adjacent pages. */
 export interface ShownMessages {
   uri: Uri;
   of: MessageOrigin;
   query: MessageQuery;
-  form: BodyForm;
+  form: BodyFormat;
   page: MessagePage;
   /** Sequence number of the request that produced this page. */
   request: number;
@@ -42,7 +42,7 @@ const documentStart = new Selection(0, 0, 0, 0);
 /** Manages the messages documents of this window. */
 export class MessagePages implements Disposable {
   private readonly pages = new Map<string, ShownMessages>();
-  private requests = 0;
+  private requestCount = 0;
   private readonly emitter = new EventEmitter<Uri>();
   readonly onDidChange: Event<Uri> = this.emitter.event;
 
@@ -57,7 +57,7 @@ export class MessagePages implements Disposable {
    *
    * @throws BackupError `invalidOption` if there is no such document.
    */
-  shown(uri = window.activeTextEditor?.document.uri.toString()): ShownMessages {
+  requirePage(uri = window.activeTextEditor?.document.uri.toString()): ShownMessages {
     const shown = uri === undefined ? undefined : this.find(uri);
     if (shown !== undefined) return shown;
     throw new BackupError('invalidOption', t('No messages are open. Run JetStream: Show Messages first.'));
@@ -65,7 +65,7 @@ export class MessagePages implements Disposable {
 
   /** Reads messages and shows them, reusing the stream's editor if one is open. */
   async open(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<void> {
-    const uri = uriOf(of);
+    const uri = createMessagesUri(of);
     await this.load(of, query, token);
     const document = await workspace.openTextDocument(uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-messages');
@@ -83,11 +83,11 @@ export class MessagePages implements Disposable {
   }
 
   /** Reloads the document's current page. */
-  async readAgain({ of, query }: ShownMessages): Promise<void> {
+  async reload({ of, query }: ShownMessages): Promise<void> {
     await this.load(of, query);
   }
 
-  setForm(shown: ShownMessages, form: BodyForm): void {
+  setBodyFormat(shown: ShownMessages, form: BodyFormat): void {
     this.store({ ...shown, form });
   }
 
@@ -97,7 +97,7 @@ export class MessagePages implements Disposable {
 
   /** Loads a page. A slow response does not overwrite the response to a later request. */
   private async load(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<void> {
-    const [uri, request] = [uriOf(of), ++this.requests];
+    const [uri, request] = [createMessagesUri(of), ++this.requestCount];
     const page = await this.read(of, query, token);
     const current = this.find(uri);
     if (request > (current?.request ?? 0))
@@ -114,7 +114,7 @@ export class MessagePages implements Disposable {
   }
 }
 
-function uriOf(of: MessageOrigin): Uri {
+function createMessagesUri(of: MessageOrigin): Uri {
   // The extension manifest uses the folder to determine whether messages can be deleted.
   const [folder, name] =
     'context' in of

@@ -49,8 +49,8 @@ export async function openDiffs(diffs: readonly ConfigurationDiff[], sides: Diff
     const { name } = first;
     const left = first.left ?? emptyDocumentUri(t('nothing'), name);
     const right = first.right ?? emptyDocumentUri(t('nothing'), name);
-    const of = sides.left === undefined ? name : `${name} (${sides.left})`;
-    await commands.executeCommand('vscode.diff', left, right, title ?? `${of} ↔ ${sides.right}`);
+    const leftTitle = sides.left === undefined ? name : `${name} (${sides.left})`;
+    await commands.executeCommand('vscode.diff', left, right, title ?? `${leftTitle} ↔ ${sides.right}`);
     return;
   }
   const resources = diffs.slice(0, maxDiffs).map(({ left, right, rightIsEmpty }) => {
@@ -59,7 +59,7 @@ export async function openDiffs(diffs: readonly ConfigurationDiff[], sides: Diff
     return [shown ?? left, original, shown && withPathOf(original, shown)];
   });
   // VS Code appends the number of files to the title.
-  const more = diffs.length > maxDiffs ? `, ${t('the first {0} of {1}', maxDiffs, diffs.length)}` : '';
-  const between = `${sides.left ?? t('files')} ↔ ${sides.right}`;
-  await commands.executeCommand('vscode.changes', `${title ?? between}${more}`, resources);
+  const truncationNote = diffs.length > maxDiffs ? `, ${t('the first {0} of {1}', maxDiffs, diffs.length)}` : '';
+  const defaultTitle = `${sides.left ?? t('files')} ↔ ${sides.right}`;
+  await commands.executeCommand('vscode.changes', `${title ?? defaultTitle}${truncationNote}`, resources);
 }

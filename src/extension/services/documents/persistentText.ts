@@ -34,7 +34,7 @@ export class PersistentText {
   }
 
   /** Resolves when the latest text has been written or writing has failed. */
-  async written(): Promise<void> {
+  async waitUntilWritten(): Promise<void> {
     await this.writing;
   }
 

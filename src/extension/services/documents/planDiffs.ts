@@ -24,7 +24,7 @@ export interface ShownPlan {
  */
 export async function openPlanDiffs({ uri, plan }: ShownPlan): Promise<void> {
   const changed = plan.items.filter(({ change }) => change.action !== 'unchanged' && change.error === undefined);
-  const diffs = changed.map((item) => diffOf(item, uri, plan));
+  const diffs = changed.map((item) => buildDiff(item, uri, plan));
   const title = diffs.length > 1 ? t('{0}: live ↔ after Apply', uri.path.slice(1)) : undefined;
   await openDiffs(diffs, { left: t('live in {0}', plan.context), right: t('after Apply') }, title);
   if (title === undefined) return;
@@ -51,7 +51,7 @@ export function hasDiffs({ plan }: ShownPlan): boolean {
   return plan.items.some(({ change }) => change.action !== 'unchanged' && change.error === undefined);
 }
 
-function diffOf(
+function buildDiff(
   { change: { stream, consumer }, live, source }: PlannedConfiguration,
   page: Uri,
   { context, items }: ConfigurationPlan,
@@ -69,7 +69,7 @@ function diffOf(
 /**
  * Returns the text of a document that {@link openPlanDiffs} created for a configuration that has no file of its own.
  */
-export function plannedText(page: ShownPlan, { scheme, fragment }: Uri): string | undefined {
+export function renderPlannedConfiguration(page: ShownPlan, { scheme, fragment }: Uri): string | undefined {
   if (scheme !== uriSchemes.plan || fragment === '') return undefined;
   const source = page.plan.items[Number(fragment)]?.source;
   if (source === undefined) return '';

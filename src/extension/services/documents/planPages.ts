@@ -10,12 +10,12 @@ import {
   type Disposable,
   type Event,
 } from 'vscode';
-import { withUpdates, type ConfigurationPlan, type RestoreConfigurationResult } from '../../../engine';
+import { withUpdateStreams, type ConfigurationPlan, type RestoreConfigurationResult } from '../../../engine';
 import { contextKeys, uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 import { hasDiffs, openPlanDiffsBeside, type ShownPlan } from './planDiffs';
 import { tabsOf } from './tabs';
-import { completeStep } from '../../ui/walkthrough';
+import { completeWalkthroughStep } from '../../ui/walkthrough';
 
 /** The user's decision on a plan. */
 export type PlanDecision = 'apply' | 'applyCreations' | 'cancel';
@@ -40,7 +40,7 @@ export class PlanPages implements Disposable {
   private readonly waiting = new Map<string, (decision: PlanDecision) => void>();
   private readonly emitter = new EventEmitter<Uri>();
   readonly onDidChange: Event<Uri> = this.emitter.event;
-  private count = 0;
+  private pageCount = 0;
   /**
    * Cancels an undecided plan when its last tab is closed, so that no command waits on a plan that the user cannot see.
    */
@@ -67,7 +67,7 @@ export class PlanPages implements Disposable {
    */
   async open(plan: ConfigurationPlan): Promise<{ page: PlanPage; decision: Promise<PlanDecision> }> {
     const earlier = [...this.pages.values()].find(
-      (each) => each.state === 'open' && originOf(each.plan) === originOf(plan),
+      (each) => each.state === 'open' && originKeyOf(each.plan) === originKeyOf(plan),
     );
     const page = earlier ?? this.newPage(plan);
     this.waiting.get(page.uri.query)?.('cancel');
@@ -75,7 +75,7 @@ export class PlanPages implements Disposable {
     const decision = this.reopen(page);
     await this.show(page);
     if (hasDiffs(page)) await openPlanDiffsBeside(page, () => this.show(page));
-    if (plan.items.some(({ change }) => change.action !== 'unchanged')) completeStep('review');
+    if (plan.items.some(({ change }) => change.action !== 'unchanged')) completeWalkthroughStep('review');
     return { page, decision };
   }
 
@@ -88,9 +88,9 @@ export class PlanPages implements Disposable {
   }
 
   /** Turns update-streams on or off for this plan only. */
-  setUpdates(page: PlanPage, updateStreams: boolean): void {
+  setUpdateStreams(page: PlanPage, updateStreams: boolean): void {
     if (page.state !== 'open') return;
-    page.plan = withUpdates(page.plan, updateStreams);
+    page.plan = withUpdateStreams(page.plan, updateStreams);
     delete page.result;
     this.setState(page, 'open');
   }
@@ -119,12 +119,12 @@ export class PlanPages implements Disposable {
   }
 
   /** Marks a plan as being applied. */
-  begin(page: PlanPage): void {
+  markApplying(page: PlanPage): void {
     this.setState(page, 'applying');
   }
 
   /** Shows the outcome of a plan in its document. */
-  finish(page: PlanPage, result: RestoreConfigurationResult): void {
+  markApplied(page: PlanPage, result: RestoreConfigurationResult): void {
     page.result = result;
     this.setState(page, 'applied');
   }
@@ -136,15 +136,15 @@ export class PlanPages implements Disposable {
   }
 
   private newPage(plan: ConfigurationPlan): PlanPage {
-    const path = this.freePath(plan.context.replaceAll('/', '∕'));
-    const uri = Uri.from({ scheme: uriSchemes.plan, path, query: String((this.count += 1)) });
+    const path = this.findUnusedPath(plan.context.replaceAll('/', '∕'));
+    const uri = Uri.from({ scheme: uriSchemes.plan, path, query: String((this.pageCount += 1)) });
     const page: PlanPage = { uri, plan, state: 'open' };
     this.store(page);
     return page;
   }
 
   /** Returns a path that no open tab uses, so that tab names are unique: `Plan for prod`, `Plan 2 for prod`. */
-  private freePath(context: string): string {
+  private findUnusedPath(context: string): string {
     const shown = [...this.pages.values()].filter(({ uri }) => tabsOf(uri).length > 0).map(({ uri }) => uri.path);
     for (let number = 1; ; number += 1) {
       const path = `/${number === 1 ? t('Plan for {0}', context) : t('Plan {0} for {1}', number, context)}`;
@@ -201,7 +201,7 @@ function isApplicable({ plan }: PlanPage): boolean {
  * Returns a key that identifies a plan's context and sources. For a stream change, which has no sources, it uses the
  * stream names.
  */
-function originOf({ context, sources, items }: ConfigurationPlan): string {
+function originKeyOf({ context, sources, items }: ConfigurationPlan): string {
   const from = sources.map(({ path, streams }) => ({ path, streams }));
   return JSON.stringify([context, from.length > 0 ? from : items.map(({ change }) => change.stream)]);
 }

@@ -19,7 +19,7 @@ const maxConcurrentReads = 32;
  * Reads the live information of the restored streams, sorted by name. Stops querying a server that no longer responds,
  * because the timeouts would add up.
  */
-export async function restoredStreams(
+export async function readRestoredStreams(
   results: readonly StreamRestoreResult[],
   read: (stream: string) => Promise<LiveStream>,
 ): Promise<RestoredStream[]> {

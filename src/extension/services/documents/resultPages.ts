@@ -4,7 +4,7 @@ import { uriSchemes } from '../../ids';
 import { countOf } from '../../ui/format';
 import type { LiveStream } from '../../ui/informationText';
 import { t } from '../../ui/l10n';
-import { restoredStreams, type RestoredStream } from './restoredStreams';
+import { readRestoredStreams, type RestoredStream } from './restoredStreams';
 
 export interface ResultPage {
   uri: Uri;
@@ -18,7 +18,7 @@ export interface ResultPage {
 }
 
 /** Reads a restored stream from its server. */
-export type ReadRestored = (context: string, stream: string) => Promise<LiveStream>;
+export type ReadRestoredStream = (context: string, stream: string) => Promise<LiveStream>;
 
 /** Maximum number of result documents kept in this window, so that a reopened editor still shows its content. */
 const maxPages = 20;
@@ -29,7 +29,7 @@ export class ResultPages implements Disposable {
   private readonly emitter = new EventEmitter<Uri>();
   readonly onDidChange: Event<Uri> = this.emitter.event;
 
-  constructor(private readonly read: ReadRestored) {}
+  constructor(private readonly read: ReadRestoredStream) {}
 
   find(uri: Uri): ResultPage | undefined {
     return this.pages.get(uri.toString());
@@ -40,14 +40,14 @@ export class ResultPages implements Disposable {
    * else by then.
    */
   async open(context: string, from: string, result: RestoreResult): Promise<ResultPage> {
-    const streams = await restoredStreams(result.streams, (stream) => this.read(context, stream));
+    const streams = await readRestoredStreams(result.streams, (stream) => this.read(context, stream));
     const [first] = streams;
-    const what =
+    const streamsLabel =
       streams.length === 1 && first !== undefined
         ? t('Stream {0}', first.result.restoredAs)
         : countOf(streams.length, 'Stream');
     const at = new Date();
-    const path = `/${t('Information for {0}', what).replaceAll('/', '∕')}`;
+    const path = `/${t('Information for {0}', streamsLabel).replaceAll('/', '∕')}`;
     const uri = Uri.from({ scheme: uriSchemes.result, path, query: String(at.getTime()) });
     const unrestored = result.streams.filter(
       ({ outcome, actual }) => (outcome === 'failed' || outcome === 'cancelled') && actual === undefined,

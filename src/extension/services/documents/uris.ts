@@ -42,10 +42,14 @@ export function liveUri(live: LiveConfiguration, side = t('live in {0}', live.co
  */
 export function informationUri(live: Omit<LiveConfiguration, 'form' | 'inWords'>): Uri {
   const { stream, consumer } = live;
-  const what = consumer === undefined ? t('Stream {0}', stream) : t('Consumer {0} of {1}', consumer, stream);
+  const target = consumer === undefined ? t('Stream {0}', stream) : t('Consumer {0} of {1}', consumer, stream);
   // Not translated: the extension manifest matches the document by these words. Slashes in a name are replaced, because
   // they would be interpreted as folder separators.
-  return liveUri({ ...live, inWords: true }, `live in ${live.context}`, `Information for ${what.replaceAll('/', '∕')}`);
+  return liveUri(
+    { ...live, inWords: true },
+    `live in ${live.context}`,
+    `Information for ${target.replaceAll('/', '∕')}`,
+  );
 }
 
 export function backupUri(backup: BackupConfiguration, side: string, name?: string): Uri {
@@ -67,32 +71,32 @@ export function withPathOf(other: Uri | undefined, document: Uri): Uri {
 
 /** Parses a URI created by {@link liveUri}. Returns undefined for any other URI. */
 export function readLiveUri({ query }: Uri): LiveConfiguration | undefined {
-  const { context, ...rest } = membersOf(query);
-  return typeof context === 'string' && isNamed(rest) ? withForm({ context, ...rest }) : undefined;
+  const { context, ...rest } = parseQuery(query);
+  return typeof context === 'string' && isUriTarget(rest) ? withParsedFormUri({ context, ...rest }) : undefined;
 }
 
 /** Parses a URI created by {@link backupUri}. Returns undefined for any other URI. */
 export function readBackupUri({ query }: Uri): BackupConfiguration | undefined {
-  const { source, ...rest } = membersOf(query);
-  return typeof source === 'string' && isNamed(rest) ? withForm({ source, ...rest }) : undefined;
+  const { source, ...rest } = parseQuery(query);
+  return typeof source === 'string' && isUriTarget(rest) ? withParsedFormUri({ source, ...rest }) : undefined;
 }
 
-type Named = { stream: string; consumer?: string; inWords?: true; form?: unknown };
+type UriTarget = { stream: string; consumer?: string; inWords?: true; form?: unknown };
 
 function toUri(
   scheme: string,
   side: string,
   name: string | undefined,
-  what: Omit<Named, 'form'> & { form?: Uri },
+  target: Omit<UriTarget, 'form'> & { form?: Uri },
 ): Uri {
   const file =
-    name ?? (what.form && posix.basename(what.form.path)) ?? configurationFileName(what.stream, what.consumer);
+    name ?? (target.form && posix.basename(target.form.path)) ?? configurationFileName(target.stream, target.consumer);
   // A slash in a user-provided name would be interpreted as a folder separator.
   const path = posix.join('/', side.replaceAll('/', '∕'), file);
-  return Uri.from({ scheme, path, query: JSON.stringify({ ...what, form: what.form?.toString() }) });
+  return Uri.from({ scheme, path, query: JSON.stringify({ ...target, form: target.form?.toString() }) });
 }
 
-function membersOf(query: string): Record<string, unknown> {
+function parseQuery(query: string): Record<string, unknown> {
   try {
     const value = parseJson(query);
     return typeof value === 'object' && value !== null ? { ...value } : {};
@@ -101,11 +105,11 @@ function membersOf(query: string): Record<string, unknown> {
   }
 }
 
-function isNamed(value: object): value is Named {
+function isUriTarget(value: object): value is UriTarget {
   const { stream, consumer } = value as Record<string, unknown>;
   return typeof stream === 'string' && (consumer === undefined || typeof consumer === 'string');
 }
 
-function withForm<T extends Named>({ form, ...rest }: T): Omit<T, 'form'> & { form?: Uri } {
+function withParsedFormUri<T extends UriTarget>({ form, ...rest }: T): Omit<T, 'form'> & { form?: Uri } {
   return { ...rest, ...(typeof form === 'string' ? { form: Uri.parse(form, true) } : {}) };
 }

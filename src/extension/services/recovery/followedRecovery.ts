@@ -14,7 +14,7 @@ const streamsPerInterval = 256;
 export class FollowedRecovery implements Disposable {
   private readonly listener: Disposable;
   private followed: { context: string; end: Disposable } | undefined;
-  private skipped = 0;
+  private intervalsSinceAssessment = 0;
 
   /** @param live An instance for this view only, because it pauses while the view is hidden. */
   constructor(
@@ -26,7 +26,7 @@ export class FollowedRecovery implements Disposable {
   }
 
   /** Sets whether the view is visible. */
-  show(visible: boolean): void {
+  setVisible(visible: boolean): void {
     this.live.setVisible(visible);
   }
 
@@ -51,11 +51,11 @@ export class FollowedRecovery implements Disposable {
 
   private async reassess(context: string): Promise<void> {
     const { shown } = this.recoveries;
-    this.skipped += 1;
-    const isDue = this.skipped >= (shown?.report?.streams.length ?? 0) / streamsPerInterval;
+    this.intervalsSinceAssessment += 1;
+    const isDue = this.intervalsSinceAssessment >= (shown?.report?.streams.length ?? 0) / streamsPerInterval;
     if (!isDue || shown === undefined || shown.supposed.length > 0) return;
     if (!(await this.contexts.canAutoConnect(context))) return;
-    this.skipped = 0;
+    this.intervalsSinceAssessment = 0;
     this.recoveries.update(await this.recoveries.assess(context));
   }
 }

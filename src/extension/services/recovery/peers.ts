@@ -43,7 +43,7 @@ export class Peers {
   ) {}
 
   /** Checks whether a server can be removed from these streams, without changing anything. */
-  async planStreams(
+  async planStreamRemoval(
     { context, system, ...removal }: { context: string; system?: string } & Parameters<typeof planStreamRemoval>[1],
     token?: CancellationToken,
   ): Promise<StreamRemoval[]> {
@@ -69,14 +69,14 @@ export class Peers {
    * @throws BackupError `invalidOption` if there is no system context; `notSupported` if the server must not be
    * removed.
    */
-  async planServer(
+  async planServerRemoval(
     { context, system, others, ...removal }: ServerRemoval,
     token?: CancellationToken,
   ): Promise<ServerRemovalPlan> {
     const [systemSettings, own, ...rest] = await Promise.all([
-      this.resolve(this.systemOf(context, system)),
-      this.recoveries.requestFor(context, token),
-      ...others.map((other) => this.recoveries.requestFor(other, token)),
+      this.resolve(this.requireSystemContext(context, system)),
+      this.recoveries.buildRequest(context, token),
+      ...others.map((other) => this.recoveries.buildRequest(other, token)),
     ]);
     return await planServerRemoval({ ...own, ...removal, systemSettings, others: rest }, signalOf(token));
   }
@@ -151,7 +151,7 @@ export class Peers {
    *
    * @throws BackupError `invalidOption` if none is given or configured.
    */
-  systemOf(context: string, chosen?: string): string {
+  requireSystemContext(context: string, chosen?: string): string {
     const system = chosen ?? this.settings.systemContextOf(context);
     if (system !== undefined) return system;
     const text = t(

@@ -3,13 +3,13 @@ import {
   assessRecovery,
   BackupError,
   toBackupError,
-  withoutServers,
+  simulateServerLoss,
   type ConnectionSettings,
   type RecoveryReport,
   type RecoveryRequest,
   type VerifiedBackup,
 } from '../../../engine';
-import { backupAge } from '../../ui/backupAge';
+import { formatBackupAge } from '../../ui/formatBackupAge';
 import { t } from '../../ui/l10n';
 import type { StreamOrder } from '../../ui/verdicts';
 import type { BackupSets } from '../backups/backupSets';
@@ -35,7 +35,7 @@ export interface ShownRecovery {
 export class Recoveries implements Disposable {
   private readonly changes = new EventEmitter<void>();
   readonly onDidChange: Event<void> = this.changes.event;
-  private seen: RecoveryReport | undefined;
+  private latestReport: RecoveryReport | undefined;
   /** Fingerprint of the report that the rows were last rendered from. */
   private renderedFingerprint = '';
   private assessment: { context: string; ended: Promise<void>; again?: Promise<void> } | undefined;
@@ -59,7 +59,7 @@ export class Recoveries implements Disposable {
   async assess(context: string, system?: string, token?: CancellationToken): Promise<RecoveryReport> {
     const signal = signalOf(token);
     const chosen = system ?? this.settings.systemContextOf(context);
-    const request = await this.requestFor(context, token);
+    const request = await this.buildRequest(context, token);
     const systemSettings = chosen === undefined ? {} : { systemSettings: await this.resolve(chosen) };
     for await (const event of assessRecovery({ ...request, ...systemSettings }, signal)) {
       if (event.kind === 'finished') return event.result;
@@ -68,7 +68,7 @@ export class Recoveries implements Disposable {
   }
 
   /** Collects the settings, backups and failed restores of a context for an assessment. */
-  async requestFor(context: string, token?: CancellationToken): Promise<RecoveryRequest> {
+  async buildRequest(context: string, token?: CancellationToken): Promise<RecoveryRequest> {
     const [settings, backups] = await Promise.all([this.resolve(context), this.verifiedBackups(context, token)]);
     return { settings, backups, failures: this.failedRestores.of(context) };
   }
@@ -78,7 +78,7 @@ export class Recoveries implements Disposable {
    * query a server.
    */
   async verifiedBackups(context: string, token?: CancellationToken): Promise<ReadonlyMap<string, VerifiedBackup>> {
-    return await (await this.sets.readCatalog(context, signalOf(token))).backups();
+    return await (await this.sets.readCatalog(context, signalOf(token))).selectRecoveryBackups();
   }
 
   /**
@@ -86,10 +86,10 @@ export class Recoveries implements Disposable {
    * assessment, because something may have changed.
    */
   async show(context: string): Promise<void> {
-    const { assessment: looking } = this;
-    if (looking?.context === context) {
-      looking.again ??= looking.ended.then(() => this.show(context));
-      return await looking.again;
+    const { assessment: runningAssessment } = this;
+    if (runningAssessment?.context === context) {
+      runningAssessment.again ??= runningAssessment.ended.then(() => this.show(context));
+      return await runningAssessment.again;
     }
     const ended = this.assessAndShow(context).finally(() => {
       if (this.assessment?.ended === ended) this.assessment = undefined;
@@ -107,7 +107,7 @@ export class Recoveries implements Disposable {
     if (shown.error === undefined && shown.report !== undefined && reportFingerprint === this.renderedFingerprint)
       return;
     this.renderedFingerprint = reportFingerprint;
-    this.seen = report;
+    this.latestReport = report;
     this.shown = { context: report.context, report, supposed: [] };
     this.changes.fire();
   }
@@ -122,11 +122,11 @@ export class Recoveries implements Disposable {
 
   /** Simulates the loss of these servers without querying any server. An empty list ends the simulation. */
   async simulateLoss(servers: readonly string[]): Promise<void> {
-    const { seen } = this;
+    const { latestReport: seen } = this;
     if (seen === undefined) return;
-    const report = await withoutServers(seen, servers);
+    const report = await simulateServerLoss(seen, servers);
     // Another assessment, of this or a different context, may have finished in the meantime.
-    if (this.shown === undefined || this.seen !== seen) return;
+    if (this.shown === undefined || this.latestReport !== seen) return;
     this.shown = { ...this.shown, report, supposed: servers };
     this.changes.fire();
   }
@@ -143,9 +143,9 @@ export class Recoveries implements Disposable {
   private async assessAndShow(context: string): Promise<void> {
     const before = this.shown?.context === context ? this.shown : undefined;
     try {
-      this.seen = await this.assess(context);
-      this.renderedFingerprint = fingerprintOf(this.seen);
-      this.shown = { context, report: this.seen, supposed: [] };
+      this.latestReport = await this.assess(context);
+      this.renderedFingerprint = fingerprintOf(this.latestReport);
+      this.shown = { context, report: this.latestReport, supposed: [] };
     } catch (thrown) {
       this.shown = { supposed: [], ...before, context, error: toBackupError(thrown) };
     }
@@ -160,7 +160,7 @@ function fingerprintOf({ streams, servers, quorumOfMeta, onlyInBackups = [] }: R
     onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt, reset } }) => [name, takenAt, reset?.count]),
     servers.map(({ name, online }) => [name, online]),
     streams.map(({ name, verdict, current, leader, lastVerifiedBackup: backup }) => {
-      return [name, verdict, current, leader, backup?.takenAt, backup?.reset?.count, backupAge(backup?.takenAt)];
+      return [name, verdict, current, leader, backup?.takenAt, backup?.reset?.count, formatBackupAge(backup?.takenAt)];
     }),
   ]);
 }

@@ -11,8 +11,8 @@ import {
   type Event,
 } from 'vscode';
 import {
-  offlineSteps,
-  runbookOf,
+  buildOfflineSteps,
+  buildRunbook,
   toBackupError,
   type BackupError,
   type Runbook,
@@ -44,10 +44,10 @@ export interface RunbookPage {
 /** Manages the runbooks of this window. Each runbook polls its account only while its document is visible. */
 export class Runbooks implements Disposable {
   private readonly pages = new Map<string, RunbookPage>();
-  private readonly following = new Map<RunbookPage, CancellationTokenSource>();
+  private readonly pollingByPage = new Map<RunbookPage, CancellationTokenSource>();
   private readonly changes = new EventEmitter<Uri>();
   readonly onDidChange: Event<Uri> = this.changes.event;
-  private readonly editors = window.onDidChangeVisibleTextEditors(() => this.followVisible());
+  private readonly visibilityListener = window.onDidChangeVisibleTextEditors(() => this.pollVisiblePages());
 
   constructor(
     private readonly recoveries: Recoveries,
@@ -63,51 +63,51 @@ export class Runbooks implements Disposable {
   }
 
   async open(context: string): Promise<void> {
-    const uri = uriOf(context);
+    const uri = createRunbookUri(context);
     const known = this.find(uri);
     if (known === undefined || isResolved(known)) this.pages.set(uri.toString(), { uri, context });
     this.changes.fire(uri);
     const document = await workspace.openTextDocument(uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-runbook');
     await window.showTextDocument(document, { preview: false });
-    this.followVisible();
+    this.pollVisiblePages();
   }
 
   dispose(): void {
-    this.editors.dispose();
-    for (const source of this.following.values()) source.cancel();
+    this.visibilityListener.dispose();
+    for (const source of this.pollingByPage.values()) source.cancel();
     this.changes.dispose();
   }
 
-  private followVisible(): void {
+  private pollVisiblePages(): void {
     const visible = new Set(window.visibleTextEditors.map(({ document }) => this.find(document.uri)));
-    for (const [page, source] of this.following) {
+    for (const [page, source] of this.pollingByPage) {
       if (visible.has(page)) continue;
       source.cancel();
-      this.following.delete(page);
+      this.pollingByPage.delete(page);
     }
     for (const page of visible) {
-      if (page === undefined || this.following.has(page)) continue;
+      if (page === undefined || this.pollingByPage.has(page)) continue;
       const source = new CancellationTokenSource();
-      this.following.set(page, source);
-      void this.follow(page, source.token).finally(() => source.dispose());
+      this.pollingByPage.set(page, source);
+      void this.pollPage(page, source.token).finally(() => source.dispose());
     }
   }
 
-  private async follow(page: RunbookPage, token: CancellationToken): Promise<void> {
+  private async pollPage(page: RunbookPage, token: CancellationToken): Promise<void> {
     const signal = signalOf(token);
     while (!signal.aborted) {
-      const seen = await this.assess(page, token);
+      const pageUpdate = await this.assess(page, token);
       if (signal.aborted) return;
-      Object.assign(page, seen);
+      Object.assign(page, pageUpdate);
       this.changes.fire(page.uri);
-      const isInDoubt = page.missed !== undefined && page.offline === undefined;
-      await this.pause(page.context, isInDoubt ? retryDelayMs : pollIntervalMs, signal);
+      const isFailureUnconfirmed = page.missed !== undefined && page.offline === undefined;
+      await this.waitForNextPoll(page.context, isFailureUnconfirmed ? retryDelayMs : pollIntervalMs, signal);
     }
   }
 
   /** Waits for the given time, or until a refresh is requested for the context. */
-  private async pause(context: string, ms: number, signal: AbortSignal): Promise<void> {
+  private async waitForNextPoll(context: string, ms: number, signal: AbortSignal): Promise<void> {
     const done = new AbortController();
     const listener = this.requests.onDidRequest((refreshRequest) => {
       if (refreshRequest.context === undefined || refreshRequest.context === context) done.abort();
@@ -123,14 +123,14 @@ export class Runbooks implements Disposable {
     try {
       const report = await this.recoveries.assess(context, undefined, token);
       this.recoveries.update(report);
-      return { runbook: await runbookOf(report, runbook), missed: undefined, offline: undefined };
+      return { runbook: await buildRunbook(report, runbook), missed: undefined, offline: undefined };
     } catch (thrown) {
       const since = missed ?? new Date();
       // A single assessment can fail during a leader election.
       if (runbook !== undefined && missed === undefined) return { missed: since };
       const backups = await this.recoveries.verifiedBackups(context, token).catch(() => new Map<string, never>());
       const last = runbook === undefined ? {} : { last: runbook.report };
-      const steps = offlineSteps({ context, backups, ...last });
+      const steps = buildOfflineSteps({ context, backups, ...last });
       return { missed: since, offline: { since, error: toBackupError(thrown), steps } };
     }
   }
@@ -142,7 +142,7 @@ function isResolved({ runbook, offline }: RunbookPage): boolean {
   return offline === undefined && isSettled === true;
 }
 
-function uriOf(context: string): Uri {
+function createRunbookUri(context: string): Uri {
   // A slash in the name would be treated as a path separator.
   const path = `/${t('Runbook for {0}', context).replaceAll('/', '∕')}`;
   return Uri.from({ scheme: uriSchemes.runbook, path, query: context });

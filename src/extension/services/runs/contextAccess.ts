@@ -1,6 +1,6 @@
 import {
   BackupError,
-  publicUrl,
+  formatUrlForDisplay,
   readLiveMessages,
   type JetStreamApi,
   type MessagePage,
@@ -32,17 +32,17 @@ export class ContextAccess {
     private readonly connections: Connections,
   ) {}
 
-  async names(): Promise<string[]> {
+  async listNames(): Promise<string[]> {
     return (await this.contexts.list()).entries.map((entry) => entry.name);
   }
 
   /** Returns all contexts with their current state, without opening a connection. */
-  async known(): Promise<KnownContext[]> {
+  async listKnownContexts(): Promise<KnownContext[]> {
     const { entries, selected } = await this.contexts.list();
     return entries.map(({ name, file }) => ({
       name,
       isSelected: name === selected,
-      ...(file === undefined ? {} : { address: publicUrl(file.url ?? '') }),
+      ...(file === undefined ? {} : { address: formatUrlForDisplay(file.url ?? '') }),
       connection: this.connections.stateOf(name).kind,
       protection: this.connections.guard.protectionOf(name),
     }));
@@ -54,15 +54,15 @@ export class ContextAccess {
    * @throws BackupError if the server is unreachable.
    */
   async listStreams(context: string): Promise<StreamInfo[]> {
-    return (await this.listAll(context)).streams;
+    return (await this.readStreamListing(context)).streams;
   }
 
   /** Lists the streams of a context, including the names of streams for which no server responds. */
-  async listAll(context: string): Promise<StreamListing> {
+  async readStreamListing(context: string): Promise<StreamListing> {
     return await this.withApi(context, (api) => api.listStreams());
   }
 
-  async readRestored(context: string, stream: string): Promise<LiveStream> {
+  async readRestoredStream(context: string, stream: string): Promise<LiveStream> {
     return await this.withApi(context, async (api) => {
       const [info, consumers] = await Promise.all([api.streamInfo(stream), api.listConsumers(stream)]);
       return { info, consumers };

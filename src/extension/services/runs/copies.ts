@@ -12,7 +12,7 @@ import type { ContextRequest } from './contextRequest';
 import { notCopiedResults } from './notCopiedResults';
 import type { Transfers } from './transfers';
 import type { UndoFolders } from './undoFolders';
-import { nameOrCount } from '../../ui/format';
+import { formatStreamNameOrCount } from '../../ui/format';
 
 /** The streams to copy from one context to another, and the options for the copy. */
 export interface CopyRequest extends Pick<
@@ -75,7 +75,7 @@ export class Copies {
     use: (saved: BackupResult) => Promise<T>,
     token?: CancellationToken,
   ): Promise<T> {
-    const streamsLabel = nameOrCount(streams);
+    const streamsLabel = formatStreamNameOrCount(streams);
     const saved = await this.transfers.backup(
       {
         ...{ context, streams, backupFolder: this.undoFolders.safetyFolder() },
@@ -89,11 +89,11 @@ export class Copies {
     try {
       return (result = await use(saved));
     } finally {
-      const isNeeded = result?.streams.some(
+      const isBackupStillNeeded = result?.streams.some(
         ({ replaced }) => replaced?.savedIn === directory || replaced?.unfinished === true,
       );
       // A set that cannot be deleted remains as a regular backup and does not fail the copy.
-      if (directory !== undefined && isNeeded !== true) await removeSet(directory).catch(() => undefined);
+      if (directory !== undefined && isBackupStillNeeded !== true) await removeSet(directory).catch(() => undefined);
     }
   }
 }

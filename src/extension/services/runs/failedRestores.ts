@@ -1,12 +1,12 @@
 import type { Memento } from 'vscode';
 import type { FailedRestore, RestoreResult } from '../../../engine';
 
-const key = 'failedRestores';
+const storageKey = 'failedRestores';
 
 /** Maximum number of entries across all contexts. The oldest are dropped first. */
 const maxEntries = 200;
 
-interface Entry extends FailedRestore {
+interface FailedRestoreEntry extends FailedRestore {
   context: string;
   stream: string;
 }
@@ -29,21 +29,21 @@ export class FailedRestores {
    * that a full local disk does not change the outcome of a restore.
    */
   async record(context: string, startedAt: Date, { streams }: RestoreResult): Promise<void> {
-    const tried = streams.filter(({ outcome }) => outcome !== 'skipped' && outcome !== 'updated');
-    if (tried.length === 0) return;
-    const names = new Set(tried.map(({ restoredAs }) => restoredAs));
+    const attemptedStreams = streams.filter(({ outcome }) => outcome !== 'skipped' && outcome !== 'updated');
+    if (attemptedStreams.length === 0) return;
+    const names = new Set(attemptedStreams.map(({ restoredAs }) => restoredAs));
     const others = this.entries().filter((entry) => entry.context !== context || !names.has(entry.stream));
     const times = { began: startedAt.toISOString(), ended: new Date().toISOString() };
     // A restore that the server acknowledged is a regular stream. A leftover that is not confirmed to come from this
     // restore may belong to another client.
-    const withLeftovers = tried.filter(
+    const withLeftovers = attemptedStreams.filter(
       ({ leftBehind, actual }) => (leftBehind === 'name' || leftBehind === 'partial') && actual === undefined,
     );
     const entries = [...others, ...withLeftovers.map(({ restoredAs: stream }) => ({ context, stream, ...times }))];
-    await Promise.resolve(this.memento.update(key, entries.slice(-maxEntries))).catch(() => undefined);
+    await Promise.resolve(this.memento.update(storageKey, entries.slice(-maxEntries))).catch(() => undefined);
   }
 
-  private entries(): readonly Entry[] {
-    return this.memento.get<Entry[]>(key, []);
+  private entries(): readonly FailedRestoreEntry[] {
+    return this.memento.get<FailedRestoreEntry[]>(storageKey, []);
   }
 }

@@ -18,12 +18,13 @@ export function notCopiedResults(
   { directory, streams }: { directory: string | undefined; streams: BackupResult['streams'] },
 ): StreamRestoreResult[] {
   return streams.flatMap(({ name, outcome, error }) => {
-    if (outcome !== 'backedUp' || error !== undefined) return [failed(name, error ?? withoutMessages(name, from))];
-    return directory === undefined ? [failed(name, cancelled(name))] : [];
+    if (outcome !== 'backedUp' || error !== undefined)
+      return [createFailedResult(name, error ?? messagesNotBackedUpError(name, from))];
+    return directory === undefined ? [createFailedResult(name, copyCanceledError(name))] : [];
   });
 }
 
-function failed(name: string, error: PlainError): StreamRestoreResult {
+function createFailedResult(name: string, error: PlainError): StreamRestoreResult {
   return {
     name,
     restoredAs: name,
@@ -38,11 +39,11 @@ function failed(name: string, error: PlainError): StreamRestoreResult {
   };
 }
 
-function withoutMessages(name: string, from: string): PlainError {
+function messagesNotBackedUpError(name: string, from: string): PlainError {
   const message = t('Stream {0} in {1} was not copied because its messages cannot be backed up.', name, from);
   return toPlainError(new BackupError('notSupported', message));
 }
 
-function cancelled(name: string): PlainError {
+function copyCanceledError(name: string): PlainError {
   return toPlainError(new BackupError('cancelled', t('Copying stream {0} was canceled.', name)));
 }

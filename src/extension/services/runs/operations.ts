@@ -26,11 +26,11 @@ export class Operations implements Disposable {
   interrupted: readonly UnfinishedOperation[] = [];
   /** One error for each record that cannot be read. */
   problems: readonly BackupError[] = [];
-  private readonly changed = new EventEmitter<void>();
-  readonly onDidChange: Event<void> = this.changed.event;
+  private readonly changeEmitter = new EventEmitter<void>();
+  readonly onDidChange: Event<void> = this.changeEmitter.event;
   private readonly subscription: Disposable;
   private timer: NodeJS.Timeout | undefined;
-  private reading: Promise<void> = Promise.resolve();
+  private pendingRead: Promise<void> = Promise.resolve();
   private isDisposed = false;
 
   constructor(
@@ -46,7 +46,7 @@ export class Operations implements Disposable {
 
   /** Reads the records again. Connects to no server and never throws. */
   reload(): Promise<void> {
-    return (this.reading = this.reading.then(() => this.read()));
+    return (this.pendingRead = this.pendingRead.then(() => this.read()));
   }
 
   /**
@@ -55,7 +55,7 @@ export class Operations implements Disposable {
    * @throws BackupError if the operation cannot be resolved that way.
    */
   async plan({ context, stream, folder }: UnfinishedOperation, resolution: Resolution): Promise<ResolutionPlan> {
-    const request = { ...(await this.requestFor(context)), folder, resolution };
+    const request = { ...(await this.buildRequest(context)), folder, resolution };
     const title = t('Checking stream {0} in {1}', stream, context);
     return await this.runner.run(title, (signal) => planResolution(request, signal));
   }
@@ -66,7 +66,7 @@ export class Operations implements Disposable {
    * @param confirmed The stream names that the user typed.
    */
   async resolve({ context }: WritePermit, plan: ResolutionPlan, confirmed: string[]): Promise<ResolutionResult> {
-    const request = { ...(await this.requestFor(context)), confirmed };
+    const request = { ...(await this.buildRequest(context)), confirmed };
     const title = t('Resolving the operation on stream {0} in {1}', plan.operation.stream, context);
     try {
       return await this.runner.run(title, (signal) => resolveOperation(request, plan, signal));
@@ -91,7 +91,7 @@ export class Operations implements Disposable {
     this.isDisposed = true;
     clearTimeout(this.timer);
     this.subscription.dispose();
-    this.changed.dispose();
+    this.changeEmitter.dispose();
   }
 
   private async read(): Promise<void> {
@@ -100,17 +100,17 @@ export class Operations implements Disposable {
     clearTimeout(this.timer);
     if (operations.some(({ isRunning }) => isRunning))
       this.timer = setTimeout(() => void this.reload(), pollIntervalMs);
-    const before = this.key();
+    const before = this.computeFingerprint();
     this.interrupted = operations.filter(({ isRunning }) => !isRunning);
     this.problems = problems;
-    if (this.key() !== before) this.changed.fire();
+    if (this.computeFingerprint() !== before) this.changeEmitter.fire();
   }
 
-  private key(): string {
+  private computeFingerprint(): string {
     return [...this.interrupted.map(({ folder }) => folder), ...this.problems.map(({ message }) => message)].join('\n');
   }
 
-  private async requestFor(context: string) {
+  private async buildRequest(context: string) {
     const { workerFile, version: toolVersion } = this.installation;
     return {
       ...{ workerFile, toolVersion, settings: await this.resolveContext(context) },

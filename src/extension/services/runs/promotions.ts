@@ -1,7 +1,7 @@
 import type { CancellationToken, Memento } from 'vscode';
 import {
-  assertSameAsPlanned,
-  assertStillLost,
+  assertSameServerIdentity,
+  assertOriginStillLost,
   configurationFolderOf,
   decidePromotion,
   inspectMirror,
@@ -20,7 +20,7 @@ import type { Copies } from './copies';
 import type { Runner } from './runner';
 import type { ResolveSettings, Transfers } from './transfers';
 
-const key = 'jetstream.promotions';
+const storageKey = 'jetstream.promotions';
 
 /** A mirror that replaced its origin, with its state before the promotion. */
 export interface PastPromotion {
@@ -52,7 +52,7 @@ export class Promotions {
     const title = t('Checking mirror {0} in {1}', stream, context);
     const inspected = await this.runner.run(title, (signal) => inspectMirror({ settings, stream }, signal), token);
     if (inspected.subjectsAreKnown) return inspected;
-    const subjects = await this.subjectsInFile(context, inspected.origin);
+    const subjects = await this.readSubjectsFromFile(context, inspected.origin);
     return subjects === undefined ? inspected : { ...inspected, subjects, subjectsAreKnown: true };
   }
 
@@ -72,8 +72,8 @@ export class Promotions {
     const promotion = decidePromotion(inspected, promotionRequest);
     if (promotion.way === 'copy') {
       const check = (plan: RestorePlan) => {
-        if (server !== undefined) assertSameAsPlanned(context, server, plan.server);
-        assertStillLost(inspected, plan.streams);
+        if (server !== undefined) assertSameServerIdentity(context, server, plan.server);
+        assertOriginStillLost(inspected, plan.streams);
       };
       return await this.copies.copy(permit, { from: context, streams: [stream], ...promotion.restore, check }, token);
     }
@@ -95,23 +95,23 @@ export class Promotions {
 
   /** Returns the promotions that this VS Code installation has recorded for a context, newest first. */
   past(context: string): PastPromotion[] {
-    return this.memento.get<PastPromotion[]>(key, []).filter((each) => each.context === context);
+    return this.memento.get<PastPromotion[]>(storageKey, []).filter((each) => each.context === context);
   }
 
   /** Records a promotion for failback. Never throws, because the promotion has already succeeded. */
-  async remember(promotion: PastPromotion): Promise<void> {
+  async recordPromotion(promotion: PastPromotion): Promise<void> {
     const { context, as } = promotion;
-    const others = this.memento.get<PastPromotion[]>(key, []);
+    const others = this.memento.get<PastPromotion[]>(storageKey, []);
     const mirror: MirrorOnServer = { ...promotion.mirror };
     delete mirror.server;
     const all = [{ ...promotion, mirror }, ...others.filter((each) => each.context !== context || each.as !== as)];
-    await Promise.resolve(this.memento.update(key, all)).catch(() => undefined);
+    await Promise.resolve(this.memento.update(storageKey, all)).catch(() => undefined);
   }
 
   /**
    * Reads a stream's subjects from its configuration file, which is more reliable than inferring them from messages.
    */
-  private async subjectsInFile(context: string, stream: string): Promise<string[] | undefined> {
+  private async readSubjectsFromFile(context: string, stream: string): Promise<string[] | undefined> {
     try {
       const { configurations } = await readConfigurations(
         configurationFolderOf(this.transfers.backupFolder(), context),

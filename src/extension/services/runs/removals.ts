@@ -7,7 +7,7 @@ import {
   type RemoveRequest,
   type RemoveResult,
 } from '../../../engine';
-import { nameOrCount } from '../../ui/format';
+import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Connections } from '../contexts/connections';
 import type { WritePermit } from '../contexts/contextGuard';
@@ -45,7 +45,7 @@ export class Removals {
       ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.undoFolders.safetyFolder() },
       otherLocations: this.undoFolders.backupLocations(context),
     };
-    const names = nameOrCount(options.streams);
+    const names = formatStreamNameOrCount(options.streams);
     const title =
       options.removal.kind === 'stream'
         ? t('Deleting {0} from {1}', names, context)

@@ -3,7 +3,7 @@ import { BackupError, type RunEvent } from '../../../engine';
 import { onAbort } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import { setRunning, withRunProgress } from '../../ui/progress';
+import { setRunningContextKey, withRunProgress } from '../../ui/progress';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import { SharedCancellationToken, signalOf } from './cancellation';
 import type { Settings } from '../settings';
@@ -53,13 +53,13 @@ export class Runner implements Disposable {
       this.consumeEvents(start(controller.signal), report),
     );
     this.running.set(run, result);
-    void setRunning(true);
+    void setRunningContextKey(true);
     try {
       return await result;
     } finally {
       stopListening();
       this.running.delete(run);
-      void setRunning(this.running.size > 0);
+      void setRunningContextKey(this.running.size > 0);
     }
   }
 

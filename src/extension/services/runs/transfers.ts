@@ -16,7 +16,7 @@ import {
   type RestoreRequest,
   type RestoreResult,
 } from '../../../engine';
-import { completeStep } from '../../ui/walkthrough';
+import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
@@ -53,7 +53,7 @@ export class Transfers {
    * Starts the worker thread in advance. Call this before the prompt that precedes a run, so that the thread starts
    * while the user responds.
    */
-  prepare(kind: 'backup' | 'restore'): void {
+  prestartWorker(kind: 'backup' | 'restore'): void {
     prepareThread(this.installation.workerFile, kind);
   }
 
@@ -63,7 +63,7 @@ export class Transfers {
     title: string,
     token?: CancellationToken,
   ): Promise<BackupResult> {
-    const request = await this.fullBackupRequest(requested);
+    const request = await this.buildBackupRequest(requested);
     const result = await this.runner.run(title, (signal) => backup(request, signal), token);
     this.announce(result);
     return result;
@@ -79,7 +79,7 @@ export class Transfers {
     const unresolved: AccountBackup[] = [];
     for (const each of requested) {
       try {
-        requests.push(await this.fullBackupRequest(each));
+        requests.push(await this.buildBackupRequest(each));
       } catch (error) {
         unresolved.push({ context: each.context, error: toPlainError(error) });
       }
@@ -91,7 +91,7 @@ export class Transfers {
 
   /** @throws BackupError if the plan cannot be created. */
   async planRestore(requested: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
-    const request = { ...(await this.fullRequest(requested)), safetyFolder: this.undoFolders.safetyFolder() };
+    const request = { ...(await this.buildRestoreRequest(requested)), safetyFolder: this.undoFolders.safetyFolder() };
     const title = t('Verifying the backup for {0}', requested.context);
     return await this.runner.run(title, (signal) => planRestore(request, signal), token);
   }
@@ -99,19 +99,19 @@ export class Transfers {
   /**
    * Applies a restore plan.
    *
-   * @param of The request from which the plan was created.
+   * @param originalRequest The request from which the plan was created.
    */
   async restore(
     { context }: WritePermit,
-    of: ContextRequest<RestoreRequest>,
+    originalRequest: ContextRequest<RestoreRequest>,
     plan: RestorePlan,
     token?: CancellationToken,
   ): Promise<RestoreResult> {
-    const undoFolder = await this.undoFolders.findOrDefault(context, [of.source]);
+    const undoFolder = await this.undoFolders.findOrDefault(context, [originalRequest.source]);
     const safetyFolder = this.undoFolders.safetyFolder();
     const toolVersion = this.installation.version;
     const request = {
-      ...(await this.fullRequest({ ...of, context })),
+      ...(await this.buildRestoreRequest({ ...originalRequest, context })),
       undoFolder,
       safetyFolder,
       toolVersion,
@@ -123,7 +123,7 @@ export class Transfers {
     const result = await this.runner.run(title, (signal) => restore(request, plan, signal), token);
     await this.failedRestores.record(context, startedAt, result);
     this.requests.request({ context });
-    if (result.streams.some(({ outcome }) => outcome === 'restored')) completeStep('restore');
+    if (result.streams.some(({ outcome }) => outcome === 'restored')) completeWalkthroughStep('restore');
     return result;
   }
 
@@ -148,17 +148,17 @@ export class Transfers {
   }
 
   /** Returns whether the backup folder setting is an absolute path, so that it also works without a workspace. */
-  hasBackupFolder(): boolean {
+  hasAbsoluteBackupFolder(): boolean {
     return isAbsolute(this.settings.backupFolder());
   }
 
   private announce({ directory, accounts = [], streams }: BackupResult): void {
     this.requests.request();
-    const isKept = directory !== undefined || accounts.some((account) => account.directory !== undefined);
-    if (isKept && streams.some(({ outcome }) => outcome === 'backedUp')) completeStep('backup');
+    const wasSetWritten = directory !== undefined || accounts.some((account) => account.directory !== undefined);
+    if (wasSetWritten && streams.some(({ outcome }) => outcome === 'backedUp')) completeWalkthroughStep('backup');
   }
 
-  private async fullBackupRequest({ context, ...rest }: ContextRequest<BackupRequest>): Promise<BackupRequest> {
+  private async buildBackupRequest({ context, ...rest }: ContextRequest<BackupRequest>): Promise<BackupRequest> {
     return {
       ...rest,
       settings: await this.resolve(context),
@@ -168,7 +168,7 @@ export class Transfers {
     };
   }
 
-  private async fullRequest({ context, ...rest }: ContextRequest<RestoreRequest>): Promise<RestoreRequest> {
+  private async buildRestoreRequest({ context, ...rest }: ContextRequest<RestoreRequest>): Promise<RestoreRequest> {
     return {
       ...rest,
       settings: await this.resolve(context),

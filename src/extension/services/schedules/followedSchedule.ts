@@ -17,7 +17,7 @@ import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { Notifier } from '../../ui/notify';
-import { describeDue, type ScheduleState } from '../../ui/scheduleText';
+import { formatDueTime, type ScheduleState } from '../../ui/scheduleText';
 import type { Contexts } from '../contexts/contexts';
 import type { Runner } from '../runs/runner';
 import type { Transfers } from '../runs/transfers';
@@ -40,70 +40,72 @@ const hourMs = 3_600_000;
 export class FollowedSchedule implements Disposable {
   /** Current state. Undefined until it has been read from disk. */
   state: ScheduleState | undefined;
-  private readonly onDisk: ScheduledBackup;
-  private readonly checks = new CoalescingRunner();
-  private readonly end = new AbortController();
+  private readonly scheduledBackup: ScheduledBackup;
+  private readonly checkRunner = new CoalescingRunner();
+  private readonly abortController = new AbortController();
   private lastPromptedAt = 0;
   /** Whether the user has confirmed the backup. Valid only for the next check. */
   private isAllowed = false;
   /** A failure that could not be recorded on disk. */
-  private unrecorded: { due: number; problem: string } | undefined;
+  private unrecordedFailure: { due: number; problem: string } | undefined;
 
   constructor(
     readonly schedule: BackupSchedule,
     stateFolder: string,
     private readonly services: ScheduleServices,
-    private readonly changed: () => void,
+    private readonly onStateChange: () => void,
   ) {
-    this.onDisk = new ScheduledBackup(schedule, stateFolder);
+    this.scheduledBackup = new ScheduledBackup(schedule, stateFolder);
   }
 
   /** Reads the schedule's state from disk and starts the backup if it is due. */
   check(): void {
-    this.checks.run(() => this.backUpIfDue()).catch((error: unknown) => this.services.log.error('schedule', error));
+    this.checkRunner
+      .run(() => this.backUpIfDue())
+      .catch((error: unknown) => this.services.log.error('schedule', error));
   }
 
   /** Stops the schedule. A backup in progress continues. */
   dispose(): void {
-    this.end.abort();
+    this.abortController.abort();
   }
 
   private async backUpIfDue(): Promise<void> {
     const { isAllowed } = this;
     this.isAllowed = false;
     const state = await this.read();
-    if (this.end.signal.aborted) return;
-    if (state.due > Date.now()) return this.show(state);
+    if (this.abortController.signal.aborted) return;
+    if (state.due > Date.now()) return this.setState(state);
     if (!isAllowed && !(await this.services.contexts.canAutoConnect(this.schedule.context))) {
-      this.show({ ...state, phase: 'asking' });
+      this.setState({ ...state, phase: 'asking' });
       return this.promptForPermission();
     }
     this.lastPromptedAt = 0;
-    this.show({ ...state, phase: 'running' });
+    this.setState({ ...state, phase: 'running' });
     const report = await this.run();
     const after = await this.read();
-    this.show(after);
+    this.setState(after);
     if (report !== undefined) this.showReport(report, after.due);
     if (report?.prune !== undefined) this.showPruneReport(report.prune);
   }
 
   private async read(): Promise<ScheduleState> {
-    const { due, problem, overdueSince } = await this.onDisk.next();
-    const { schedule, unrecorded } = this;
+    const { due, problem, overdueSince } = await this.scheduledBackup.getNextBackup();
+    const { schedule, unrecordedFailure: unrecorded } = this;
     const next = unrecorded !== undefined && unrecorded.due > due ? unrecorded : { due, problem };
     return { ...schedule, ...next, overdueSince, phase: 'waiting' };
   }
 
   private async run(): Promise<ScheduledReport | undefined> {
     try {
-      return await this.onDisk.runIfDue(
+      return await this.scheduledBackup.runIfDue(
         () => this.backUp(),
-        this.end.signal,
+        this.abortController.signal,
         (request) => this.prune(request),
       );
     } catch (error) {
       const report = reportError(error);
-      this.unrecorded = { due: Date.now() + minRetryDelayMs, problem: report.summary };
+      this.unrecordedFailure = { due: Date.now() + minRetryDelayMs, problem: report.summary };
       return report;
     }
   }
@@ -121,7 +123,7 @@ export class FollowedSchedule implements Disposable {
           context,
           countOf(resets, 'stream'),
         ),
-        notifier.showLog(),
+        notifier.showLogAction(),
       );
     return result;
   }
@@ -138,7 +140,7 @@ export class FollowedSchedule implements Disposable {
     if (status === 'ok' || status === 'cancelled') return log.info(summary);
     notifier.warn(
       t('Could not apply the retention rule to the backups of {0}. {1}', this.schedule.context, summary),
-      notifier.showLog(),
+      notifier.showLogAction(),
     );
   }
 
@@ -153,7 +155,7 @@ export class FollowedSchedule implements Disposable {
     this.services.notifier.warn(
       t('The scheduled backup of {0} is due. This context connects only on request.', context),
       { title: t('Back Up Now'), run: allow },
-      this.endAction(),
+      this.createEndScheduleAction(),
     );
   }
 
@@ -167,21 +169,21 @@ export class FollowedSchedule implements Disposable {
       t(
         'The scheduled backup of {0} did not succeed; the next attempt is at {1}. {2}',
         context,
-        describeDue(due),
+        formatDueTime(due),
         cause,
       ),
-      notifier.showLog(),
-      this.endAction(),
+      notifier.showLogAction(),
+      this.createEndScheduleAction(),
     );
   }
 
-  private endAction() {
+  private createEndScheduleAction() {
     return { title: t('End Schedule'), run: () => writeSchedule(this.schedule.context) };
   }
 
-  private show(state: ScheduleState): void {
+  private setState(state: ScheduleState): void {
     if (isDeepStrictEqual(state, this.state)) return;
     this.state = state;
-    this.changed();
+    this.onStateChange();
   }
 }

@@ -7,7 +7,7 @@ import { isObject } from '../../../engine/helpers';
  * Key of the schedules setting. It has `machine` scope, so a workspace cannot set it and it is not synced to machines
  * with different contexts and disks.
  */
-export const scheduleSetting = 'jetstream.schedules';
+export const scheduleSettingKey = 'jetstream.schedules';
 
 /** Maximum backup interval in hours (one year). */
 export const maxIntervalHours = 8760;
@@ -19,7 +19,7 @@ export const maxRetentionCount = 9999;
 export function readSchedules(): { schedules: BackupSchedule[]; invalid: string[] } {
   const schedules: BackupSchedule[] = [];
   const invalid: string[] = [];
-  for (const [context, entry] of entries()) {
+  for (const [context, entry] of readSettingEntries()) {
     const schedule = isObject(entry) ? parseSchedule(context, entry) : undefined;
     if (schedule === undefined) invalid.push(context);
     else schedules.push(schedule);
@@ -29,7 +29,12 @@ export function readSchedules(): { schedules: BackupSchedule[]; invalid: string[
 
 function parseSchedule(context: string, entry: Record<string, unknown>): BackupSchedule | undefined {
   const { hours, directory, data = true, timeOfDay, retention } = entry;
-  if (!isHours(hours) || typeof directory !== 'string' || !isAbsolute(directory) || typeof data !== 'boolean')
+  if (
+    !isValidIntervalHours(hours) ||
+    typeof directory !== 'string' ||
+    !isAbsolute(directory) ||
+    typeof data !== 'boolean'
+  )
     return undefined;
   const schedule: BackupSchedule = { context, hours, directory, data };
   if (timeOfDay !== undefined) {
@@ -56,19 +61,19 @@ export function isRetentionRule(value: unknown): value is RetentionRule {
 
 /** Saves a context's schedule in the user settings, or removes it if `schedule` is undefined. */
 export async function writeSchedule(context: string, schedule?: Omit<BackupSchedule, 'context'>): Promise<void> {
-  const all = new Map(entries());
+  const all = new Map(readSettingEntries());
   if (schedule === undefined) all.delete(context);
   else all.set(context, schedule);
   const value = all.size === 0 ? undefined : Object.fromEntries(all);
-  await workspace.getConfiguration().update(scheduleSetting, value, ConfigurationTarget.Global);
+  await workspace.getConfiguration().update(scheduleSettingKey, value, ConfigurationTarget.Global);
 }
 
 /** Returns whether a value is a valid backup interval in hours. */
-export function isHours(value: unknown): value is number {
+export function isValidIntervalHours(value: unknown): value is number {
   return typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= maxIntervalHours;
 }
 
-function entries(): [string, unknown][] {
-  const value = workspace.getConfiguration().inspect(scheduleSetting)?.globalValue;
+function readSettingEntries(): [string, unknown][] {
+  const value = workspace.getConfiguration().inspect(scheduleSettingKey)?.globalValue;
   return isObject(value) ? Object.entries(value) : [];
 }

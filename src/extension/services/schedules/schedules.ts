@@ -2,11 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { hasWarning, type ScheduleState } from '../../ui/scheduleText';
+import { hasScheduleWarning, type ScheduleState } from '../../ui/scheduleText';
 import { Disposables } from '../disposables';
 import type { RefreshRequests } from '../refreshRequests';
 import { FollowedSchedule, type ScheduleServices } from './followedSchedule';
-import { maxIntervalHours, readSchedules, scheduleSetting } from './scheduleSetting';
+import { maxIntervalHours, readSchedules, scheduleSettingKey } from './scheduleSetting';
 
 /**
  * Interval between checks for due backups. Polling is used instead of one long timer, because timers pause while the
@@ -20,7 +20,7 @@ export class Schedules implements Disposable {
   private readonly changes = this.owned.add(new EventEmitter<string>());
   /** Fires with the context name when the state of its schedule changes. */
   readonly onDidChange: Event<string> = this.changes.event;
-  private readonly followed = new Map<string, FollowedSchedule>();
+  private readonly schedulesByContext = new Map<string, FollowedSchedule>();
   private readonly timer = setInterval(() => this.checkAll(), pollIntervalMs);
 
   /** @param stateFolder Absolute path of the state folder, which all windows share. */
@@ -32,54 +32,59 @@ export class Schedules implements Disposable {
     this.owned.add(requests.onDidRequest(() => this.checkAll()));
     this.owned.add(
       workspace.onDidChangeConfiguration(
-        (event) => event.affectsConfiguration(scheduleSetting) && this.followSetting(),
+        (event) => event.affectsConfiguration(scheduleSettingKey) && this.syncWithSetting(),
       ),
     );
-    this.followSetting();
+    this.syncWithSetting();
   }
 
   /** Returns the state of a context's schedule. Undefined if it has no schedule or the state has not been read yet. */
   stateOf(context: string): ScheduleState | undefined {
-    return this.followed.get(context)?.state;
+    return this.schedulesByContext.get(context)?.state;
   }
 
   /** Returns the contexts whose scheduled backup failed or is overdue. */
-  warnedContexts(): string[] {
-    return [...this.followed].filter(([, { state }]) => hasWarning(state)).map(([context]) => context);
+  listContextsWithWarnings(): string[] {
+    return [...this.schedulesByContext]
+      .filter(([, { state }]) => hasScheduleWarning(state))
+      .map(([context]) => context);
   }
 
   dispose(): void {
     clearInterval(this.timer);
-    for (const each of this.followed.values()) each.dispose();
+    for (const each of this.schedulesByContext.values()) each.dispose();
     this.owned.dispose();
   }
 
-  private followSetting(): void {
+  private syncWithSetting(): void {
     const { schedules, invalid } = readSchedules();
-    for (const [context, each] of this.followed) {
+    for (const [context, each] of this.schedulesByContext) {
       if (schedules.some((schedule) => isDeepStrictEqual(schedule, each.schedule))) continue;
       each.dispose();
-      this.followed.delete(context);
+      this.schedulesByContext.delete(context);
       this.changes.fire(context);
     }
-    for (const schedule of schedules.filter(({ context }) => !this.followed.has(context))) {
+    for (const schedule of schedules.filter(({ context }) => !this.schedulesByContext.has(context))) {
       const changed = () => this.changes.fire(schedule.context);
-      this.followed.set(schedule.context, new FollowedSchedule(schedule, this.stateFolder, this.services, changed));
+      this.schedulesByContext.set(
+        schedule.context,
+        new FollowedSchedule(schedule, this.stateFolder, this.services, changed),
+      );
     }
-    if (invalid.length > 0) this.services.notifier.warn(describeInvalid(invalid));
+    if (invalid.length > 0) this.services.notifier.warn(describeInvalidSchedules(invalid));
     this.checkAll();
   }
 
   private checkAll(): void {
-    for (const each of this.followed.values()) each.check();
+    for (const each of this.schedulesByContext.values()) each.check();
   }
 }
 
-function describeInvalid(contexts: readonly string[]): string {
+function describeInvalidSchedules(contexts: readonly string[]): string {
   return t(
     'No backups of {0} are scheduled because the setting "{1}" is invalid. In each entry, "hours" must be an integer from 1 to {2} and "directory" must be an absolute path. The optional "timeOfDay" must be HH:MM, with "hours" a divisor or a multiple of 24. The optional "retention" must have a positive "keepLast", "daily", "weekly" or "monthly".',
     joinNames(contexts),
-    scheduleSetting,
+    scheduleSettingKey,
     maxIntervalHours,
   );
 }

@@ -1,6 +1,6 @@
 import { showModal } from './dialogs';
 import { showStep, type Choices, type Step } from './inputs';
-import { previousAnswer, replayedAnswer, forgetAnswer, goBack, canGoBack, rememberAnswer } from './backNavigation';
+import { previousAnswer, takeReplayedAnswer, forgetAnswer, goBack, canGoBack, rememberAnswer } from './backNavigation';
 
 export type { Choice, Step, StepButton, TextStep } from './inputs';
 
@@ -11,17 +11,17 @@ export type { Choice, Step, StepButton, TextStep } from './inputs';
  * An answer may change later steps but never earlier ones.
  * @returns Whether the user completed all steps.
  */
-export async function askSteps(title: string, steps: () => readonly Step[]): Promise<boolean> {
+export async function runPromptSteps(title: string, steps: () => readonly Step[]): Promise<boolean> {
   let index = 0;
   for (;;) {
-    const list = steps();
-    const step = list[index];
+    const currentSteps = steps();
+    const step = currentSteps[index];
     if (step === undefined) return true;
     const question = [title, step.prompt].join('\n');
-    const position = { title, step: index + 1, total: list.length, hasWayBack: index > 0 || canGoBack() };
+    const position = { title, step: index + 1, total: currentSteps.length, hasWayBack: index > 0 || canGoBack() };
     const answer = await showStep(step, position, {
-      given: replayedAnswer(question),
-      before: previousAnswer(question),
+      replayed: takeReplayedAnswer(question),
+      prefilled: previousAnswer(question),
     });
     if (answer === 'cancel') return false;
     if (answer !== 'back') {
@@ -48,7 +48,7 @@ export async function pickOne<T>(
   active?: T,
 ): Promise<T | undefined> {
   let chosen: T | undefined;
-  await askSteps(title, () => [{ kind: 'pick', prompt, choices, active, apply: (value: T) => (chosen = value) }]);
+  await runPromptSteps(title, () => [{ kind: 'pick', prompt, choices, active, apply: (value: T) => (chosen = value) }]);
   return chosen;
 }
 
@@ -60,7 +60,7 @@ export async function pickMany<T>(
   preselected: readonly T[] = [],
 ): Promise<T[] | undefined> {
   let chosen: T[] = [];
-  await askSteps(title, () => [
+  await runPromptSteps(title, () => [
     { kind: 'tick', prompt, choices, ticked: preselected, apply: (values: T[]) => (chosen = values) },
   ]);
   return chosen.length === 0 ? undefined : chosen;

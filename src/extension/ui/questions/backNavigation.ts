@@ -11,19 +11,19 @@ interface AnsweredPrompt {
 /** The prompts of one command, regardless of which function shows them. */
 interface PromptHistory {
   /** Answers from before the user went back. They remain valid, so their prompts are not shown again. */
-  given: readonly AnsweredPrompt[];
-  readonly answered: AnsweredPrompt[];
+  answersToReplay: readonly AnsweredPrompt[];
+  readonly answeredPrompts: AnsweredPrompt[];
   /** The prompt that the user went back to, with its previous answer. */
   readonly returnedTo?: AnsweredPrompt;
   /** Whether back navigation has ended, because something happened that prompting again cannot undo. */
   isEnded: boolean;
 }
 
-const chains = new AsyncLocalStorage<PromptHistory>();
+const historyStorage = new AsyncLocalStorage<PromptHistory>();
 
 /** Unwinds the prompting functions up to {@link withBackNavigation}. */
 class BackNavigationSignal extends Error {
-  constructor(readonly chain: PromptHistory) {
+  constructor(readonly history: PromptHistory) {
     // Not translated: this error is always caught and never shown.
     super('The user went back to the previous prompt.');
   }
@@ -35,17 +35,23 @@ class BackNavigationSignal extends Error {
  * {@link endBackNavigation} ends back navigation.
  */
 export async function withBackNavigation<T>(ask: () => Promise<T>): Promise<T> {
-  if (current() !== undefined) return await ask();
-  let chain: PromptHistory = { given: [], answered: [], isEnded: false };
+  if (getActiveHistory() !== undefined) return await ask();
+  let history: PromptHistory = { answersToReplay: [], answeredPrompts: [], isEnded: false };
   for (;;) {
-    const attempt = chain;
+    const attempt = history;
     try {
-      return await chains.run(attempt, ask);
+      return await historyStorage.run(attempt, ask);
     } catch (error) {
-      const last = attempt.answered.findLastIndex(isQuestion);
-      const returnedTo = attempt.answered[last];
-      if (!(error instanceof BackNavigationSignal) || error.chain !== attempt || returnedTo === undefined) throw error;
-      chain = { given: attempt.answered.slice(0, last), answered: [], returnedTo, isEnded: false };
+      const lastPromptIndex = attempt.answeredPrompts.findLastIndex(isBackTarget);
+      const returnedTo = attempt.answeredPrompts[lastPromptIndex];
+      if (!(error instanceof BackNavigationSignal) || error.history !== attempt || returnedTo === undefined)
+        throw error;
+      history = {
+        answersToReplay: attempt.answeredPrompts.slice(0, lastPromptIndex),
+        answeredPrompts: [],
+        returnedTo,
+        isEnded: false,
+      };
     } finally {
       attempt.isEnded = true;
     }
@@ -54,52 +60,52 @@ export async function withBackNavigation<T>(ask: () => Promise<T>): Promise<T> {
 
 /** Ends back navigation, so that the user can no longer return to earlier prompts. */
 export function endBackNavigation(): void {
-  const chain = current();
-  if (chain !== undefined) chain.isEnded = true;
+  const history = getActiveHistory();
+  if (history !== undefined) history.isEnded = true;
 }
 
 export function canGoBack(): boolean {
-  return current()?.answered.some(isQuestion) ?? false;
+  return getActiveHistory()?.answeredPrompts.some(isBackTarget) ?? false;
 }
 
 /**
  * Aborts the prompting function to return to the previous prompt. Call this only if {@link canGoBack} returns true.
  */
 export function goBack(): never {
-  const chain = current();
-  if (chain === undefined) throw new Error('There is no previous prompt.');
-  throw new BackNavigationSignal(chain);
+  const history = getActiveHistory();
+  if (history === undefined) throw new Error('There is no previous prompt.');
+  throw new BackNavigationSignal(history);
 }
 
 /** Returns the answer to replay for a prompt, or undefined if the prompt must be shown. */
-export function replayedAnswer(question: string): unknown {
-  const chain = current();
-  if (chain === undefined) return undefined;
-  const at = chain.given.findIndex((each) => each.question === question);
-  const answer = chain.given[at]?.answer;
+export function takeReplayedAnswer(question: string): unknown {
+  const history = getActiveHistory();
+  if (history === undefined) return undefined;
+  const index = history.answersToReplay.findIndex((each) => each.question === question);
+  const answer = history.answersToReplay[index]?.answer;
   // A prompt that was not shown before invalidates all later answers.
-  chain.given = at < 0 ? [] : chain.given.slice(at + 1);
+  history.answersToReplay = index < 0 ? [] : history.answersToReplay.slice(index + 1);
   return answer;
 }
 
 /** Returns the user's previous answer if this is the prompt that they went back to. */
 export function previousAnswer(question: string): unknown {
-  const returnedTo = current()?.returnedTo;
+  const returnedTo = getActiveHistory()?.returnedTo;
   return returnedTo?.question === question ? returnedTo.answer : undefined;
 }
 
 export function rememberAnswer(question: string, answer: unknown): void {
-  current()?.answered.push({ question, answer });
+  getActiveHistory()?.answeredPrompts.push({ question, answer });
 }
 
 /** Discards the last answer, because its prompt is about to be shown again. */
 export function forgetAnswer(): void {
-  current()?.answered.pop();
+  getActiveHistory()?.answeredPrompts.pop();
 }
 
 /** Prompts with a system dialog, which has no Back button. Closing the dialog returns to the previous prompt. */
 export async function askInDialog<T>(question: string, ask: () => Promise<T | undefined>): Promise<T | undefined> {
-  const answer = (replayedAnswer(question) as T | undefined) ?? (await ask());
+  const answer = (takeReplayedAnswer(question) as T | undefined) ?? (await ask());
   if (answer !== undefined) rememberAnswer(question, answer);
   else if (canGoBack()) goBack();
   return answer;
@@ -112,16 +118,16 @@ export async function askInDialog<T>(question: string, ask: () => Promise<T | un
  * @param text The full text of the dialog.
  */
 export async function confirmInDialog<T>(text: string, ask: () => Promise<T | undefined>): Promise<T | undefined> {
-  const answer = (replayedAnswer(text) as T | undefined) ?? (await ask());
-  if (answer !== undefined) current()?.answered.push({ question: text, answer, isSkippedOnBack: true });
+  const answer = (takeReplayedAnswer(text) as T | undefined) ?? (await ask());
+  if (answer !== undefined) getActiveHistory()?.answeredPrompts.push({ question: text, answer, isSkippedOnBack: true });
   return answer;
 }
 
-function isQuestion({ isSkippedOnBack: isPassed = false }: AnsweredPrompt): boolean {
-  return !isPassed;
+function isBackTarget({ isSkippedOnBack: isSkippedOnBack = false }: AnsweredPrompt): boolean {
+  return !isSkippedOnBack;
 }
 
-function current(): PromptHistory | undefined {
-  const chain = chains.getStore();
-  return chain?.isEnded === false ? chain : undefined;
+function getActiveHistory(): PromptHistory | undefined {
+  const history = historyStorage.getStore();
+  return history?.isEnded === false ? history : undefined;
 }

@@ -39,11 +39,13 @@ export async function showModal(
 
 /** Prompts for one file or folder. Returns undefined if the user cancels. */
 export async function showOpenDialog(options: Omit<OpenDialogOptions, 'canSelectMany'>): Promise<string | undefined> {
-  return await askInDialog(options.title ?? options.openLabel ?? '', () => openDialog(options));
+  return await askInDialog(options.title ?? options.openLabel ?? '', () => showUnrecordedOpenDialog(options));
 }
 
 /** Shows the file dialog without recording it for back navigation, for use from within another prompt. */
-export async function openDialog(options: Omit<OpenDialogOptions, 'canSelectMany'>): Promise<string | undefined> {
+export async function showUnrecordedOpenDialog(
+  options: Omit<OpenDialogOptions, 'canSelectMany'>,
+): Promise<string | undefined> {
   const title = options.title === undefined ? {} : { title: sanitizeLine(options.title) };
   return (await window.showOpenDialog({ ...initialLocation(options), ...options, ...title }))?.[0]?.fsPath;
 }

@@ -7,7 +7,7 @@ import {
   type QuickPick,
   type QuickPickItem,
 } from 'vscode';
-import { openDialog, sanitizeItem } from './dialogs';
+import { showUnrecordedOpenDialog, sanitizeItem } from './dialogs';
 import { withLocalTimes } from '../format';
 import { t } from '../l10n';
 import { sanitizeLine } from '../sanitize';
@@ -87,14 +87,14 @@ export interface StepAnswer {
 /** Earlier answers to the same prompt. */
 interface EarlierAnswers {
   /** An answer that is reused without prompting. */
-  given: unknown;
+  replayed: unknown;
   /** An answer that is prefilled in the prompt. */
-  before: unknown;
+  prefilled: unknown;
 }
 
 type Answer = StepAnswer | 'back' | 'cancel';
 
-const openFile: QuickInputButton = { iconPath: new ThemeIcon('folder-opened'), tooltip: t('Choose a file') };
+const openFileButton: QuickInputButton = { iconPath: new ThemeIcon('folder-opened'), tooltip: t('Choose a file') };
 
 /** Shows one prompt and applies its answer. */
 export async function showStep(step: Step, position: StepPosition, earlier: EarlierAnswers): Promise<Answer> {
@@ -106,22 +106,22 @@ export async function showStep(step: Step, position: StepPosition, earlier: Earl
 async function showInputBox(
   step: TextStep,
   position: StepPosition,
-  { given, before }: EarlierAnswers,
+  { replayed, prefilled }: EarlierAnswers,
 ): Promise<Answer> {
   // Validate the earlier answer again, because the text to confirm may have changed since.
-  if (typeof given === 'string' && (await step.validate?.(given)) === undefined) {
-    step.apply(given);
-    return { value: given };
+  if (typeof replayed === 'string' && (await step.validate?.(replayed)) === undefined) {
+    step.apply(replayed);
+    return { value: replayed };
   }
   const input = window.createInputBox();
   Object.assign(input, commonProperties(step, position), {
     prompt: sanitizeLine(withLocalTimes(step.prompt)),
-    value: typeof before === 'string' ? before : (step.value ?? ''),
+    value: typeof prefilled === 'string' ? prefilled : (step.value ?? ''),
     password: step.secret === true,
   });
   if (step.placeholder !== undefined) input.placeholder = step.placeholder;
-  if (step.file) input.buttons = [...input.buttons, openFile];
-  const check = async (): Promise<boolean> => {
+  if (step.file) input.buttons = [...input.buttons, openFileButton];
+  const validateInput = async (): Promise<boolean> => {
     const text = input.value;
     const problem = await step.validate?.(text.trim());
     // Ignore the result of a slow validation if the text has changed since.
@@ -129,19 +129,19 @@ async function showInputBox(
     return problem === undefined;
   };
   return await waitForAnswer(input, step, (done, withFileDialog) => {
-    input.onDidChangeValue(() => void check());
+    input.onDidChangeValue(() => void validateInput());
     input.onDidAccept(async () => {
-      if (!(await check())) return;
+      if (!(await validateInput())) return;
       const text = step.secret ? input.value : input.value.trim();
       step.apply(text);
       done({ value: step.secret ? undefined : text });
     });
     input.onDidTriggerButton(async (button) => {
-      if (button !== openFile) return;
+      if (button !== openFileButton) return;
       await withFileDialog(async () => {
-        input.value = (await openDialog({ title: step.prompt })) ?? input.value;
+        input.value = (await showUnrecordedOpenDialog({ title: step.prompt })) ?? input.value;
       });
-      await check();
+      await validateInput();
     });
   });
 }
@@ -149,10 +149,11 @@ async function showInputBox(
 async function showQuickPick<T>(
   step: PickStep<T> | MultiPickStep<T>,
   position: StepPosition,
-  { given, before }: EarlierAnswers,
+  { replayed, prefilled }: EarlierAnswers,
 ): Promise<Answer> {
-  const known = given === undefined ? [] : await chosenBefore(step, given);
-  if (step.kind === 'tick' ? given !== undefined : known.length > 0) return applySelection(step, known);
+  const replayedChoices = replayed === undefined ? [] : await findReplayedChoices(step, replayed);
+  if (step.kind === 'tick' ? replayed !== undefined : replayedChoices.length > 0)
+    return applySelection(step, replayedChoices);
   const picker = window.createQuickPick<Choice<T>>();
   Object.assign(picker, commonProperties(step, position), {
     placeholder: sanitizeLine(withLocalTimes(step.prompt)),
@@ -166,7 +167,7 @@ async function showQuickPick<T>(
   });
   const { choices } = step;
   // If the items are already available, add and preselect them before the user can press Enter.
-  if (!(choices instanceof Promise)) fill(picker, step, choices.map(sanitizeItem), before);
+  if (!(choices instanceof Promise)) fillQuickPick(picker, step, choices.map(sanitizeItem), prefilled);
   let isFilled = !(choices instanceof Promise);
   return await waitForAnswer(picker, step, async (done) => {
     picker.onDidAccept(() => {
@@ -175,32 +176,35 @@ async function showQuickPick<T>(
     });
     if (!(choices instanceof Promise)) return;
     picker.busy = true;
-    fill(picker, step, (await choices).map(sanitizeItem), before);
+    fillQuickPick(picker, step, (await choices).map(sanitizeItem), prefilled);
     isFilled = true;
     picker.busy = false;
   });
 }
 
 /** Fills the quick pick and preselects the previous answer, or the step's default if there is none. */
-function fill<T>(
+function fillQuickPick<T>(
   picker: QuickPick<Choice<T>>,
   step: PickStep<T> | MultiPickStep<T>,
   rows: readonly Choice<T>[],
-  before: unknown,
+  prefilled: unknown,
 ): void {
   picker.items = rows;
-  const previousItems = Array.isArray(before) ? rows.filter((row) => before.includes(itemKeyOf(row))) : [];
+  const previousItems = Array.isArray(prefilled) ? rows.filter((row) => prefilled.includes(itemKeyOf(row))) : [];
   if (step.kind === 'tick') {
     picker.selectedItems =
-      before === undefined ? rows.filter(({ value }) => step.ticked.includes(value)) : previousItems;
+      prefilled === undefined ? rows.filter(({ value }) => step.ticked.includes(value)) : previousItems;
   } else {
     const [active = rows.find(({ value }) => value === step.active)] = previousItems;
     if (active !== undefined) picker.activeItems = [active];
   }
 }
 
-async function chosenBefore<T>({ choices }: PickStep<T> | MultiPickStep<T>, given: unknown): Promise<Choice<T>[]> {
-  const names: readonly unknown[] = Array.isArray(given) ? given : [];
+async function findReplayedChoices<T>(
+  { choices }: PickStep<T> | MultiPickStep<T>,
+  replayed: unknown,
+): Promise<Choice<T>[]> {
+  const names: readonly unknown[] = Array.isArray(replayed) ? replayed : [];
   return (await choices).map(sanitizeItem).filter((row) => names.includes(itemKeyOf(row)));
 }
 
@@ -222,17 +226,17 @@ function itemKeyOf({ label, detail = '' }: QuickPickItem): string {
  */
 function commonProperties(
   { buttons = [] }: BaseStep,
-  { title, step, total, hasWayBack }: StepPosition,
+  { title, step, total, hasWayBack: hasBackButton }: StepPosition,
 ): Partial<QuickInput> & { buttons: readonly QuickInputButton[] } {
   return {
     title: sanitizeLine(title),
     ignoreFocusOut: true,
-    buttons: [...(hasWayBack ? [QuickInputButtons.Back] : []), ...buttons.map(buttonOf)],
+    buttons: [...(hasBackButton ? [QuickInputButtons.Back] : []), ...buttons.map(toQuickInputButton)],
     ...(total > 1 ? { step, totalSteps: total } : {}),
   };
 }
 
-function buttonOf({ icon, title }: StepButton): QuickInputButton {
+function toQuickInputButton({ icon, title }: StepButton): QuickInputButton {
   return { iconPath: new ThemeIcon(icon), tooltip: title };
 }
 

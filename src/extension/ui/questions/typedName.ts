@@ -6,7 +6,7 @@ import { t } from '../l10n';
  * Creates a step in which the user types a name, to prevent confirming out of habit. Invisible characters cannot be
  * typed, so the escaped form of the name is also accepted.
  */
-export function typedNameStep(name: string, prompt: string): TextStep {
+export function createTypedConfirmationStep(name: string, prompt: string): TextStep {
   const escapedName = escapeInvisible(name);
   return {
     kind: 'text',
@@ -24,10 +24,16 @@ const maxTypedNames = 3;
 /**
  * Creates the confirmation steps for several names. The user types each name or, if there are many, their count.
  *
- * @param promptOf Returns the prompt for one name, which states what will happen and asks the user to type the name.
- * @param all Description of what will happen to all of them, such as `100 streams are replaced.`
+ * @param formatPrompt Returns the prompt for one name, which states what will happen and asks the user to type the name.
+ * @param summary Description of what will happen to all of them, such as `100 streams are replaced.`
  */
-export function typedNameSteps(names: readonly string[], promptOf: (name: string) => string, all: string): TextStep[] {
-  if (names.length <= maxTypedNames) return names.map((name) => typedNameStep(name, promptOf(name)));
-  return [typedNameStep(String(names.length), t('{0} To confirm, type the count: {1}.', all, names.length))];
+export function createTypedConfirmationSteps(
+  names: readonly string[],
+  formatPrompt: (name: string) => string,
+  summary: string,
+): TextStep[] {
+  if (names.length <= maxTypedNames) return names.map((name) => createTypedConfirmationStep(name, formatPrompt(name)));
+  return [
+    createTypedConfirmationStep(String(names.length), t('{0} To confirm, type the count: {1}.', summary, names.length)),
+  ];
 }

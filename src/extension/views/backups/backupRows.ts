@@ -3,37 +3,39 @@ import type { MarkdownString, TreeItem } from 'vscode';
 import type { BackupError } from '../../../engine';
 import { formatBytes, groupDigits } from '../../../engine/helpers';
 import type { BackupFolder, BackupSets, ListedBackup } from '../../services/backups/backupSets';
-import { countOf, describeTime, phrase } from '../../ui/format';
+import { countOf, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip, type Line } from '../buildTooltip';
+import { buildTooltip, type TooltipLine } from '../buildTooltip';
 import { ErrorRow } from '../noteRows';
 import { Row } from '../row';
-import { ConfigurationFolderRow, UndoRow } from './configurationRows';
-import { agesOf, describeStreamCounts, describeSet, describeStreams, nameOfSet } from './describeBackup';
-import { icons, stateNames, treeItem, type RowItem } from './treeItem';
+import { ConfigurationFolderRow, UndoFolderRow } from './configurationRows';
+import { formatBackupAges, describeStreamCounts, describeSet, describeStreams, nameOfSet } from './describeBackup';
+import { icons, stateNames, createTreeItem, type RowItem } from './createTreeItem';
 import { PartialRow } from './partialRow';
-import { streamRows } from './backupStreamRows';
+import { loadStreamRows } from './backupStreamRows';
 import { safetyLabel } from '../../ui/safetyLabel';
 
 /** Returns the rows for the contents of a folder. A folder that is itself a backup yields a single row. */
-export async function backupRows(sets: BackupSets, folder: BackupFolder, parent?: Row): Promise<Row[]> {
+export async function buildBackupRows(sets: BackupSets, folder: BackupFolder, parent?: Row): Promise<Row[]> {
   const listed = await sets.list(folder.path);
-  const undos = new Map(listed.flatMap((each) => (each.kind === 'undoFolder' ? [[dirname(each.path), each]] : [])));
-  const ages = await agesOf(listed);
-  const nested = new Set<ListedBackup>();
+  const undoFoldersByParent = new Map(
+    listed.flatMap((each) => (each.kind === 'undoFolder' ? [[dirname(each.path), each]] : [])),
+  );
+  const ages = await formatBackupAges(listed);
+  const nestedUndoFolders = new Set<ListedBackup>();
   const rows = listed.map((backup) => {
     if (backup.kind === 'partial') return new PartialRow(parent, backup);
-    if (backup.kind === 'undoFolder') return nested.has(backup) ? [] : new UndoRow(parent, backup);
+    if (backup.kind === 'undoFolder') return nestedUndoFolders.has(backup) ? [] : new UndoFolderRow(parent, backup);
     const opened = folder.opened && backup.path === folder.path;
     if (backup.kind === 'configurationFolder') {
-      const undo = undos.get(dirname(backup.path));
-      if (undo !== undefined) nested.add(undo);
+      const undo = undoFoldersByParent.get(dirname(backup.path));
+      if (undo !== undefined) nestedUndoFolders.add(undo);
       return new ConfigurationFolderRow(parent, backup, undo, opened);
     }
     const age = ages.get(backup) ?? '';
     return backup.kind === 'set'
       ? new SetRow(parent, sets, backup, age, opened)
-      : new OtherRow(parent, sets, backup, age, opened);
+      : new NonSetBackupRow(parent, sets, backup, age, opened);
   });
   return rows.flat();
 }
@@ -58,26 +60,30 @@ abstract class BackupRow<Backup extends CompleteBackup> extends Row {
   }
 
   protected abstract labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'>;
-  protected abstract lines(): readonly Line[];
+  protected abstract tooltipLines(): readonly TooltipLine[];
 
   override item(): TreeItem {
     const { kind, path } = this.backup;
     const contextValue = `backup ${kind}${this.opened ? ' opened' : ''}`;
-    return treeItem(this, { ...this.labels(), id: `backup:${path}`, contextValue, open: 'collapsed' });
+    return createTreeItem(this, { ...this.labels(), id: `backup:${path}`, contextValue, open: 'collapsed' });
   }
 
   override tooltip(): MarkdownString {
     const { condition, path } = this.backup;
     const damaged = condition.state === 'damaged';
-    const lines: Line[] = [...this.lines(), [t('State'), damaged ? '' : condition.reason], [t('Folder'), path]];
+    const lines: TooltipLine[] = [
+      ...this.tooltipLines(),
+      [t('State'), damaged ? '' : condition.reason],
+      [t('Folder'), path],
+    ];
     return buildTooltip(this.labels().label, lines, damaged ? { text: condition.reason } : undefined);
   }
 
   protected override load(): Promise<Row[]> {
-    return streamRows(this.sets, this.backup, this);
+    return loadStreamRows(this.sets, this.backup, this);
   }
 
-  protected override failure(error: BackupError): Row {
+  protected override createFailureRow(error: BackupError): Row {
     return new ErrorRow(this, error);
   }
 }
@@ -98,32 +104,39 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     // A narrow view truncates the end of the description, so the least important part goes last.
     const more = added > 0 ? t('{0} added', countOf(added, 'file')) : '';
     const label = nameOfSet(this.backup);
-    const of = label === summary.context ? '' : summary.context;
+    const contextLabel = label === summary.context ? '' : summary.context;
     return {
       label,
-      description: phrase(this.age, of, safetyLabel(summary.safety), describeStreams(summary), size, more),
+      description: joinWithDots(
+        this.age,
+        contextLabel,
+        safetyLabel(summary.safety),
+        describeStreams(summary),
+        size,
+        more,
+      ),
       icon,
       state,
     };
   }
 
-  protected lines(): readonly Line[] {
+  protected tooltipLines(): readonly TooltipLine[] {
     const { serverVersion, started, finished, outcomes, partial } = this.backup.summary;
-    const lost = outcomes.failed + outcomes.cancelled;
+    const notBackedUpCount = outcomes.failed + outcomes.cancelled;
     return [
       [t('Server'), t('nats-server {0}', serverVersion)],
       [t('Started'), describeTime(Date.parse(started))],
       [t('Finished'), describeTime(Date.parse(finished))],
       [t('Contents'), describeSet(this.backup.summary)],
       [t('Partially backed up'), partial > 0 ? countOf(partial, 'stream') : ''],
-      [t('Not backed up'), lost > 0 ? countOf(lost, 'stream') : ''],
+      [t('Not backed up'), notBackedUpCount > 0 ? countOf(notBackedUpCount, 'stream') : ''],
     ];
   }
 }
 
-type OtherKind = Exclude<CompleteBackup['kind'], 'set'>;
+type NonSetBackupKind = Exclude<CompleteBackup['kind'], 'set'>;
 
-const writtenBy: Readonly<Record<OtherKind, string>> = {
+const writerLabelByKind: Readonly<Record<NonSetBackupKind, string>> = {
   accountFolder: t('the NATS CLI (account backup)'),
   flatFolder: t('the NATS CLI (account backup), or an export from a backup'),
   streamFolder: t('the NATS CLI (stream backup)'),
@@ -131,16 +144,16 @@ const writtenBy: Readonly<Record<OtherKind, string>> = {
 };
 
 /** A backup folder written by the NATS CLI, or an unreadable backup. */
-class OtherRow extends BackupRow<Exclude<CompleteBackup, { kind: 'set' }>> {
+class NonSetBackupRow extends BackupRow<Exclude<CompleteBackup, { kind: 'set' }>> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
     const { path, condition } = this.backup;
-    const description = phrase(this.age, this.describeContents());
+    const description = joinWithDots(this.age, this.describeContents());
     return { label: basename(path), description, icon: icons[condition.state], state: stateNames[condition.state] };
   }
 
-  protected lines(): readonly Line[] {
+  protected tooltipLines(): readonly TooltipLine[] {
     return [
-      [t('Written by'), writtenBy[this.backup.kind]],
+      [t('Written by'), writerLabelByKind[this.backup.kind]],
       [t('Contents'), this.describeContents()],
       [t('Last modified'), describeTime(this.backup.time)],
     ];
@@ -157,6 +170,6 @@ class OtherRow extends BackupRow<Exclude<CompleteBackup, { kind: 'set' }>> {
     }
     if (backup.kind !== 'streamFolder' || backup.stream === undefined) return '';
     const { name } = backup.stream;
-    return phrase(name === basename(backup.path) ? '' : name, describeStreamCounts(backup.stream));
+    return joinWithDots(name === basename(backup.path) ? '' : name, describeStreamCounts(backup.stream));
   }
 }

@@ -2,7 +2,7 @@ import { basename, join } from 'node:path';
 import { Uri, type MarkdownString, type TreeItem } from 'vscode';
 import {
   BackupError,
-  filesOfStream,
+  listStreamFiles,
   isPartial,
   readListedStreams,
   type BackupSource,
@@ -17,32 +17,32 @@ import type { ListedBackup } from '../../services/backups/backupSets';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { streamLocationOf } from '../../services/backups/conditions';
 import type { Condition } from '../../services/backups/verifications';
-import { phrase } from '../../ui/format';
+import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { describeStreamCounts } from './describeBackup';
-import { icons, stateNames, treeItem } from './treeItem';
+import { icons, stateNames, createTreeItem } from './createTreeItem';
 
 /**
  * Returns the rows of a backup: its streams, including those that could not be backed up, and any error that affects
  * the entire backup.
  */
-export async function streamRows(sets: BackupSets, backup: ListedBackup, parent: Row): Promise<Row[]> {
+export async function loadStreamRows(sets: BackupSets, backup: ListedBackup, parent: Row): Promise<Row[]> {
   const { source, conditions, whole, changes } = await sets.open(backup.path);
-  const held = await mapYielding(
+  const rowsWithData = await mapYielding(
     source.streams,
     (stream) => new StreamWithDataRow(parent, source, stream, conditions.get(streamLocationOf(stream)), changes),
   );
-  const others = (source.manifest?.streams ?? [])
+  const rowsWithoutData = (source.manifest?.streams ?? [])
     .filter(({ outcome }) => source.kind === 'set' && outcome !== 'backedUp')
     .map((entry) => new StreamWithoutDataRow(parent, source, entry, changes));
-  const configured = (source.configurationOnly ?? []).map(
+  const configurationOnlyRows = (source.configurationOnly ?? []).map(
     (name) => new StreamWithoutDataRow(parent, source, { name, outcome: 'configurationOnly' }),
   );
-  const added = (changes?.added ?? []).map((path) => new AddedRow(parent, join(source.path, path)));
-  const rows: Row[] = [...held, ...others, ...configured, ...added];
+  const added = (changes?.added ?? []).map((path) => new AddedFileRow(parent, join(source.path, path)));
+  const rows: Row[] = [...rowsWithData, ...rowsWithoutData, ...configurationOnlyRows, ...added];
   if (whole !== undefined) rows.unshift(new ErrorRow(parent, new BackupError('archiveDamaged', whole)));
   return rows.length > 0 ? rows : [new InfoRow(parent, t('No streams'))];
 }
@@ -84,7 +84,7 @@ class StreamWithDataRow extends Row {
       contextValue: `stream ${this.state}`,
       open: 'collapsed' as const,
     };
-    return treeItem(this, item);
+    return createTreeItem(this, item);
   }
 
   override tooltip(): MarkdownString {
@@ -108,7 +108,7 @@ class StreamWithDataRow extends Row {
 
   protected override async load(): Promise<Row[]> {
     const { name, folder } = this.content;
-    const rows = await fileRows(
+    const rows = await loadFileRows(
       this,
       this.backup,
       { name, folder, place: streamLocationOf(this.content) },
@@ -127,7 +127,7 @@ class StreamWithDataRow extends Row {
     return stream?.problem;
   }
 
-  protected override failure(error: BackupError): Row {
+  protected override createFailureRow(error: BackupError): Row {
     return new ErrorRow(this, error);
   }
 }
@@ -165,7 +165,7 @@ class StreamWithoutDataRow extends Row {
       contextValue: `streamWithoutData ${outcome}`,
       open: 'collapsed' as const,
     };
-    return treeItem(this, item);
+    return createTreeItem(this, item);
   }
 
   override tooltip(): MarkdownString {
@@ -183,10 +183,10 @@ class StreamWithoutDataRow extends Row {
 
   protected override load(): Promise<Row[]> {
     const { name } = this.entry;
-    return fileRows(this, this.backup, { name, place: name }, this.changes);
+    return loadFileRows(this, this.backup, { name, place: name }, this.changes);
   }
 
-  protected override failure(error: BackupError): Row {
+  protected override createFailureRow(error: BackupError): Row {
     return new ErrorRow(this, error);
   }
 }
@@ -203,13 +203,13 @@ const outcomeNames: Readonly<Record<ManifestStream['outcome'], string>> = {
  *
  * @param stream The stream. `place` distinguishes it from another stream that has the same name and may share files.
  */
-async function fileRows(
+async function loadFileRows(
   parent: Row,
   backup: BackupSource,
   stream: { name: string; folder?: string; place: string },
   changes: SetChanges | undefined,
 ): Promise<Row[]> {
-  const files = await filesOfStream(backup, stream.name, stream.folder);
+  const files = await listStreamFiles(backup, stream.name, stream.folder);
   const changed = changes?.byStream.get(stream.name) ?? [];
   const problems = new Map(changed.map(({ path, problem }) => [join(backup.path, path), problem.message]));
   const rows = files.map((file) => new FileRow(parent, file, problems.get(file.path), stream.place));
@@ -221,13 +221,13 @@ export class FileRow extends Row {
 
   /**
    * @param problem How the file differs from the one that was backed up.
-   * @param of Key that distinguishes this row from other rows for the same file.
+   * @param idPrefix Key that distinguishes this row from other rows for the same file.
    */
   constructor(
     parent: Row,
     private readonly file: StreamFile,
     private readonly problem?: string,
-    private readonly of = '',
+    private readonly idPrefix = '',
   ) {
     super(parent);
     this.path = file.path;
@@ -236,13 +236,13 @@ export class FileRow extends Row {
   override item(): TreeItem {
     const { kind, bytes, path } = this.file;
     const state = bytes === undefined ? t('missing') : this.problem === undefined ? undefined : t('changed');
-    const json = kind !== 'archive' && kind !== 'other';
+    const isJson = kind !== 'archive' && kind !== 'other';
     const icon =
-      state !== undefined ? icons.damaged : json ? icons.json : kind === 'archive' ? icons.archive : icons.file;
-    const description = phrase(state, bytes === undefined ? '' : formatBytes(bytes));
-    const id = `file:${this.of}:${path}`;
-    const item = treeItem(this, { id, label: basename(path), description, icon, contextValue: 'file' });
-    if (json && bytes !== undefined) {
+      state !== undefined ? icons.damaged : isJson ? icons.json : kind === 'archive' ? icons.archive : icons.file;
+    const description = joinWithDots(state, bytes === undefined ? '' : formatBytes(bytes));
+    const id = `file:${this.idPrefix}:${path}`;
+    const item = createTreeItem(this, { id, label: basename(path), description, icon, contextValue: 'file' });
+    if (isJson && bytes !== undefined) {
       item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(path), { preview: true }] };
     }
     return item;
@@ -255,7 +255,7 @@ export class FileRow extends Row {
 }
 
 /** A file that was added to a set after the backup. */
-class AddedRow extends Row {
+class AddedFileRow extends Row {
   constructor(
     parent: Row,
     override readonly path: string,
@@ -266,7 +266,7 @@ class AddedRow extends Row {
   override item(): TreeItem {
     const { path } = this;
     const description = t('added since the backup');
-    return treeItem(this, {
+    return createTreeItem(this, {
       id: `added:${path}`,
       label: basename(path),
       description,

@@ -16,25 +16,29 @@ const remainingRowsDelayMs = 200;
 /** The rows of the Backups view. When a backup with many streams is first expanded, its first rows are shown before the rest. */
 export class BackupsTree extends RowTree {
   /** Item IDs of the large backups that were expanded before. VS Code keeps showing their rows while it reloads them. */
-  private readonly expanded = new Set<string | undefined>();
+  private readonly expandedItemIds = new Set<string | undefined>();
   /** The "Loading" rows that VS Code has not fetched yet. */
-  private readonly notes = new WeakSet<Row>();
+  private readonly pendingLoadingRows = new WeakSet<Row>();
 
   override async getChildren(row?: Row): Promise<Row[]> {
     const rows = await super.getChildren(row);
     if (row?.source === undefined || rows.length <= maxRowsInOneStep) return rows;
     const { id } = row.item();
-    if (this.expanded.has(id)) return rows;
-    this.expanded.add(id);
-    const note = new InfoRow(row, t('Loading {0} more…', groupDigits(rows.length - firstRowCount)), 'loading~spin');
-    this.notes.add(note);
-    return [...rows.slice(0, firstRowCount), note];
+    if (this.expandedItemIds.has(id)) return rows;
+    this.expandedItemIds.add(id);
+    const loadingRow = new InfoRow(
+      row,
+      t('Loading {0} more…', groupDigits(rows.length - firstRowCount)),
+      'loading~spin',
+    );
+    this.pendingLoadingRows.add(loadingRow);
+    return [...rows.slice(0, firstRowCount), loadingRow];
   }
 
   override async getTreeItem(row: Row): Promise<TreeItem> {
     const item = await super.getTreeItem(row);
     // VS Code loses a refresh that arrives while it is still fetching the branch, so wait until it has the last row.
-    if (this.notes.delete(row)) setTimeout(() => this.redraw(row.parent), remainingRowsDelayMs);
+    if (this.pendingLoadingRows.delete(row)) setTimeout(() => this.redraw(row.parent), remainingRowsDelayMs);
     return item;
   }
 }

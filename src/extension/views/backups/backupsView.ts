@@ -6,10 +6,10 @@ import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Row } from '../row';
 import { createRowView, type RowTree } from '../rowTree';
-import { backupRows } from './backupRows';
+import { buildBackupRows } from './backupRows';
 import { BackupsTree } from './backupsTree';
 import { FolderRow } from './folderRow';
-import { followListed } from './followListed';
+import { watchListedBackups } from './watchListedBackups';
 
 /**
  * Refresh interval. Backup ages change over time, and the owner of a temporary folder can exit without causing a file
@@ -19,7 +19,7 @@ const refreshIntervalMs = 60_000;
 
 /** Creates the tree of backup sets and other backups, with their streams and files. */
 export function createBackupsTree(sets: BackupSets): RowTree {
-  return new BackupsTree(() => rootRows(sets));
+  return new BackupsTree(() => loadRootRows(sets));
 }
 
 /** Creates the Backups view. */
@@ -31,29 +31,29 @@ export function createBackupsView(sets: BackupSets): Disposable {
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));
   // Folder rows are never marked as closed: their contents are listed anyway, and VS Code can reveal only rows it has
   // received.
-  owned.add(view.onDidCollapseElement(({ element }) => (element.isClosed = !(element instanceof FolderRow))));
+  owned.add(view.onDidCollapseElement(({ element }) => (element.isCollapsed = !(element instanceof FolderRow))));
   owned.add(
     view.onDidExpandElement(({ element }) => {
-      if (!element.isClosed) return;
+      if (!element.isCollapsed) return;
       // VS Code shows its cached children, which were not refreshed while the row was collapsed.
-      element.isClosed = false;
+      element.isCollapsed = false;
       void tree.reload();
     }),
   );
   // A full refresh clears the selection, so do not interrupt a multiple selection just to update ages.
   const timer = setInterval(() => view.visible && tree.selected.length <= 1 && sets.refresh(), refreshIntervalMs);
   owned.add({ dispose: () => clearInterval(timer) });
-  owned.add(sets.onDidRequestReveal((path) => void show(view, tree, sets, path)));
-  owned.add(followListed(sets, (listed) => (view.badge = badgeOf(listed))));
+  owned.add(sets.onDidRequestReveal((path) => void revealPath(view, tree, sets, path)));
+  owned.add(watchListedBackups(sets, (listed) => (view.badge = createDamageBadge(listed))));
   return owned;
 }
 
 /** Opens the view and selects the row for a path, if that row still exists. */
-async function show(view: TreeView<Row>, tree: RowTree, sets: BackupSets, path: string): Promise<void> {
+async function revealPath(view: TreeView<Row>, tree: RowTree, sets: BackupSets, path: string): Promise<void> {
   await commands.executeCommand(`${viewIds.backups}.focus`);
   // Refresh first, because the row may be new and VS Code can reveal only rows it has received.
   await tree.reload();
-  const row = await findRow(await rootRows(sets), path);
+  const row = await findRow(await loadRootRows(sets), path);
   if (row === undefined) return;
   await Promise.resolve(view.reveal(row, { select: true, focus: true, expand: true })).catch(() => undefined);
 }
@@ -62,13 +62,13 @@ async function findRow(rows: readonly Row[], path: string): Promise<Row | undefi
   const found = rows.find((row) => row.path === path);
   if (found !== undefined) return found;
   for (const folder of rows) {
-    const below = folder instanceof FolderRow && (await findRow(await folder.children(), path));
-    if (below) return below;
+    const descendant = folder instanceof FolderRow && (await findRow(await folder.children(), path));
+    if (descendant) return descendant;
   }
   return undefined;
 }
 
-function badgeOf(listed: readonly ListedBackup[]): ViewBadge | undefined {
+function createDamageBadge(listed: readonly ListedBackup[]): ViewBadge | undefined {
   const damaged = new Set(listed.filter(({ condition }) => condition.state === 'damaged').map(({ path }) => path));
   if (damaged.size === 0) return undefined;
   return { value: damaged.size, tooltip: t('{0} damaged', countOf(damaged.size, 'backup')) };
@@ -78,15 +78,15 @@ function badgeOf(listed: readonly ListedBackup[]): ViewBadge | undefined {
  * Returns the top-level rows. Omits the folder row for a single workspace folder, and for a folder that is itself a
  * backup.
  */
-async function rootRows(sets: BackupSets): Promise<Row[]> {
+async function loadRootRows(sets: BackupSets): Promise<Row[]> {
   const folders = sets.folders();
-  const only = folders.length === 1 ? folders[0] : undefined;
-  if (only !== undefined && !only.opened) return await backupRows(sets, only);
+  const onlyFolder = folders.length === 1 ? folders[0] : undefined;
+  if (onlyFolder !== undefined && !onlyFolder.opened) return await buildBackupRows(sets, onlyFolder);
   const rows = await Promise.all(
     folders.map(async (folder) => {
       const listed = await sets.list(folder.path);
       const isBackup = listed.length === 1 && listed[0]?.path === folder.path;
-      return isBackup ? await backupRows(sets, folder) : [new FolderRow(sets, folder)];
+      return isBackup ? await buildBackupRows(sets, folder) : [new FolderRow(sets, folder)];
     }),
   );
   return rows.flat();

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
-import { configurationFilesIn, type BackupError, type StreamFile } from '../../../engine';
+import { listConfigurationFiles, type BackupError, type StreamFile } from '../../../engine';
 import type { ListedBackup } from '../../services/backups/backupSets';
 import { setTimeOf } from '../../services/configuration/comparisons';
 import { nameOfConfigurationFolder } from '../../ui/describeAccount';
-import { countOf, describeTime, phrase } from '../../ui/format';
+import { countOf, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { icons, treeItem } from './treeItem';
+import { icons, createTreeItem } from './createTreeItem';
 import { FileRow } from './backupStreamRows';
 
 type ConfigurationFolder = Extract<ListedBackup, { kind: 'configurationFolder' }>;
@@ -36,17 +36,17 @@ export class ConfigurationFolderRow extends Row {
     const item = {
       id: `configuration:${path}`,
       label: nameOfConfigurationFolder(path),
-      description: this.holds,
+      description: this.contentSummary,
       icon: icons.configurationFiles,
       contextValue: this.opened ? 'configuration opened' : 'configuration',
       open: 'collapsed' as const,
     };
-    return treeItem(this, item);
+    return createTreeItem(this, item);
   }
 
   override tooltip(): MarkdownString {
     return buildTooltip(nameOfConfigurationFolder(this.path), [
-      [t('Contents'), this.holds],
+      [t('Contents'), this.contentSummary],
       [t('Last modified'), describeTime(this.folder.time)],
       [t('Saved before changes'), this.undo && countOf(this.undo.saved.length, 'time')],
       [t('Folder'), this.path],
@@ -54,16 +54,16 @@ export class ConfigurationFolderRow extends Row {
   }
 
   protected override async load(): Promise<Row[]> {
-    const files = await fileRows(this, this.path);
-    return this.undo === undefined ? files : [...files, new UndoRow(this, this.undo)];
+    const files = await loadFileRows(this, this.path);
+    return this.undo === undefined ? files : [...files, new UndoFolderRow(this, this.undo)];
   }
 
-  protected override failure(error: BackupError): Row {
+  protected override createFailureRow(error: BackupError): Row {
     return new ErrorRow(this, error);
   }
 
   /** Summary of the contents, such as `configuration of 4 streams, 6 consumers`. */
-  private get holds(): string {
+  private get contentSummary(): string {
     const { streams, consumers } = this.folder;
     const text = t('configuration of {0}', countOf(streams, 'stream'));
     return consumers === 0 ? text : `${text}, ${countOf(consumers, 'consumer')}`;
@@ -71,7 +71,7 @@ export class ConfigurationFolderRow extends Row {
 }
 
 /** The configurations that were saved before changes were applied, with one child for each change. */
-export class UndoRow extends Row {
+export class UndoFolderRow extends Row {
   override readonly path: string;
 
   constructor(
@@ -88,12 +88,12 @@ export class UndoRow extends Row {
     const item = {
       id: `undo:${path}`,
       label: t('Previous configurations'),
-      description: phrase(context, t('saved {0}', countOf(this.folder.saved.length, 'time'))),
+      description: joinWithDots(context, t('saved {0}', countOf(this.folder.saved.length, 'time'))),
       icon: icons.saved,
       contextValue: 'undo',
       open: 'collapsed' as const,
     };
-    return treeItem(this, item);
+    return createTreeItem(this, item);
   }
 
   override tooltip(): MarkdownString {
@@ -104,16 +104,16 @@ export class UndoRow extends Row {
   }
 
   protected override load(): Promise<Row[]> {
-    return Promise.resolve(this.folder.saved.map((name) => new SavedRow(this, join(this.path, name))));
+    return Promise.resolve(this.folder.saved.map((name) => new SavedConfigurationRow(this, join(this.path, name))));
   }
 }
 
 /** The configuration that was saved before one change. Restoring it undoes the change. */
-class SavedRow extends Row {
+class SavedConfigurationRow extends Row {
   override readonly source: string;
   override readonly path: string;
 
-  constructor(parent: UndoRow, folder: string) {
+  constructor(parent: UndoFolderRow, folder: string) {
     super(parent);
     this.source = this.path = folder;
   }
@@ -126,7 +126,7 @@ class SavedRow extends Row {
       contextValue: 'configuration saved',
       open: 'collapsed' as const,
     };
-    return treeItem(this, item);
+    return createTreeItem(this, item);
   }
 
   override tooltip(): MarkdownString {
@@ -137,10 +137,10 @@ class SavedRow extends Row {
   }
 
   protected override load(): Promise<Row[]> {
-    return fileRows(this, this.path);
+    return loadFileRows(this, this.path);
   }
 
-  protected override failure(error: BackupError): Row {
+  protected override createFailureRow(error: BackupError): Row {
     return new ErrorRow(this, error);
   }
 
@@ -149,8 +149,8 @@ class SavedRow extends Row {
   }
 }
 
-async function fileRows(parent: Row, folder: string): Promise<Row[]> {
-  const files = await configurationFilesIn(folder);
+async function loadFileRows(parent: Row, folder: string): Promise<Row[]> {
+  const files = await listConfigurationFiles(folder);
   if (files.length === 0) return [new InfoRow(parent, t('No configuration files'))];
   return files.map((file) => new ConfigurationFileRow(parent, file));
 }

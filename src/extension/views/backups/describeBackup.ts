@@ -2,21 +2,21 @@ import { basename } from 'node:path';
 import { isSetFolderName, type SetSummary, type SourceStream } from '../../../engine';
 import { formatBytes, groupDigits, mapYielding } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/backupSets';
-import { countOf, describeAge, describeTime, phrase, streamsOf } from '../../ui/format';
+import { countOf, describeAge, describeTime, joinWithDots, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Formats the stream count of a set: `3 streams`, or `498 of 500 streams` if some are missing. */
 export function describeStreams({ outcomes }: SetSummary): string {
   const { backedUp, configurationOnly, failed, cancelled } = outcomes;
-  const held = backedUp + configurationOnly;
-  return streamsOf(held, held + failed + cancelled);
+  const includedCount = backedUp + configurationOnly;
+  return formatStreamCount(includedCount, includedCount + failed + cancelled);
 }
 
 /** Summarizes a set: `3 streams · 560 messages · 1.2 MiB`, or `configuration of 3 streams` if it has no data. */
 export function describeSet(summary: SetSummary): string {
   const streams = describeStreams(summary);
   if (summary.outcomes.backedUp === 0) return t('configuration of {0}', streams);
-  return phrase(streams, countOf(summary.messages, 'message'), formatBytes(summary.bytes));
+  return joinWithDots(streams, countOf(summary.messages, 'message'), formatBytes(summary.bytes));
 }
 
 /** Returns the display name of a set: its context, or its folder name if the user chose that name. */
@@ -25,7 +25,7 @@ export function nameOfSet({ path, summary }: Extract<ListedBackup, { kind: 'set'
 }
 
 /** Formats the age of each backup. Adds the time of day if two would otherwise look the same: `3 days ago, 14:05`. */
-export async function agesOf(listed: readonly ListedBackup[]): Promise<ReadonlyMap<ListedBackup, string>> {
+export async function formatBackupAges(listed: readonly ListedBackup[]): Promise<ReadonlyMap<ListedBackup, string>> {
   const now = Date.now();
   const candidates = await mapYielding(listed, (backup) => {
     const age = describeAge(backup.time, now);
@@ -69,5 +69,10 @@ export function describeStreamCounts(stream: SourceStream): string {
       ? t('{0} of {1}', groupDigits(streamCounts.messages), countOf(announced, 'message'))
       : countOf(streamCounts.messages, 'message');
   const notCompared = compared === 'notCompared' ? t('not compared with the server') : '';
-  return phrase(messages, formatBytes(streamCounts.bytes), notCompared, error === undefined ? '' : t('incomplete'));
+  return joinWithDots(
+    messages,
+    formatBytes(streamCounts.bytes),
+    notCompared,
+    error === undefined ? '' : t('incomplete'),
+  );
 }

@@ -6,8 +6,8 @@ import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { backupRows } from './backupRows';
-import { icons, treeItem } from './treeItem';
+import { buildBackupRows } from './backupRows';
+import { icons, createTreeItem } from './createTreeItem';
 
 /** A folder of backups. Shown if there are several folders or the user opened this one. */
 export class FolderRow extends Row {
@@ -31,7 +31,7 @@ export class FolderRow extends Row {
       contextValue: opened ? 'folder opened' : 'folder',
       open: 'expanded' as const,
     };
-    return treeItem(this, item);
+    return createTreeItem(this, item);
   }
 
   override tooltip(): MarkdownString {
@@ -39,11 +39,11 @@ export class FolderRow extends Row {
   }
 
   protected override async load(): Promise<Row[]> {
-    const rows = await backupRows(this.sets, this.folder, this);
+    const rows = await buildBackupRows(this.sets, this.folder, this);
     return rows.length > 0 ? rows : [new InfoRow(this, t('No backups in this folder'))];
   }
 
-  protected override failure(error: BackupError): Row {
+  protected override createFailureRow(error: BackupError): Row {
     return new ErrorRow(this, error);
   }
 }

@@ -6,7 +6,7 @@ import { describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
-import { icons, treeItem } from './treeItem';
+import { icons, createTreeItem } from './createTreeItem';
 
 /** A set that is being written or was abandoned. */
 export class PartialRow extends Row {
@@ -29,7 +29,7 @@ export class PartialRow extends Row {
       icon: abandoned ? icons.abandoned : icons.writing,
       contextValue: abandoned ? 'partial abandoned' : 'partial',
     };
-    return treeItem(this, item);
+    return createTreeItem(this, item);
   }
 
   override tooltip(): MarkdownString {
@@ -38,7 +38,7 @@ export class PartialRow extends Row {
           'The process that was writing this folder has exited. The folder contains no complete backup and can be removed.',
         )
       : t('A backup is being written here.');
-    return buildTooltip(describeTime(startOf(this.path)), [
+    return buildTooltip(describeTime(parseStartTime(this.path)), [
       [t('State'), state],
       [t('Folder'), this.path],
     ]);
@@ -46,7 +46,7 @@ export class PartialRow extends Row {
 }
 
 /** Parses the start time from the name of a temporary folder, such as `2026-11-23T12-00-00Z.partial-…`. */
-function startOf(path: string): number {
+function parseStartTime(path: string): number {
   return Date.parse(
     basename(path)
       .slice(0, '2026-11-23T12-00-00Z'.length)

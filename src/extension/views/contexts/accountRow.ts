@@ -17,7 +17,7 @@ export class AccountRow extends Row {
 
   /** Updates the account information and returns whether the row must be rendered again. */
   applyInfo(account: AccountInfo): boolean {
-    return this.hasChangedBy(() => (this.account = account));
+    return this.applyAndCheckChanged(() => (this.account = account));
   }
 
   override item(): TreeItem {

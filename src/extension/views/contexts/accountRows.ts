@@ -23,9 +23,9 @@ const maxStreamsInOneStep = 1000;
 
 /** The account and stream rows of a context. They are loaded once and refreshed while they are visible. */
 export class AccountRows {
-  private showFirst: (rows: readonly Row[]) => void = () => undefined;
+  private resolveFirstRows: (rows: readonly Row[]) => void = () => undefined;
   /** Rows to show for a large account while the rest is being listed. Never resolves for a small account. */
-  readonly firstRows = new Promise<readonly Row[]>((resolve) => (this.showFirst = resolve));
+  readonly firstRows = new Promise<readonly Row[]>((resolve) => (this.resolveFirstRows = resolve));
   /** Whether `firstRows` has resolved. */
   hasFirstRows = false;
   private readonly reader = new AccountReader();
@@ -33,8 +33,8 @@ export class AccountRows {
   /** Stream rows by name, in sorted order. */
   private streams: ReadonlyMap<string, StreamRow> = new Map();
   /** Error row that explains why the streams could not be listed. */
-  private refusal: Row | undefined;
-  private ended = false;
+  private listingErrorRow: Row | undefined;
+  private isObsolete = false;
 
   constructor(
     private readonly parent: Row & { readonly context: string },
@@ -44,7 +44,7 @@ export class AccountRows {
   /** The current rows. Empty until they have been loaded. */
   get rows(): readonly Row[] {
     if (this.account === undefined) return [];
-    if (this.refusal !== undefined) return [this.account, this.refusal];
+    if (this.listingErrorRow !== undefined) return [this.account, this.listingErrorRow];
     return [
       this.account,
       ...(this.streams.size === 0 ? [new InfoRow(this.parent, t('No streams'))] : this.streams.values()),
@@ -56,8 +56,8 @@ export class AccountRows {
   }
 
   /** Marks these rows as obsolete, so that pending results are discarded. */
-  end(): void {
-    this.ended = true;
+  markObsolete(): void {
+    this.isObsolete = true;
   }
 
   /**
@@ -70,9 +70,9 @@ export class AccountRows {
     this.services.lastBackups.follow(context);
     const { account, listing } = await this.reader.read(api, (first) => this.applyFirstPage(first));
     if (listing.status === 'rejected' && account.status === 'rejected') throw account.reason;
-    if (this.ended) return;
+    if (this.isObsolete) return;
     if (listing.status === 'fulfilled') await this.applyStreams(listing.value, account, api);
-    else this.refusal = this.errorRow(listing.reason);
+    else this.listingErrorRow = this.createErrorRow(listing.reason);
     this.applyAccount(account, api);
   }
 
@@ -83,23 +83,23 @@ export class AccountRows {
    * @returns The rows to render again, including the parent if its children changed.
    * @throws BackupError if the current state cannot be read.
    */
-  async readAgain(api: JetStreamApi, hasStreamChanges: boolean): Promise<Row[]> {
+  async refresh(api: JetStreamApi, hasStreamChanges: boolean): Promise<Row[]> {
     const { account, listing } = await this.reader.refresh(api, hasStreamChanges);
-    const problem = problemOf(account) ?? problemOf(listing);
+    const problem = nonPermissionErrorOf(account) ?? nonPermissionErrorOf(listing);
     if (problem !== undefined) throw problem;
-    if (this.ended) return [];
+    if (this.isObsolete) return [];
     const streams = listing?.status === 'fulfilled' ? await this.applyStreams(listing.value, account, api) : [];
     return [...this.applyAccount(account, api), ...streams];
   }
 
   /** Shows the first streams of a large account, with a progress row in place of the account row. */
   private applyFirstPage({ streams, total }: FirstStreamPage): void {
-    if (this.ended || total <= maxStreamsInOneStep) return;
+    if (this.isObsolete || total <= maxStreamsInOneStep) return;
     this.hasFirstRows = true;
     const { parent, services } = this;
     const rows = streams.map((info) => new StreamRow(parent, services, parent.context, info.config.name, info));
     this.streams = new Map(rows.map((row) => [row.stream, row]));
-    this.showFirst([new InfoRow(parent, t('Listing {0}…', countOf(total, 'stream')), 'loading~spin'), ...rows]);
+    this.resolveFirstRows([new InfoRow(parent, t('Listing {0}…', countOf(total, 'stream')), 'loading~spin'), ...rows]);
   }
 
   private applyAccount(account: AccountReading['account'], { connection }: JetStreamApi): Row[] {
@@ -109,7 +109,7 @@ export class AccountRows {
     this.account =
       account.status === 'fulfilled'
         ? new AccountRow(this.parent, account.value, connection.server)
-        : this.errorRow(account.reason);
+        : this.createErrorRow(account.reason);
     return [this.parent];
   }
 
@@ -123,47 +123,47 @@ export class AccountRows {
     const before = this.streams;
     const changed: Row[] = [];
     const outdated: Row[] = [];
-    const rows = await mapYielding(infosOf(listing), ([name, info]): [string, StreamRow] => {
+    const rows = await mapYielding(listInfosByName(listing), ([name, info]): [string, StreamRow] => {
       const row = before.get(name);
       if (row?.applyInfo(info) === true) changed.push(row);
       else if (row?.isOutdated === true) outdated.push(row);
       return [name, row ?? new StreamRow(this.parent, this.services, context, name, info)];
     });
-    if (this.ended) return [];
-    const known = account.status === 'fulfilled' ? account.value : undefined;
-    drift.streamsListed(context, listing, { version: rules.version, clustered }, known);
+    if (this.isObsolete) return [];
+    const accountInfo = account.status === 'fulfilled' ? account.value : undefined;
+    drift.recordStreamListing(context, listing, { version: rules.version, clustered }, accountInfo);
     const isSame = rows.length === before.size && rows.every(([name]) => before.has(name));
-    if (isSame && this.account !== undefined && this.refusal === undefined) {
+    if (isSame && this.account !== undefined && this.listingErrorRow === undefined) {
       // Backup ages become outdated in all rows at the same time, so update only a batch of rows on each refresh.
       return [...changed, ...outdated.slice(0, Math.max(0, maxIndividualRedraws / 2 - changed.length))];
     }
     this.streams = new Map(rows);
-    this.refusal = undefined;
-    lastBackups.streamsListed(context, listedStreams(listing, rules.memorySnapshots));
+    this.listingErrorRow = undefined;
+    lastBackups.recordStreamListing(context, toListedStreams(listing, rules.supportsMemorySnapshots));
     return [this.parent];
   }
 
-  private errorRow(error: unknown): Row {
+  private createErrorRow(error: unknown): Row {
     return new ErrorRow(this.parent, toBackupError(error), { context: this.parent.context });
   }
 }
 
 /** Returns name and info pairs sorted by name. The info is undefined for streams that did not respond. */
-function infosOf({ streams, missing }: StreamListing): [string, StreamInfo | undefined][] {
+function listInfosByName({ streams, missing }: StreamListing): [string, StreamInfo | undefined][] {
   const infos = streams.map((info): [string, StreamInfo | undefined] => [info.config.name, info]);
   if (missing.length === 0) return infos;
-  const silent = missing.map((name): [string, undefined] => [name, undefined]);
-  return [...infos, ...silent].sort(([a], [b]) => compareNames(a, b));
+  const unresponsiveStreams = missing.map((name): [string, undefined] => [name, undefined]);
+  return [...infos, ...unresponsiveStreams].sort(([a], [b]) => compareNames(a, b));
 }
 
 /** Returns the error of a failed request, ignoring permission errors. */
-function problemOf(result: PromiseSettledResult<unknown> | undefined): BackupError | undefined {
+function nonPermissionErrorOf(result: PromiseSettledResult<unknown> | undefined): BackupError | undefined {
   if (result?.status !== 'rejected') return undefined;
   const error = toBackupError(result.reason);
   return error.code === 'permissionDenied' ? undefined : error;
 }
 
-function listedStreams({ streams, missing }: StreamListing, memorySnapshots: boolean): ListedStreams {
+function toListedStreams({ streams, missing }: StreamListing, memorySnapshots: boolean): ListedStreams {
   const inMemory = streams.filter(({ config }) => config.storage === 'memory').map(({ config }) => config.name);
   const names = [...streams.map(({ config }) => config.name), ...missing];
   return { names, notBackedUp: new Set(memorySnapshots ? [] : inMemory) };

@@ -9,10 +9,13 @@ export interface ConnectionAppearance {
   text: string;
 }
 
-const warning = new ThemeColor('list.warningForeground');
-const failure = new ThemeColor('list.errorForeground');
+const warningColor = new ThemeColor('list.warningForeground');
+const errorColor = new ThemeColor('list.errorForeground');
 
-export const damagedFile: ConnectionAppearance = { icon: new ThemeIcon('error', failure), text: t('damaged file') };
+export const damagedFileAppearance: ConnectionAppearance = {
+  icon: new ThemeIcon('error', errorColor),
+  text: t('damaged file'),
+};
 
 /**
  * Returns the icon and text for a connection state. A protected context has a lock icon, which shows the state only by
@@ -28,6 +31,6 @@ const defaultAppearances: Readonly<Record<ConnectionState['kind'], ConnectionApp
   closed: { icon: new ThemeIcon('circle-outline'), text: '' },
   connecting: { icon: new ThemeIcon('loading~spin'), text: '' },
   connected: { icon: new ThemeIcon('plug', new ThemeColor('testing.iconPassed')), text: '' },
-  disconnected: { icon: new ThemeIcon('debug-disconnect', warning), text: t('connection lost, reconnecting') },
-  failed: { icon: new ThemeIcon('debug-disconnect', failure), text: t('not connected') },
+  disconnected: { icon: new ThemeIcon('debug-disconnect', warningColor), text: t('connection lost, reconnecting') },
+  failed: { icon: new ThemeIcon('debug-disconnect', errorColor), text: t('not connected') },
 };

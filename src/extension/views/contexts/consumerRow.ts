@@ -4,8 +4,8 @@ import type { Drift } from '../../services/configuration/drift';
 import { describeBacklog } from '../../ui/describeAccount';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
-import { markUri, type Mark } from './decorations';
-import { changeLines, markOf, noteOf } from './driftMarks';
+import { createMarkUri, type RowMark } from './decorations';
+import { formatDriftLines, driftMarkOf, driftNoteOf } from './driftMarks';
 import { isClustered } from './isClustered';
 import { consumerTooltip } from './tooltips';
 
@@ -28,7 +28,7 @@ export class ConsumerRow extends Row {
 
   /** Updates the consumer information and returns whether the row must be rendered again. */
   applyInfo(info: ConsumerInfo): boolean {
-    return this.hasChangedBy(() => (this.info = info));
+    return this.applyAndCheckChanged(() => (this.info = info));
   }
 
   override item(): TreeItem {
@@ -38,7 +38,7 @@ export class ConsumerRow extends Row {
     item.iconPath = new ThemeIcon(this.isPush ? 'broadcast' : 'inbox');
     const kind = this.info.config.durable_name === undefined ? 'ephemeral' : 'durable';
     item.contextValue = `consumer ${kind}${isClustered(this.info) ? ' clustered' : ''}`;
-    if (this.mark !== undefined) item.resourceUri = markUri(this.mark, item.id);
+    if (this.mark !== undefined) item.resourceUri = createMarkUri(this.mark, item.id);
     return item;
   }
 
@@ -49,8 +49,8 @@ export class ConsumerRow extends Row {
   override tooltip(): MarkdownString {
     const { drift } = this;
     return consumerTooltip(this.info, {
-      changes: changeLines(drift),
-      notes: [this.findReplicaProblem(), noteOf(drift)],
+      changes: formatDriftLines(drift),
+      notes: [this.findReplicaProblem(), driftNoteOf(drift)],
     });
   }
 
@@ -58,8 +58,8 @@ export class ConsumerRow extends Row {
     return Boolean(this.info.config['deliver_subject']);
   }
 
-  private get mark(): Mark | undefined {
-    return this.findReplicaProblem() ?? markOf(this.drift);
+  private get mark(): RowMark | undefined {
+    return this.findReplicaProblem() ?? driftMarkOf(this.drift);
   }
 
   private get drift() {

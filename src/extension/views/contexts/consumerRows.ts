@@ -15,7 +15,7 @@ export class ConsumerRows {
   private replicas: ReplicasRow | undefined;
   /** Consumer rows by name, in sorted order. Undefined until they have been listed. */
   private consumers: ReadonlyMap<string, ConsumerRow> | undefined;
-  private readonly pace = new DutyCycleThrottle();
+  private readonly listingThrottle = new DutyCycleThrottle();
 
   constructor(
     private readonly parent: Row & { readonly context: string; readonly stream: string },
@@ -32,12 +32,12 @@ export class ConsumerRows {
    * Requests the stream info and the consumers. Skips the consumers if there are so many that listing them is
    * throttled.
    */
-  async ask(api: JetStreamApi): Promise<{ info: StreamInfo; consumers: ConsumerInfo[] | undefined }> {
+  async fetchInfo(api: JetStreamApi): Promise<{ info: StreamInfo; consumers: ConsumerInfo[] | undefined }> {
     const { stream } = this.parent;
     const [info, consumers] = await Promise.all([
       api.streamInfo(stream),
-      this.consumers === undefined || this.pace.isDue(true)
-        ? this.pace.measure(() => api.listConsumers(stream))
+      this.consumers === undefined || this.listingThrottle.isDue(true)
+        ? this.listingThrottle.measure(() => api.listConsumers(stream))
         : undefined,
     ]);
     return { info, consumers };
@@ -48,10 +48,10 @@ export class ConsumerRows {
    *
    * @returns The rows to render again, or the stream's row if its children changed.
    */
-  applyInfo({ info, consumers }: Awaited<ReturnType<ConsumerRows['ask']>>): Row[] {
+  applyInfo({ info, consumers }: Awaited<ReturnType<ConsumerRows['fetchInfo']>>): Row[] {
     const replicas = this.applyReplicas(info);
     if (consumers === undefined) return replicas;
-    this.drift.streamListed(this.parent.context, info, consumers);
+    this.drift.recordStream(this.parent.context, info, consumers);
     const before = this.consumers ?? new Map<string, ConsumerRow>();
     const changed = consumers.flatMap((consumer) => {
       const row = before.get(consumer.name);

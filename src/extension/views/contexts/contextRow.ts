@@ -1,16 +1,27 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import { isBackupError, publicUrl, type BackupError, type ContextEntry, type JetStreamApi } from '../../../engine';
+import {
+  isBackupError,
+  formatUrlForDisplay,
+  type BackupError,
+  type ContextEntry,
+  type JetStreamApi,
+} from '../../../engine';
 import { commandId } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
-import { phrase } from '../../ui/format';
+import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { describeNextBackup, hasWarning, scheduleLines, scheduleNote } from '../../ui/scheduleText';
-import { buildTooltip, type Line } from '../buildTooltip';
-import { ErrorRow, withoutContext } from '../noteRows';
+import {
+  describeNextBackup,
+  hasScheduleWarning,
+  buildScheduleTooltipLines,
+  buildScheduleWarning,
+} from '../../ui/scheduleText';
+import { buildTooltip, type TooltipLine } from '../buildTooltip';
+import { ErrorRow, stripContextPrefix } from '../noteRows';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
-import { damagedFile, connectionAppearanceOf } from './connectionAppearance';
+import { damagedFileAppearance, connectionAppearanceOf } from './connectionAppearance';
 import { FilesRow } from './filesRow';
 import type { StreamRow } from './streamRow';
 import { maxIndividualRedraws, type RowServices } from './rowServices';
@@ -28,9 +39,9 @@ export class ContextRow extends Row {
   private readonly connections: Connections;
   private account: AccountRows | undefined;
   /** Error that prevented listing. */
-  private error: BackupError | undefined;
+  private listingError: BackupError | undefined;
   /** Error of the last refresh, which means that the rows may be out of date. */
-  private problem: BackupError | undefined;
+  private refreshError: BackupError | undefined;
   /**
    * Whether the streams were listed before. If so, a reload shows no partial list, which would lose the user's
    * position; VS Code keeps the old rows until it finishes.
@@ -53,21 +64,21 @@ export class ContextRow extends Row {
     item.id = this.context;
     const rowAppearance =
       file === undefined
-        ? damagedFile
+        ? damagedFileAppearance
         : connectionAppearanceOf(this.connections.stateOf(this.context), this.protection);
-    const state = this.problem === undefined ? rowAppearance.text : t('not up to date');
-    const address = file && publicUrl(file.url ?? '');
+    const state = this.refreshError === undefined ? rowAppearance.text : t('not up to date');
+    const address = file && formatUrlForDisplay(file.url ?? '');
     const schedule = this.services.schedules?.stateOf(this.context);
-    const next = schedule && describeNextBackup(schedule);
-    const isWarned = file !== undefined && hasWarning(schedule);
+    const nextBackupText = schedule && describeNextBackup(schedule);
+    const isWarned = file !== undefined && hasScheduleWarning(schedule);
     item.iconPath = isWarned ? warningIcon : rowAppearance.icon;
-    item.description = phrase(
+    item.description = joinWithDots(
       this.selected ? t('selected') : '',
       // The warning replaces the lock icon, and its reason must be visible in a narrow view.
-      isWarned ? next : '',
+      isWarned ? nextBackupText : '',
       isWarned && this.protection === 'protected' ? t('protected') : protectionNames[this.protection],
       state,
-      isWarned ? '' : next,
+      isWarned ? '' : nextBackupText,
       address,
     );
     item.contextValue = `context${file === undefined ? ' damaged' : ''}${this.selected ? ' selected' : ''}`;
@@ -83,32 +94,32 @@ export class ContextRow extends Row {
     const { file, path, error } = this.entry;
     const state = this.connections.stateOf(this.context);
     const connection =
-      'error' in state ? withoutContext(state.error.message, this.context) : connectionNames[state.kind];
+      'error' in state ? stripContextPrefix(state.error.message, this.context) : connectionNames[state.kind];
     const schedule = this.services.schedules?.stateOf(this.context);
-    const lines: Line[] = [
+    const lines: TooltipLine[] = [
       [t('Error'), error?.message],
       [t('Description'), file?.description],
-      [t('Servers'), file && publicUrl(file.url ?? '')],
+      [t('Servers'), file && formatUrlForDisplay(file.url ?? '')],
       [t('Connection'), file && connection],
-      [t('Not up to date'), this.problem && withoutContext(this.problem.message, this.context)],
+      [t('Not up to date'), this.refreshError && stripContextPrefix(this.refreshError.message, this.context)],
       [t('Protection'), protectionTexts[this.protection]],
-      ...scheduleLines(schedule),
+      ...buildScheduleTooltipLines(schedule),
       [t('File'), path],
     ];
-    return buildTooltip(this.context, lines, scheduleNote(schedule));
+    return buildTooltip(this.context, lines, buildScheduleWarning(schedule));
   }
 
   override async children(): Promise<readonly Row[]> {
     const loaded = super.children();
-    const early = this.wasListed ? undefined : this.account?.firstRows;
-    const notes = await Promise.race(early === undefined ? [loaded] : [loaded, early]);
+    const firstRowsPromise = this.wasListed ? undefined : this.account?.firstRows;
+    const notes = await Promise.race(firstRowsPromise === undefined ? [loaded] : [loaded, firstRowsPromise]);
     const [first, ...others] = this.account?.rows ?? [];
     if (first === undefined) return notes;
     return this.files.hasFolder ? [first, this.files, ...others] : [first, ...others];
   }
 
   /** Resolves when all streams are listed or listing fails. {@link children} may return the first streams earlier. */
-  async listed(): Promise<void> {
+  async waitUntilListed(): Promise<void> {
     await super.children();
   }
 
@@ -117,10 +128,10 @@ export class ContextRow extends Row {
     return this.account?.streamRow(stream);
   }
 
-  override forget(): void {
-    super.forget();
-    this.account?.end();
-    this.account = this.error = this.problem = undefined;
+  override clearChildren(): void {
+    super.clearChildren();
+    this.account?.markObsolete();
+    this.account = this.listingError = this.refreshError = undefined;
     this.lacksConnection = false;
   }
 
@@ -128,19 +139,19 @@ export class ContextRow extends Row {
    * Refreshes the children and renders those that changed.
    *
    * @param hasStreamChanges Whether the servers reported stream changes.
-   * @param open Names of the expanded streams.
+   * @param expandedStreams Names of the expanded streams.
    */
-  async update(api: JetStreamApi, hasStreamChanges: boolean, open: ReadonlySet<string>): Promise<void> {
+  async update(api: JetStreamApi, hasStreamChanges: boolean, expandedStreams: ReadonlySet<string>): Promise<void> {
     const { account } = this;
-    if (this.error !== undefined) return await this.retryRead(api, this.error);
+    if (this.listingError !== undefined) return await this.retryRead(api, this.listingError);
     if (account === undefined || account.rows.length === 0) return;
-    const changed = await account.readAgain(api, hasStreamChanges).catch(onlyBackupError);
+    const changed = await account.refresh(api, hasStreamChanges).catch(rethrowUnlessBackupError);
     if (this.account !== account) return;
     const problem = isBackupError(changed) ? changed : undefined;
-    if (this.hasChangedBy(() => (this.problem = problem))) this.services.redraw(this);
+    if (this.applyAndCheckChanged(() => (this.refreshError = problem))) this.services.redraw(this);
     if (isBackupError(changed)) return;
     for (const row of changed.length > maxIndividualRedraws ? [this] : changed) this.services.redraw(row);
-    const streams = [...open].flatMap((stream) => account.streamRow(stream) ?? []);
+    const streams = [...expandedStreams].flatMap((stream) => account.streamRow(stream) ?? []);
     await Promise.allSettled(streams.map((row) => row.update(api)));
   }
 
@@ -156,8 +167,8 @@ export class ContextRow extends Row {
     return [];
   }
 
-  protected override failure(error: BackupError): Row {
-    this.error = error;
+  protected override createFailureRow(error: BackupError): Row {
+    this.listingError = error;
     this.lacksConnection = this.connections.stateOf(this.context).kind !== 'connected';
     if (error.code === 'protectedContext') return new ConnectRow(this, this.context);
     return new ErrorRow(this, error, { context: this.context });
@@ -167,8 +178,8 @@ export class ContextRow extends Row {
   private async retryRead(api: JetStreamApi, error: BackupError): Promise<void> {
     if (error.code === 'permissionDenied') return;
     await api.accountInfo();
-    if (this.error !== error) return;
-    this.forget();
+    if (this.listingError !== error) return;
+    this.clearChildren();
     this.services.redraw(this);
   }
 
@@ -207,7 +218,7 @@ const protectionNames: Readonly<Record<Protection, string>> = { none: '', protec
 
 const connectionNames = { closed: t('closed'), connecting: t('connecting'), connected: t('connected') };
 
-function onlyBackupError(error: unknown): BackupError {
+function rethrowUnlessBackupError(error: unknown): BackupError {
   if (isBackupError(error)) return error;
   throw error;
 }

@@ -27,14 +27,14 @@ export class ContextsTree extends RowTree {
     private readonly services: ContextsViewServices,
     requests: RefreshRequests,
   ) {
-    super(() => this.contextRows());
+    super(() => this.loadContextRows());
     const { connections, drift, lastBackups, schedules } = services;
-    if (schedules) this.listeners.add(schedules.onDidChange((context) => this.scheduleChanged(context)));
-    this.listeners.add(drift.onDidChange((change) => void this.driftChanged(change)));
-    this.listeners.add(lastBackups.onDidChange((change) => this.backupsChanged(change)));
-    this.listeners.add(contexts.onDidChange((change) => this.contextsChanged(change)));
+    if (schedules) this.listeners.add(schedules.onDidChange((context) => this.handleScheduleChange(context)));
+    this.listeners.add(drift.onDidChange((change) => void this.handleDriftChange(change)));
+    this.listeners.add(lastBackups.onDidChange((change) => this.handleBackupsChange(change)));
+    this.listeners.add(contexts.onDidChange((change) => this.handleContextsChange(change)));
     this.listeners.add(connections.guard.onDidChange(() => this.redraw()));
-    this.listeners.add(connections.onDidChangeState((change) => this.connectionChanged(change)));
+    this.listeners.add(connections.onDidChangeState((change) => this.handleConnectionChange(change)));
     this.listeners.add(requests.onDidRequest((request) => void this.refresh(request)));
   }
 
@@ -47,7 +47,7 @@ export class ContextsTree extends RowTree {
     super.dispose();
   }
 
-  private async contextRows(): Promise<readonly Row[]> {
+  private async loadContextRows(): Promise<readonly Row[]> {
     const { entries, selected } = await this.contexts.list();
     const names = new Set(entries.map((entry) => entry.name));
     for (const name of [...this.rows.keys()].filter((known) => !names.has(known))) {
@@ -66,13 +66,13 @@ export class ContextsTree extends RowTree {
 
   /** Discards the cached state of a context, which may no longer refer to the same server. */
   private forgetContext(name: string): void {
-    this.rows.get(name)?.forget();
+    this.rows.get(name)?.clearChildren();
     this.services.drift.forget(name);
     this.services.lastBackups.forget(name);
   }
 
   /** Renders the rows affected by a drift change, without querying the server. */
-  private async driftChanged({ context, names, folder }: DriftChange): Promise<void> {
+  private async handleDriftChange({ context, names, hasFolderChanged: folder }: DriftChange): Promise<void> {
     const row = this.rows.get(context);
     if (row === undefined || !row.isLoaded) return;
     if (folder || names.length > maxIndividualRedraws) return this.redraw(row);
@@ -87,7 +87,7 @@ export class ContextsTree extends RowTree {
     }
   }
 
-  private backupsChanged({ context, streams }: LastBackupsChange): void {
+  private handleBackupsChange({ context, streams }: LastBackupsChange): void {
     const row = this.rows.get(context);
     if (row === undefined || !row.isLoaded) return;
     if (streams.length > maxIndividualRedraws) return this.redraw(row);
@@ -97,22 +97,22 @@ export class ContextsTree extends RowTree {
     }
   }
 
-  private scheduleChanged(context: string): void {
+  private handleScheduleChange(context: string): void {
     const row = this.rows.get(context);
     if (row !== undefined) this.redraw(row);
   }
 
-  private contextsChanged({ names }: ContextsChange): void {
+  private handleContextsChange({ names }: ContextsChange): void {
     for (const name of names) this.forgetContext(name);
     this.redraw();
   }
 
   /** Reloads a context after it connects, because its rows may be stale or may still show a connection error. */
-  private connectionChanged({ context, state, before }: ConnectionChange): void {
+  private handleConnectionChange({ context, state, before }: ConnectionChange): void {
     const row = this.rows.get(context);
     // Skip rendering while connecting: it would render all children again, and VS Code already shows progress.
     if (row === undefined || state.kind === 'connecting') return;
-    if (state.kind === 'connected' && (before.kind === 'disconnected' || row.lacksConnection)) row.forget();
+    if (state.kind === 'connected' && (before.kind === 'disconnected' || row.lacksConnection)) row.clearChildren();
     this.redraw(row);
   }
 
@@ -121,12 +121,12 @@ export class ContextsTree extends RowTree {
     const row = this.rows.get(context);
     if (row === undefined) return;
     if (stream !== undefined) return this.refreshStream(row, stream);
-    row.forget();
+    row.clearChildren();
     this.redraw(row);
   }
 
   private async refreshAll(): Promise<void> {
-    for (const row of this.rows.values()) row.forget();
+    for (const row of this.rows.values()) row.clearChildren();
     // Read errors are shown as a row.
     await this.contexts.reload().catch(() => undefined);
     this.redraw();
@@ -134,10 +134,10 @@ export class ContextsTree extends RowTree {
 
   /** Refreshes a stream. The request that loads its children also updates the stream's own row. */
   private async refreshStream(parent: ContextRow, stream: string): Promise<void> {
-    await parent.listed();
+    await parent.waitUntilListed();
     const row = parent.streamRow(stream);
     if (row === undefined) return;
-    row.forget();
+    row.clearChildren();
     await row.children();
     this.redraw(row);
   }
@@ -154,15 +154,16 @@ export function createContextsView(
   const tree = owned.add(new ContextsTree(contexts, services, requests));
   const view = owned.add(createRowView(viewIds.contexts, tree, new StreamDragging()));
   const openRows = owned.add(new OpenRows(contexts, connections, live, tree.update));
-  owned.add(view.onDidExpandElement(({ element }) => openRows.opened(element)));
-  owned.add(view.onDidCollapseElement(({ element }) => openRows.closed(element)));
+  owned.add(view.onDidExpandElement(({ element }) => openRows.handleExpand(element)));
+  owned.add(view.onDidCollapseElement(({ element }) => openRows.handleCollapse(element)));
   owned.add(
     view.onDidChangeVisibility(({ visible }) => {
-      openRows.show(visible);
-      drift.show(visible);
+      openRows.setVisible(visible);
+      drift.setVisible(visible);
     }),
   );
-  const updateBadge = () => (view.badge = contextsBadge(schedules?.warnedContexts() ?? [], drift.counts()));
+  const updateBadge = () =>
+    (view.badge = contextsBadge(schedules?.listContextsWithWarnings() ?? [], drift.countDriftByContext()));
   owned.add(drift.onDidChange(updateBadge));
   if (schedules) owned.add(schedules.onDidChange(updateBadge));
   updateBadge();

@@ -6,13 +6,13 @@ import type { DriftMarkKind } from './driftMarks';
 const scheme = 'jetstream-row';
 
 /** A decoration on a row. */
-export interface Mark {
+export interface RowMark {
   kind: ReplicaProblemKind | DriftMarkKind | 'reset';
   /** One-sentence explanation for the tooltip. */
   text: string;
 }
 
-const badges: Readonly<Record<Mark['kind'], { badge: string; color: string }>> = {
+const badges: Readonly<Record<RowMark['kind'], { badge: string; color: string }>> = {
   reset: { badge: '!', color: 'list.errorForeground' },
   lostQuorum: { badge: '!!', color: 'list.errorForeground' },
   noLeader: { badge: '!', color: 'list.errorForeground' },
@@ -28,7 +28,7 @@ const badges: Readonly<Record<Mark['kind'], { badge: string; color: string }>> =
  * Returns the URI of a decorated row. Other rows have no URI, which avoids decoration overhead. The ID is a single path
  * segment, because VS Code sometimes loses decorations if one URI extends the path of another that has a query.
  */
-export function markUri({ kind, text }: Mark, id: string): Uri {
+export function createMarkUri({ kind, text }: RowMark, id: string): Uri {
   return Uri.from({ scheme, path: `/${encodeURIComponent(id)}`, query: kind, fragment: text });
 }
 
@@ -37,7 +37,7 @@ export function registerMarkDecorations(): Disposable {
   return window.registerFileDecorationProvider({
     provideFileDecoration: (uri) => {
       if (uri.scheme !== scheme || !(uri.query in badges)) return undefined;
-      const { badge, color } = badges[uri.query as Mark['kind']];
+      const { badge, color } = badges[uri.query as RowMark['kind']];
       return new FileDecoration(badge, redact(uri.fragment), new ThemeColor(color));
     },
   });

@@ -3,7 +3,7 @@ import type { FieldChange, PlainValue } from '../../../engine';
 import type { DriftState } from '../../services/configuration/contextDrift';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Line, Note } from '../buildTooltip';
+import type { TooltipLine, TooltipNote } from '../buildTooltip';
 
 /** How a row differs from the files in the workspace. */
 export type DriftMarkKind = 'differs' | 'withoutFile' | 'onlyInFiles' | 'unreadable';
@@ -18,7 +18,7 @@ const maxFieldsShown = 6;
 const maxValueLength = 80;
 
 /** Returns the decoration for a drift state. Undefined if the state is unknown or matches the file. */
-export function markOf(state: DriftState | undefined): DriftMark | undefined {
+export function driftMarkOf(state: DriftState | undefined): DriftMark | undefined {
   switch (state?.kind) {
     case undefined:
     case 'same':
@@ -36,8 +36,8 @@ export function markOf(state: DriftState | undefined): DriftMark | undefined {
 }
 
 /** Returns a tooltip note that describes the drift and how to resolve it. */
-export function noteOf(state: DriftState | undefined): Note | undefined {
-  const mark = markOf(state);
+export function driftNoteOf(state: DriftState | undefined): TooltipNote | undefined {
+  const mark = driftMarkOf(state);
   return mark && { icon: 'git-compare', text: `${mark.text}. ${nextStepOf(mark)}` };
 }
 
@@ -59,18 +59,18 @@ export function nextStepOf({ kind }: DriftMark): string {
 }
 
 /** Formats the first differing fields, with the file's value first: `max_age: 0 → 3600000000000`. */
-export function changeLines(state: DriftState | undefined): Line[] {
+export function formatDriftLines(state: DriftState | undefined): TooltipLine[] {
   if (state?.kind !== 'differs') return [];
-  const lines = state.changes.slice(0, maxFieldsShown).map(lineOf);
-  const more = state.changes.length - maxFieldsShown;
-  return more > 0 ? [...lines, [t('And'), countOf(more, 'more field')]] : lines;
+  const lines = state.changes.slice(0, maxFieldsShown).map(formatChangeLine);
+  const omittedCount = state.changes.length - maxFieldsShown;
+  return omittedCount > 0 ? [...lines, [t('And'), countOf(omittedCount, 'more field')]] : lines;
 }
 
-function lineOf({ field, from, to }: FieldChange): Line {
-  return [field, `${shown(from)} → ${shown(to)}`];
+function formatChangeLine({ field, from, to }: FieldChange): TooltipLine {
+  return [field, `${formatValue(from)} → ${formatValue(to)}`];
 }
 
-function shown(value: PlainValue): string {
+function formatValue(value: PlainValue): string {
   if (value === null) return t('not set');
   // Integers above 2^53 arrive as decimal strings.
   const text = typeof value === 'string' && /^-?\d{16,}$/.test(value) ? value : JSON.stringify(value);

@@ -4,17 +4,17 @@ import type { ConfigurationProblem, SourceConfiguration } from '../../../engine'
 import { groupDigits } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { DriftName, DriftReport, DriftState } from '../../services/configuration/contextDrift';
-import { nameOfKey } from '../../services/configuration/contextDrift';
+import { parseDriftKey } from '../../services/configuration/contextDrift';
 import type { Drift } from '../../services/configuration/drift';
-import { countOf, firstNames, phrase } from '../../ui/format';
+import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { markUri } from './decorations';
-import { changeLines, onlyInFilesMark, markOf, nextStepOf, noteOf } from './driftMarks';
+import { createMarkUri } from './decorations';
+import { formatDriftLines, onlyInFilesMark, driftMarkOf, nextStepOf, driftNoteOf } from './driftMarks';
 
-type Differing = Extract<DriftState, { kind: 'differs' }>;
+type DifferingState = Extract<DriftState, { kind: 'differs' }>;
 
 /** The configuration files of a context. Shows the number of differences from the server and lists them as children. */
 export class FilesRow extends Row {
@@ -40,7 +40,7 @@ export class FilesRow extends Row {
     const folder = this.report?.folders[0];
     if (folder !== undefined) this.source = this.path = folder;
     item.id = `${this.context}//files`;
-    item.description = this.report === undefined ? '' : summaryOf(this.report);
+    item.description = this.report === undefined ? '' : summarizeDrift(this.report);
     item.iconPath = new ThemeIcon('files');
     item.contextValue = 'files';
     return item;
@@ -49,8 +49,8 @@ export class FilesRow extends Row {
   override tooltip(): MarkdownString {
     const { report } = this;
     return buildTooltip(t('Configuration files'), [
-      [t('State'), report && summaryOf(report)],
-      [t('Without a file'), report && listed(withoutFile(report))],
+      [t('State'), report && summarizeDrift(report)],
+      [t('Without a file'), report && formatNameList(findNamesWithoutFile(report))],
       [t('Compared'), t('all streams, and the consumers of streams that you have expanded')],
       [t('Folder'), report?.folders.join(', ')],
     ]);
@@ -61,15 +61,15 @@ export class FilesRow extends Row {
     const { report } = this;
     if (report === undefined) return Promise.resolve([]);
     const differing = [...report.states].flatMap(([key, state]) =>
-      state.kind === 'differs' ? [new DifferenceRow(this, this.context, nameOfKey(key), state)] : [],
+      state.kind === 'differs' ? [new DifferenceRow(this, this.context, parseDriftKey(key), state)] : [],
     );
     const rows: Row[] = [
       ...differing.sort((a, b) => compareRows(a, b)),
-      ...onlyStreams(report).map((file) => new FileOnlyRow(this, this.context, file)),
-      ...report.problems.map((problem) => new ProblemRow(this, this.context, problem)),
+      ...findFileOnlyConfigurations(report).map((file) => new FileOnlyRow(this, this.context, file)),
+      ...report.problems.map((problem) => new UnusableFileRow(this, this.context, problem)),
     ];
-    const without = withoutFile(report);
-    if (without.length > 0) rows.push(new InfoRow(this, t('Without a file: {0}', listed(without))));
+    const without = findNamesWithoutFile(report);
+    if (without.length > 0) rows.push(new InfoRow(this, t('Without a file: {0}', formatNameList(without))));
     return Promise.resolve(rows.length > 0 ? rows : [new InfoRow(this, t('No file differs from the server'))]);
   }
 
@@ -89,7 +89,7 @@ class DifferenceRow extends Row {
     parent: Row,
     override readonly context: string,
     name: DriftName,
-    private readonly state: Differing,
+    private readonly state: DifferingState,
   ) {
     super(parent);
     this.stream = name.stream;
@@ -102,18 +102,18 @@ class DifferenceRow extends Row {
     const item = new TreeItem(consumer ?? stream);
     item.id = `${this.context}//files/${stream}/${consumer ?? ''}`;
     const fields = state.changes.map(({ field }) => field).join(', ');
-    item.description = phrase(consumer === undefined ? '' : t('consumer of {0}', stream), fields);
+    item.description = joinWithDots(consumer === undefined ? '' : t('consumer of {0}', stream), fields);
     item.iconPath = new ThemeIcon('diff');
     item.contextValue = 'file differs';
     item.command = { command: commandId('compareWithLive'), title: t('Compare with Server'), arguments: [this] };
-    const mark = markOf(state);
-    if (mark !== undefined) item.resourceUri = markUri(mark, item.id);
+    const mark = driftMarkOf(state);
+    if (mark !== undefined) item.resourceUri = createMarkUri(mark, item.id);
     return item;
   }
 
   override tooltip(): MarkdownString {
     const { state, stream, consumer } = this;
-    return buildTooltip(consumer ?? stream, [...changeLines(state), [t('File'), state.file]], noteOf(state));
+    return buildTooltip(consumer ?? stream, [...formatDriftLines(state), [t('File'), state.file]], driftNoteOf(state));
   }
 }
 
@@ -139,14 +139,14 @@ export class FileOnlyRow extends Row {
 
   override item(): TreeItem {
     const { stream, consumer, path } = this;
-    const inList = this.parent instanceof FilesRow;
+    const isUnderFilesRow = this.parent instanceof FilesRow;
     const item = new TreeItem(consumer ?? stream);
-    item.id = `${this.context}/${inList ? '/files' : stream}/only/${stream}/${consumer ?? ''}`;
-    const of = inList && consumer !== undefined ? t('consumer of {0}', stream) : '';
-    item.description = phrase(of, t('not on the server'), basename(path));
+    item.id = `${this.context}/${isUnderFilesRow ? '/files' : stream}/only/${stream}/${consumer ?? ''}`;
+    const consumerLabel = isUnderFilesRow && consumer !== undefined ? t('consumer of {0}', stream) : '';
+    item.description = joinWithDots(consumerLabel, t('not on the server'), basename(path));
     item.iconPath = new ThemeIcon('json');
     item.contextValue = 'file only';
-    item.resourceUri = markUri(onlyInFilesMark, item.id);
+    item.resourceUri = createMarkUri(onlyInFilesMark, item.id);
     item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(path), { preview: true }] };
     return item;
   }
@@ -158,7 +158,7 @@ export class FileOnlyRow extends Row {
 }
 
 /** A file that cannot be compared. */
-class ProblemRow extends Row {
+class UnusableFileRow extends Row {
   override readonly path: string;
 
   constructor(
@@ -176,8 +176,8 @@ class ProblemRow extends Row {
     item.description = error.message;
     item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
     item.contextValue = 'file unusable';
-    const at = Math.max(0, (line ?? 1) - 1);
-    const options = { preview: true, selection: new Range(at, 0, at, 0) };
+    const lineIndex = Math.max(0, (line ?? 1) - 1);
+    const options = { preview: true, selection: new Range(lineIndex, 0, lineIndex, 0) };
     item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(file), options] };
     return item;
   }
@@ -191,13 +191,13 @@ class ProblemRow extends Row {
  * Summarizes the child rows, as in `3 differ · 2 without a file · 1 not on the server`, or reports that everything
  * matches.
  */
-function summaryOf(report: DriftReport): string {
+function summarizeDrift(report: DriftReport): string {
   const states = [...report.states.values()];
   const differing = states.filter(({ kind }) => kind === 'differs').length;
-  const without = withoutFile(report).length;
-  const onlyInFilesCount = onlyStreams(report).length;
+  const without = findNamesWithoutFile(report).length;
+  const onlyInFilesCount = findFileOnlyConfigurations(report).length;
   const unusable = report.problems.length;
-  const text = phrase(
+  const text = joinWithDots(
     differing === 1 ? t('1 differs') : differing > 1 ? t('{0} differ', groupDigits(differing)) : '',
     without > 0 ? t('{0} without a file', groupDigits(without)) : '',
     onlyInFilesCount > 0 ? t('{0} not on the server', groupDigits(onlyInFilesCount)) : '',
@@ -207,7 +207,7 @@ function summaryOf(report: DriftReport): string {
 }
 
 /** Returns the configurations that exist only in files, omitting consumers whose stream is also in the result. */
-function onlyStreams({ onlyInFiles }: DriftReport): SourceConfiguration[] {
+function findFileOnlyConfigurations({ onlyInFiles }: DriftReport): SourceConfiguration[] {
   const streams = new Set(onlyInFiles.flatMap((file) => (file.kind === 'stream' ? [file.stream] : [])));
   return onlyInFiles.filter((file) => file.kind === 'stream' || !streams.has(file.stream));
 }
@@ -216,8 +216,8 @@ function onlyStreams({ onlyInFiles }: DriftReport): SourceConfiguration[] {
  * Returns the names that have no file, such as `EVENTS`. A consumer (`DISPATCH of ORDERS`) is listed only if its stream
  * has a file.
  */
-function withoutFile({ states }: DriftReport): string[] {
-  const names = [...states].flatMap(([key, { kind }]) => (kind === 'withoutFile' ? [nameOfKey(key)] : []));
+function findNamesWithoutFile({ states }: DriftReport): string[] {
+  const names = [...states].flatMap(([key, { kind }]) => (kind === 'withoutFile' ? [parseDriftKey(key)] : []));
   const streams = new Set(names.flatMap(({ stream, consumer }) => (consumer === undefined ? [stream] : [])));
   return names.flatMap(({ stream, consumer }) => {
     if (consumer === undefined) return [stream];
@@ -225,8 +225,8 @@ function withoutFile({ states }: DriftReport): string[] {
   });
 }
 
-function listed(names: string[]): string {
-  return firstNames(names, 10);
+function formatNameList(names: string[]): string {
+  return formatFirstNames(names, 10);
 }
 
 function compareRows(a: DifferenceRow, b: DifferenceRow): number {

@@ -41,27 +41,29 @@ export class OpenRows implements Disposable {
     private readonly update: UpdateContext,
   ) {
     // VS Code fires no collapse event for a removed row.
-    this.listener = contexts.onDidChange(({ removed: gone }) => gone.forEach((context) => this.forget(context)));
+    this.listener = contexts.onDidChange(({ removed: removedContexts }) =>
+      removedContexts.forEach((context) => this.forget(context)),
+    );
   }
 
-  opened(row: Row): void {
-    if (row instanceof StreamRow) this.of(row.context).streams.add(row.stream);
+  handleExpand(row: Row): void {
+    if (row instanceof StreamRow) this.getOrCreateContext(row.context).streams.add(row.stream);
     if (!(row instanceof ContextRow)) return;
     const { context } = row;
-    const open = this.of(context);
+    const open = this.getOrCreateContext(context);
     open.following ??= this.live.follow(context, (...read) => this.update(context, open.streams, ...read));
-    this.holdVisible();
+    this.updateConnectionHolds();
   }
 
-  closed(row: Row): void {
-    if (row instanceof StreamRow) this.of(row.context).streams.delete(row.stream);
-    if (row instanceof ContextRow) this.end(this.of(row.context));
+  handleCollapse(row: Row): void {
+    if (row instanceof StreamRow) this.getOrCreateContext(row.context).streams.delete(row.stream);
+    if (row instanceof ContextRow) this.stopRefreshing(this.getOrCreateContext(row.context));
   }
 
-  show(visible: boolean): void {
+  setVisible(visible: boolean): void {
     this.visible = visible;
     this.live.setVisible(visible);
-    this.holdVisible();
+    this.updateConnectionHolds();
   }
 
   dispose(): void {
@@ -70,23 +72,23 @@ export class OpenRows implements Disposable {
   }
 
   private forget(context: string): void {
-    this.end(this.of(context));
+    this.stopRefreshing(this.getOrCreateContext(context));
     this.contexts.delete(context);
   }
 
-  private of(context: string): OpenContext {
+  private getOrCreateContext(context: string): OpenContext {
     const open = this.contexts.get(context) ?? { streams: new Set() };
     this.contexts.set(context, open);
     return open;
   }
 
-  private end(open: OpenContext): void {
+  private stopRefreshing(open: OpenContext): void {
     open.following?.dispose();
     open.hold?.dispose();
     open.following = open.hold = undefined;
   }
 
-  private holdVisible(): void {
+  private updateConnectionHolds(): void {
     for (const [context, open] of this.contexts) {
       if (this.visible && open.following !== undefined) {
         open.hold ??= this.connections.hold(context);

@@ -1,10 +1,10 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import { findGroupReplicaProblem, type ClusterInfo, type ReplicaInfo, type ReplicaProblem } from '../../../engine';
 import { groupDigits } from '../../../engine/helpers';
-import { countOf, phrase } from '../../ui/format';
+import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
-import { markUri } from './decorations';
+import { createMarkUri } from './decorations';
 import { replicaTooltip } from './tooltips';
 
 /** The servers that store a stream. Its children require no additional request. */
@@ -19,22 +19,25 @@ export class ReplicasRow extends Row {
 
   /** Updates the cluster information and returns whether the row and its children must be rendered again. */
   applyInfo(cluster: ClusterInfo, count = 1): boolean {
-    return this.hasChangedBy(() => Object.assign(this, { cluster, count }));
+    return this.applyAndCheckChanged(() => Object.assign(this, { cluster, count }));
   }
 
   override item(): TreeItem {
     const { leader, name } = this.cluster;
     const item = new TreeItem(countOf(this.count, 'replica'), TreeItemCollapsibleState.Collapsed);
     item.id = `${this.parent?.context}/${this.parent?.stream}//replicas`;
-    item.description = phrase(leader === undefined ? t('no leader') : t('leader {0}', leader), t('cluster {0}', name));
+    item.description = joinWithDots(
+      leader === undefined ? t('no leader') : t('leader {0}', leader),
+      t('cluster {0}', name),
+    );
     item.iconPath = new ThemeIcon('server-environment');
     item.contextValue = 'replicas';
-    if (this.trouble !== undefined) item.resourceUri = markUri(this.trouble, item.id);
+    if (this.replicaProblem !== undefined) item.resourceUri = createMarkUri(this.replicaProblem, item.id);
     return item;
   }
 
   override accessibleDetails() {
-    return [this.trouble?.text];
+    return [this.replicaProblem?.text];
   }
 
   /** Builds the children from the current cluster information on every call. */
@@ -47,14 +50,14 @@ export class ReplicasRow extends Row {
     return [super.appearance(item), ...rows].join('\n');
   }
 
-  private get trouble(): ReplicaProblem | undefined {
+  private get replicaProblem(): ReplicaProblem | undefined {
     return findGroupReplicaProblem(this.cluster, this.count);
   }
 
   private replicaRows(): ReplicaRow[] {
     const { leader, replicas } = this.cluster;
-    const leading = leader === undefined ? [] : [new ReplicaRow(this, { name: leader })];
-    return [...leading, ...replicas.map((replica) => new ReplicaRow(this, replica))];
+    const leaderRows = leader === undefined ? [] : [new ReplicaRow(this, { name: leader })];
+    return [...leaderRows, ...replicas.map((replica) => new ReplicaRow(this, replica))];
   }
 }
 

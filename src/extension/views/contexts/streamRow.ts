@@ -1,9 +1,9 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
   applyLiveState,
-  extentOf,
-  latestOf,
-  mayBeLeftByRestore,
+  streamExtentOf,
+  latestBackupOf,
+  mayBeRestoreLeftover,
   findStreamReplicaProblem,
   unavailableStreamProblem,
   type BackupError,
@@ -11,20 +11,20 @@ import {
   type StreamInfo,
   type VerifiedBackup,
 } from '../../../engine';
-import { backupAge } from '../../ui/backupAge';
-import { describeStream, kindOf, streamKindNames, type StreamKind } from '../../ui/describeAccount';
-import { countOf, phrase } from '../../ui/format';
+import { formatBackupAge } from '../../ui/formatBackupAge';
+import { describeStream, streamKindOf, streamKindNames, type StreamKind } from '../../ui/describeAccount';
+import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { ConsumerRows } from './consumerRows';
-import { markUri, type Mark } from './decorations';
-import { changeLines, markOf, noteOf } from './driftMarks';
+import { createMarkUri, type RowMark } from './decorations';
+import { formatDriftLines, driftMarkOf, driftNoteOf } from './driftMarks';
 import { FileOnlyRow } from './filesRow';
 import { isClustered } from './isClustered';
 import type { RowServices } from './rowServices';
-import { backupLines, overdueNote, resetMark, streamTooltip } from './tooltips';
+import { formatBackupLines, overdueNote, resetMark, streamTooltip } from './tooltips';
 
 const kindIcons: Readonly<Record<StreamKind, ThemeIcon>> = {
   keyValue: new ThemeIcon('key'),
@@ -64,28 +64,28 @@ export class StreamRow extends Row {
     // A narrow view truncates the end of the description, so warnings go first.
     const isReset = this.backup?.reset !== undefined;
     const parts = this.isOverdue ? [backup, description] : [description, backup];
-    item.description = phrase(isReset ? t('reset') : '', ...parts);
+    item.description = joinWithDots(isReset ? t('reset') : '', ...parts);
     item.iconPath = info === undefined ? kindIcons.plain : iconOf(info);
     item.contextValue = info === undefined ? 'stream unanswered' : contextValueOf(info, isReset);
-    if (mark !== undefined) item.resourceUri = markUri(mark, item.id);
+    if (mark !== undefined) item.resourceUri = createMarkUri(mark, item.id);
     return item;
   }
 
   override accessibleDetails() {
     const { info, mark } = this;
-    return [info && streamKindNames[kindOf(info.config)], info?.config.sealed ? t('sealed') : '', mark?.text];
+    return [info && streamKindNames[streamKindOf(info.config)], info?.config.sealed ? t('sealed') : '', mark?.text];
   }
 
   override tooltip(): MarkdownString {
     const { info, stream, drift } = this;
     const { lastBackups } = this.services;
-    const backup = backupLines(latestOf(this.backup));
+    const backup = formatBackupLines(latestBackupOf(this.backup));
     const overdue = this.isOverdue ? overdueNote(lastBackups.days) : undefined;
     return info === undefined
       ? buildTooltip(stream, backup, unavailableStreamProblem, overdue)
       : streamTooltip(info, {
-          changes: changeLines(drift),
-          notes: [resetMark(this.backup), findStreamReplicaProblem(info), overdue, noteOf(drift)],
+          changes: formatDriftLines(drift),
+          notes: [resetMark(this.backup), findStreamReplicaProblem(info), overdue, driftNoteOf(drift)],
           backup,
         });
   }
@@ -109,8 +109,8 @@ export class StreamRow extends Row {
     return (await this.children()).find((row) => row.consumer === consumer);
   }
 
-  override forget(): void {
-    super.forget();
+  override clearChildren(): void {
+    super.clearChildren();
     this.childRows = undefined;
     this.hasFailed = false;
   }
@@ -122,8 +122,8 @@ export class StreamRow extends Row {
    */
   applyInfo(info: StreamInfo | undefined): boolean {
     // The children depend on whether the stream responded.
-    if ((info === undefined) !== (this.info === undefined)) this.forget();
-    return this.hasChangedBy(() => {
+    if ((info === undefined) !== (this.info === undefined)) this.clearChildren();
+    return this.applyAndCheckChanged(() => {
       this.info = info;
       this.readAt = Date.now();
     });
@@ -131,19 +131,19 @@ export class StreamRow extends Row {
 
   /** Refreshes an expanded stream and renders the rows that changed. */
   async update(api: JetStreamApi): Promise<void> {
-    const { childRows: below } = this;
+    const { childRows: consumerRows } = this;
     if (this.hasFailed) return await this.retryRead(api);
-    if (below === undefined) return;
-    const found = await below.ask(api);
-    if (this.childRows !== below) return;
+    if (consumerRows === undefined) return;
+    const found = await consumerRows.fetchInfo(api);
+    if (this.childRows !== consumerRows) return;
     const own = this.applyInfo(found.info) ? [this] : [];
-    for (const row of [...own, ...below.applyInfo(found)]) this.services.redraw(row);
+    for (const row of [...own, ...consumerRows.applyInfo(found)]) this.services.redraw(row);
   }
 
-  private get mark(): Mark | undefined {
+  private get mark(): RowMark | undefined {
     const replicaProblem = this.info === undefined ? unavailableStreamProblem : findStreamReplicaProblem(this.info);
     // Failures take precedence over drift.
-    return resetMark(this.backup) ?? replicaProblem ?? markOf(this.drift);
+    return resetMark(this.backup) ?? replicaProblem ?? driftMarkOf(this.drift);
   }
 
   private get drift() {
@@ -158,30 +158,30 @@ export class StreamRow extends Row {
     const backup = this.services.lastBackups.of(this.context, this.stream);
     // A lagging replica may have answered, or another process may have taken a backup since.
     const isLeaderless = this.info?.cluster !== undefined && this.info.cluster.leader === undefined;
-    const isUncertain = isLeaderless || this.readAt < Date.parse(latestOf(backup)?.takenAt ?? '');
-    return this.info === undefined || isUncertain ? backup : applyLiveState(backup, extentOf(this.info));
+    const isUncertain = isLeaderless || this.readAt < Date.parse(latestBackupOf(backup)?.takenAt ?? '');
+    return this.info === undefined || isUncertain ? backup : applyLiveState(backup, streamExtentOf(this.info));
   }
 
   private get backupAge(): string {
-    return backupAge(latestOf(this.backup)?.takenAt, this.isOverdue);
+    return formatBackupAge(latestBackupOf(this.backup)?.takenAt, this.isOverdue);
   }
 
   protected override async load(): Promise<readonly Row[]> {
-    const below = new ConsumerRows(this, this.services.drift);
-    const found = await this.services.connections.use(this.context, (api) => below.ask(api));
+    const consumerRows = new ConsumerRows(this, this.services.drift);
+    const found = await this.services.connections.use(this.context, (api) => consumerRows.fetchInfo(api));
     // A stream that responds directly but is missing from the listing belongs to a failed or running restore.
     if (this.info === undefined && (await this.isStillMissing()))
       return [new InfoRow(this, describePartialStream(found.info))];
-    below.applyInfo(found);
+    consumerRows.applyInfo(found);
     // Keep the stream's row consistent with its children.
-    if (this.hasChangedBy(() => (this.info = found.info))) this.services.redraw(this);
-    this.childRows = below;
-    return below.rows;
+    if (this.applyAndCheckChanged(() => (this.info = found.info))) this.services.redraw(this);
+    this.childRows = consumerRows;
+    return consumerRows.rows;
   }
 
-  protected override failure(error: BackupError): Row {
+  protected override createFailureRow(error: BackupError): Row {
     // The stream was listed, so its name is in use.
-    if (this.info === undefined && error.code === 'streamNotFound') return new InfoRow(this, nameOnly);
+    if (this.info === undefined && error.code === 'streamNotFound') return new InfoRow(this, nameWithoutStreamText);
     this.hasFailed = true;
     return new ErrorRow(this, error, { context: this.context, stream: this.stream });
   }
@@ -190,7 +190,7 @@ export class StreamRow extends Row {
   private async retryRead(api: JetStreamApi): Promise<void> {
     await api.streamInfo(this.stream);
     if (!this.hasFailed) return;
-    this.forget();
+    this.clearChildren();
     this.services.redraw(this);
   }
 
@@ -200,7 +200,9 @@ export class StreamRow extends Row {
   }
 }
 
-const nameOnly = t('The name is in use, but the stream does not exist: a restore failed or is in progress');
+const nameWithoutStreamText = t(
+  'The name is in use, but the stream does not exist: a restore failed or is in progress',
+);
 
 function describePartialStream({ state }: StreamInfo): string {
   return t(
@@ -212,9 +214,9 @@ function describePartialStream({ state }: StreamInfo): string {
 /** Returns the context value for the menu `when` clauses in `package.json`. */
 function contextValueOf(info: StreamInfo, isReset: boolean): string {
   const { storage = 'file', mirror } = info.config;
-  return `stream ${storage}${isReset ? ' reset' : ''}${mayBeLeftByRestore(info) ? ' left' : ''}${isClustered(info) ? ' clustered' : ''}${mirror === undefined ? '' : ' mirror'}`;
+  return `stream ${storage}${isReset ? ' reset' : ''}${mayBeRestoreLeftover(info) ? ' left' : ''}${isClustered(info) ? ' clustered' : ''}${mirror === undefined ? '' : ' mirror'}`;
 }
 
 function iconOf({ config }: StreamInfo): ThemeIcon {
-  return config.sealed ? sealedIcon : kindIcons[kindOf(config)];
+  return config.sealed ? sealedIcon : kindIcons[streamKindOf(config)];
 }

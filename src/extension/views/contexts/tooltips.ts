@@ -1,33 +1,33 @@
 import type { MarkdownString } from 'vscode';
 import type { AccountInfo, ConsumerInfo, ReplicaInfo, StreamInfo, VerifiedBackup } from '../../../engine';
 import { formatBytes, groupDigits } from '../../../engine/helpers';
-import { bytesOfLimit, describeConsumer } from '../../ui/describeAccount';
+import { formatByteUsage, describeConsumer } from '../../ui/describeAccount';
 import { countOf, describeAge, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip, type Line, type Note } from '../buildTooltip';
-import type { Mark } from './decorations';
+import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildTooltip';
+import type { RowMark } from './decorations';
 
 /** Warnings and drift details that are shown at the top of a tooltip. */
-export interface Remarks {
-  notes: readonly (Note | undefined)[];
+export interface TooltipRemarks {
+  notes: readonly (TooltipNote | undefined)[];
   /** The fields that differ from the files. */
-  changes: readonly Line[];
+  changes: readonly TooltipLine[];
 }
 
 /** Returns the tooltip lines for the time, message count and location of a stream's last verified backup. */
-export function backupLines(backup: VerifiedBackup | undefined): Line[] {
+export function formatBackupLines(backup: VerifiedBackup | undefined): TooltipLine[] {
   if (backup === undefined) return [[t('Last verified backup'), t('none in the workspace or in opened folders')]];
   const { takenAt, messages, directory } = backup;
   const time = Date.parse(takenAt);
-  const when = `${describeTime(time)}, ${describeAge(time, Date.now())}, ${countOf(messages, 'message')}`;
+  const backupSummary = `${describeTime(time)}, ${describeAge(time, Date.now())}, ${countOf(messages, 'message')}`;
   return [
-    [t('Last verified backup'), when],
+    [t('Last verified backup'), backupSummary],
     [t('Location'), directory],
   ];
 }
 
 /** Returns the mark of a stream that has an open reset. */
-export function resetMark(backup: VerifiedBackup | undefined): Mark | undefined {
+export function resetMark(backup: VerifiedBackup | undefined): RowMark | undefined {
   if (backup?.reset === undefined) return undefined;
   const [time, messages] = [describeTime(Date.parse(backup.takenAt)), countOf(backup.messages, 'message')];
   const text = t(
@@ -44,13 +44,13 @@ export function resetMark(backup: VerifiedBackup | undefined): Mark | undefined 
  *
  * @param days The user's reminder threshold in days.
  */
-export function overdueNote(days: number): Note {
+export function overdueNote(days: number): TooltipNote {
   return { text: t('No verified backup in the last {0}. Run Back Up Streams to create one.', countOf(days, 'day')) };
 }
 
 export function streamTooltip(
   { config, state, cluster, created }: StreamInfo,
-  remarks: Remarks & { backup: readonly Line[] },
+  remarks: TooltipRemarks & { backup: readonly TooltipLine[] },
 ): MarkdownString {
   const mirror = config.mirror?.['name'];
   const sources = config.sources?.map((source) => source['name']).filter((name) => typeof name === 'string');
@@ -66,19 +66,19 @@ export function streamTooltip(
       [t('Bytes'), formatBytes(state.bytes)],
       [t('Sequences'), state.lastSeq === 0n ? '' : t('{0} to {1}', state.firstSeq, state.lastSeq)],
       [t('Interior deletes'), state.numDeleted > 0 ? groupDigits(state.numDeleted) : ''],
-      [t('Last message'), state.messages > 0 ? timeOf(state.lastTime) : ''],
+      [t('Last message'), state.messages > 0 ? formatServerTime(state.lastTime) : ''],
       [t('Consumers'), groupDigits(state.consumerCount)],
       [t('Storage'), config.storage],
       [t('Retention'), config.retention],
       [t('Replicas'), String(config.num_replicas ?? 1)],
       [t('Leader'), cluster?.leader],
-      [t('Created'), timeOf(created)],
+      [t('Created'), formatServerTime(created)],
     ],
     ...remarks.notes,
   );
 }
 
-export function consumerTooltip(consumer: ConsumerInfo, remarks: Remarks): MarkdownString {
+export function consumerTooltip(consumer: ConsumerInfo, remarks: TooltipRemarks): MarkdownString {
   const { position, config } = consumer;
   const filter = config['filter_subject'];
   return buildTooltip(
@@ -97,7 +97,7 @@ export function consumerTooltip(consumer: ConsumerInfo, remarks: Remarks): Markd
       ],
       [t('Replicas'), config.num_replicas ? String(config.num_replicas) : t('same as the stream')],
       [t('Leader'), consumer.cluster?.leader],
-      [t('Created'), timeOf(consumer.created)],
+      [t('Created'), formatServerTime(consumer.created)],
     ],
     ...remarks.notes,
   );
@@ -106,8 +106,8 @@ export function consumerTooltip(consumer: ConsumerInfo, remarks: Remarks): Markd
 export function accountTooltip(account: AccountInfo, server: string): MarkdownString {
   const { limits } = account;
   return buildTooltip(t('JetStream account'), [
-    [t('File storage'), bytesOfLimit(account.storage, limits.maxStorage)],
-    [t('Memory storage'), bytesOfLimit(account.memory, limits.maxMemory)],
+    [t('File storage'), formatByteUsage(account.storage, limits.maxStorage)],
+    [t('Memory storage'), formatByteUsage(account.memory, limits.maxMemory)],
     [t('Streams'), String(account.streams)],
     [t('Consumers'), String(account.consumers)],
     [t('Domain'), account.domain],
@@ -125,7 +125,7 @@ export function replicaTooltip(replica: ReplicaInfo): MarkdownString {
 }
 
 /** Formats a server timestamp like the other times in the interface. */
-function timeOf(time: string | undefined): string {
+function formatServerTime(time: string | undefined): string {
   const ms = Date.parse(time ?? '');
   return Number.isNaN(ms) ? '' : describeTime(ms);
 }

@@ -7,7 +7,7 @@ import { ErrorRow } from '../noteRows';
 import { Row } from '../row';
 
 /** Returns a row for each interrupted operation of any context, and for each record that cannot be read. */
-export function operationRows({ interrupted, problems }: Operations): Row[] {
+export function buildOperationRows({ interrupted, problems }: Operations): Row[] {
   return [
     ...interrupted.map((operation) => new OperationRow(operation)),
     ...problems.map((problem) => new ErrorRow(undefined, problem)),

@@ -1,6 +1,6 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
-  latestOf,
+  latestBackupOf,
   type RecoveryCondition,
   type RecoveryConditions,
   type RecoveryPeer,
@@ -10,10 +10,10 @@ import {
 } from '../../../engine';
 import { groupDigits } from '../../../engine/helpers';
 import type { ShownRecovery } from '../../services/recovery/recoveries';
-import { backupAge } from '../../ui/backupAge';
-import { countOf, joinWithAnd, phrase, withLocalTimes } from '../../ui/format';
+import { formatBackupAge } from '../../ui/formatBackupAge';
+import { countOf, joinWithAnd, joinWithDots, withLocalTimes } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { countVerdicts, streamOrders, verdictText, type StreamOrder } from '../../ui/verdicts';
+import { formatVerdictCounts, streamComparators, verdictText, type StreamOrder } from '../../ui/verdicts';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
@@ -21,12 +21,12 @@ import { SavedStreamsRow } from './savedRows';
 import { verdictIcons } from './verdictIcons';
 
 /** Returns the account row, followed by a row for each stream. */
-export function recoveryRows(shown: ShownRecovery | undefined, order: StreamOrder): Row[] {
+export function buildRecoveryRows(shown: ShownRecovery | undefined, order: StreamOrder): Row[] {
   if (shown === undefined) return [];
   const { context, report, error } = shown;
   const failed = error === undefined ? [] : [new ErrorRow(undefined, error, { context })];
   if (report === undefined) return failed;
-  const streams = report.streams.toSorted(streamOrders[order]);
+  const streams = report.streams.toSorted(streamComparators[order]);
   return [...failed, new AccountRow(shown, report), ...streams.map((stream) => new StreamRow(context, stream))];
 }
 
@@ -51,11 +51,11 @@ class AccountRow extends Row {
       lost > 0 ? TreeItemCollapsibleState.Expanded : TreeItemCollapsibleState.Collapsed,
     );
     const condition = supposed.length === 0 ? '' : t('if {0} were lost', joinWithAnd(supposed));
-    item.description = phrase(
+    item.description = joinWithDots(
       error === undefined ? '' : t('not up to date'),
       condition,
       lost === 0 ? '' : t('{0} lost', countOf(lost, 'stream')),
-      countVerdicts(this.report.streams) || t('no streams'),
+      formatVerdictCounts(this.report.streams) || t('no streams'),
       onlyInBackups.length === 0 ? '' : t('{0} only in backups', groupDigits(onlyInBackups.length)),
     );
     item.iconPath = new ThemeIcon(supposed.length === 0 ? 'pulse' : 'question');
@@ -113,7 +113,7 @@ class ServerRow extends Row {
   override item(): TreeItem {
     const { name, online, version, cluster, offlineSince } = this.seen;
     const item = new TreeItem(name);
-    item.description = phrase(online ? t('online') : describeOffline(offlineSince), version, cluster);
+    item.description = joinWithDots(online ? t('online') : describeOffline(offlineSince), version, cluster);
     item.iconPath = stateIcon(online ? 'met' : 'notMet', 'server');
     item.contextValue = online ? 'server' : 'server offline';
     return item;
@@ -143,10 +143,10 @@ class StreamRow extends Row {
     const item = new TreeItem(name, TreeItemCollapsibleState.Collapsed);
     const copies =
       current === replicas ? `R${replicas}` : t('{0} of {1} current', current, countOf(replicas, 'replica'));
-    item.description = phrase(
+    item.description = joinWithDots(
       verdictText[verdict],
       copies,
-      backupAge((latestOf(lastVerifiedBackup) ?? lastVerifiedBackup)?.takenAt) || t('no verified backup'),
+      formatBackupAge((latestBackupOf(lastVerifiedBackup) ?? lastVerifiedBackup)?.takenAt) || t('no verified backup'),
     );
     item.iconPath = verdictIcons[verdict];
     item.contextValue = [
@@ -231,7 +231,7 @@ class PeerRow extends Row {
     const item = new TreeItem(server);
     const behind = lag === undefined ? t('lagging') : t('lagging by {0}', countOf(lag, 'entry'));
     const text = state === 'offline' ? describeOffline(offlineSince) : state === 'lagging' ? behind : t('current');
-    item.description = phrase(text, holds && countOf(holds.messages, 'message'));
+    item.description = joinWithDots(text, holds && countOf(holds.messages, 'message'));
     item.iconPath = stateIcon(state === 'current' ? 'met' : 'notMet', 'server');
     item.contextValue = state === 'offline' ? 'peer offline' : 'peer';
     return item;

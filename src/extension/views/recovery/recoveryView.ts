@@ -7,11 +7,11 @@ import type { FollowedRecovery } from '../../services/recovery/followedRecovery'
 import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
 import type { RefreshRequests } from '../../services/refreshRequests';
 import type { Operations } from '../../services/runs/operations';
-import { completeStep } from '../../ui/walkthrough';
+import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { createRowView, RowTree } from '../rowTree';
-import { operationRows } from './operationRows';
+import { buildOperationRows } from './operationRows';
 import { recoveryBadge } from './recoveryBadge';
-import { recoveryRows } from './recoveryRows';
+import { buildRecoveryRows } from './recoveryRows';
 
 /** The services that provide the view's data and trigger its refreshes. */
 interface RecoveryServices {
@@ -31,23 +31,23 @@ interface RecoveryServices {
 export function createRecoveryView(services: RecoveryServices): Disposable {
   const { recoveries, followedRecovery, lastBackups, operations, requests, guard } = services;
   const owned = new Disposables();
-  const rows = () => [...operationRows(operations), ...recoveryRows(recoveries.shown, recoveries.order)];
+  const rows = () => [...buildOperationRows(operations), ...buildRecoveryRows(recoveries.shown, recoveries.order)];
   const tree = owned.add(new RowTree(() => Promise.resolve(rows())));
   const view = owned.add(createRowView(viewIds.recovery, tree));
-  followedRecovery.show(view.visible);
-  owned.add(view.onDidChangeVisibility(({ visible }) => followedRecovery.show(visible)));
-  const count = () =>
+  followedRecovery.setVisible(view.visible);
+  owned.add(view.onDidChangeVisibility(({ visible }) => followedRecovery.setVisible(visible)));
+  const updateBadge = () =>
     (view.badge = recoveryBadge(recoveries.shown, lastBackups.allOverdue(), operations.interrupted.length));
-  owned.add(lastBackups.onDidChange(count));
+  owned.add(lastBackups.onDidChange(updateBadge));
   owned.add(
     operations.onDidChange(() => {
-      count();
+      updateBadge();
       tree.redraw();
     }),
   );
   owned.add(
     recoveries.onDidChange(() => {
-      count();
+      updateBadge();
       updateContextKey(recoveries.shown);
       tree.redraw();
     }),
@@ -68,5 +68,5 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
 function updateContextKey(shown: ShownRecovery | undefined): void {
   const state = shown?.report === undefined ? undefined : shown.supposed.length === 0 ? 'is' : 'supposed';
   void commands.executeCommand('setContext', contextKeys.recovery, state);
-  if (state !== undefined) completeStep('recovery');
+  if (state !== undefined) completeWalkthroughStep('recovery');
 }

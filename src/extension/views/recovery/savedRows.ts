@@ -1,7 +1,7 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import type { SavedStream } from '../../../engine';
-import { backupAge } from '../../ui/backupAge';
-import { countOf, phrase } from '../../ui/format';
+import { formatBackupAge } from '../../ui/formatBackupAge';
+import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
@@ -17,7 +17,7 @@ const maxExpandedStreams = 5;
 export class SavedStreamsRow extends Row {
   constructor(
     parent: Row,
-    private readonly of: string,
+    private readonly contextName: string,
     private readonly streams: readonly SavedStream[],
   ) {
     super(parent);
@@ -33,7 +33,7 @@ export class SavedStreamsRow extends Row {
   }
 
   protected override load(): Promise<readonly Row[]> {
-    return Promise.resolve(this.streams.map((stream) => new SavedStreamRow(this, this.of, stream)));
+    return Promise.resolve(this.streams.map((stream) => new SavedStreamRow(this, this.contextName, stream)));
   }
 }
 
@@ -56,7 +56,7 @@ class SavedStreamRow extends Row {
     const item = new TreeItem(this.stream);
     const { takenAt, reset, safety } = this.saved.lastVerifiedBackup;
     const onlyCopy = safety === undefined ? '' : t('only copy: {0}', safetyLabel(safety));
-    item.description = phrase(reset === undefined ? '' : t('reset'), backupAge(takenAt), onlyCopy);
+    item.description = joinWithDots(reset === undefined ? '' : t('reset'), formatBackupAge(takenAt), onlyCopy);
     item.iconPath = reset === undefined ? new ThemeIcon('archive') : verdictIcons.behindBackup;
     item.contextValue = reset === undefined ? 'savedStream' : 'savedStream reset';
     return item;

@@ -12,7 +12,7 @@ import { deleteStream } from '../../../support/streams/sampleStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 
-const pieceSize = 64 * 1024;
+const chunkSize = 64 * 1024;
 
 /** The plan rejects a corrupt archive before the upload, but the file can still be corrupted on disk after planning. */
 eachServer('an archive that a server cannot read', (server, version) => {
@@ -30,16 +30,18 @@ eachServer('an archive that a server cannot read', (server, version) => {
     const middle = Math.floor(archive.length / 2);
     archive[middle] = (archive[middle] ?? 0) ^ 0xff;
 
-    const count = Math.ceil(archive.length / pieceSize);
-    const pieces = Array.from({ length: count }, (_, at) => archive.subarray(at * pieceSize, (at + 1) * pieceSize));
-    const source: UploadSource = { next: () => Promise.resolve(pieces.shift()), checkSent: () => undefined };
-    let acknowledged = 0;
+    const chunkCount = Math.ceil(archive.length / chunkSize);
+    const archiveChunks = Array.from({ length: chunkCount }, (_, at) =>
+      archive.subarray(at * chunkSize, (at + 1) * chunkSize),
+    );
+    const source: UploadSource = { next: () => Promise.resolve(archiveChunks.shift()), checkSent: () => undefined };
+    let acknowledgedChunks = 0;
     const connection = await connectServer(settings, { purpose: 'transfer' });
     try {
       const upload = { stream: 'BIG', config: config ?? {}, state: state ?? {} };
       const listener = {
         reached: () => undefined,
-        uploaded: (_: number, chunks: number) => (acknowledged = chunks),
+        uploaded: (_: number, chunks: number) => (acknowledgedChunks = chunks),
         refused: () => undefined,
       };
       await assert.rejects(restoreStream(connection, serverRules(version), upload, source, listener), {
@@ -50,6 +52,6 @@ eachServer('an archive that a server cannot read', (server, version) => {
       await connection.close();
     }
     // Since 2.15, the server keeps acknowledging chunks that it no longer reads.
-    if (hasArchiveV2(version)) assert.equal(acknowledged, count);
+    if (hasArchiveV2(version)) assert.equal(acknowledgedChunks, chunkCount);
   });
 });

@@ -36,7 +36,7 @@ describe('a restore with a brief connection loss @full', () => {
     await withClient(server.url, async (nc) => {
       const request = restoreRequest(plainSettings(relay.url), set);
       const plan = (await finishRun(planRestore(request, neverAborted))).result;
-      void relay.passed(relay.sent + relay.received + 100 * 1024).then(() => relay.drop());
+      void relay.waitForBytes(relay.sent + relay.received + 100 * 1024).then(() => relay.dropConnections());
       const infoRequests = nc.subscribe('$JS.API.STREAM.INFO.SMALL', { callback: () => undefined });
       const [stream] = (await finishRun(uploadStreams(request, plan, neverAborted))).result.streams;
       assert.equal(stream?.error?.code, 'connectionLost', stream?.error?.message);
@@ -55,13 +55,13 @@ describe('a restore with a brief connection loss @full', () => {
       const plan = (await finishRun(planRestore(restoreRequest(plainSettings(server.url), source), neverAborted)))
         .result;
       // The reply is in flight when the connection drops.
-      const slow = await startRelay({ target: new URL(server.url).host, bytesPerSecond: 2000 });
-      nc.subscribe('$JS.API.STREAM.INFO.TINY', { max: 1, callback: () => slow.drop() });
+      const slowRelay = await startRelay({ target: new URL(server.url).host, bytesPerSecond: 2000 });
+      nc.subscribe('$JS.API.STREAM.INFO.TINY', { max: 1, callback: () => slowRelay.dropConnections() });
       await nc.flush();
       const [stream] = (
-        await finishRun(uploadStreams(restoreRequest(plainSettings(slow.url), source), plan, neverAborted))
+        await finishRun(uploadStreams(restoreRequest(plainSettings(slowRelay.url), source), plan, neverAborted))
       ).result.streams;
-      await slow.cut();
+      await slowRelay.cut();
       assert.equal(stream?.outcome, 'restored', stream?.error?.message);
     });
   });

@@ -24,7 +24,7 @@ import { natsServerVersions } from '../../../support/servers/tools';
 
 const slowBytesPerSecond = 4 * 1024 * 1024;
 const megabytes = 8;
-const someBytes = 2 * 1024 * 1024;
+const bytesBeforeFault = 2 * 1024 * 1024;
 /** Transfer rate at which one chunk takes longer than the server's 5 s restore timeout. */
 const tooSlowBytesPerSecond = 20 * 1024;
 
@@ -37,15 +37,15 @@ eachCluster('a restore that fails', (cluster, version) => {
   let set: string;
   let relay: Relay | undefined;
 
-  const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(cluster().url, body);
-  const names = () => client(async (_, jsm) => await jsm.streams.names().next());
+  const withClusterClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(cluster().url, body);
+  const listStreamNames = () => withClusterClient(async (_, jsm) => await jsm.streams.names().next());
   /**
    * Deletes stream BIG, with retries. After a failure, 2.9.10 sometimes stops responding for tens of seconds, and a
    * delete that got no reply may still take effect.
    */
-  const remove = () =>
+  const deleteBigStream = () =>
     eventually(async () => {
-      if ((await names()).includes('BIG')) await client((_, jsm) => jsm.streams.delete('BIG'));
+      if ((await listStreamNames()).includes('BIG')) await withClusterClient((_, jsm) => jsm.streams.delete('BIG'));
     });
   const request = (overrides: Partial<RestoreRequest> = {}) =>
     restoreRequest(plainSettings(cluster().url), set, overrides);
@@ -56,12 +56,12 @@ eachCluster('a restore that fails', (cluster, version) => {
     const { result } = await runBackup(backupRequest(plainSettings(cluster().url), folder));
     assert.equal(result.streams[0]?.outcome, 'backedUp', result.streams[0]?.error?.message);
     set = result.directory ?? '';
-    await client((_, jsm) => jsm.streams.delete('BIG'));
+    await withClusterClient((_, jsm) => jsm.streams.delete('BIG'));
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
   afterEach(async () => {
     await relay?.cut();
-    await remove();
+    await deleteBigStream();
   });
 
   /**
@@ -70,11 +70,12 @@ eachCluster('a restore that fails', (cluster, version) => {
   const startThrottledRelay = async (bytesPerSecond: number) =>
     (relay = await startRelay({ target: new URL(cluster().url).host, bytesPerSecond }));
 
-  async function cancelled(cleanUp: string[]): Promise<RestoreResult> {
-    const slow = await startThrottledRelay(slowBytesPerSecond);
+  async function cancelMidUpload(cleanUp: string[]): Promise<RestoreResult> {
+    const slowRelay = await startThrottledRelay(slowBytesPerSecond);
     const cancel = new AbortController();
-    void slow.passed(someBytes).then(() => cancel.abort());
-    return (await runRestore({ ...request({ cleanUp }), settings: plainSettings(slow.url) }, cancel.signal)).result;
+    void slowRelay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
+    return (await runRestore({ ...request({ cleanUp }), settings: plainSettings(slowRelay.url) }, cancel.signal))
+      .result;
   }
 
   /** Cancels the restore while its request is in flight, before the server has accepted it. */
@@ -89,54 +90,54 @@ eachCluster('a restore that fails', (cluster, version) => {
     throw new Error('the restore ended without a result');
   }
 
-  async function stalled(cleanUp: string[]): Promise<RestoreResult> {
+  async function stallUpload(cleanUp: string[]): Promise<RestoreResult> {
     const { url } = await startThrottledRelay(tooSlowBytesPerSecond);
     return (await runRestore({ ...request({ cleanUp, idleTimeoutMs: 8000 }), settings: plainSettings(url) })).result;
   }
 
   /** Cuts the connection midway. The other servers stay reachable, so that the client can check for leftovers. */
-  async function cut(cleanUp: string[]): Promise<RestoreResult> {
-    const slow = await startThrottledRelay(slowBytesPerSecond);
-    void slow.passed(someBytes).then(() => slow.cut());
-    const settings = plainSettings(slow.url);
-    const others = cluster().servers.map((server) => new URL(server.url).host);
-    const all = { ...settings, servers: [...settings.servers, ...others] };
-    return (await runRestore({ ...request({ cleanUp }), settings: all })).result;
+  async function disconnectMidUpload(cleanUp: string[]): Promise<RestoreResult> {
+    const slowRelay = await startThrottledRelay(slowBytesPerSecond);
+    void slowRelay.waitForBytes(bytesBeforeFault).then(() => slowRelay.cut());
+    const settings = plainSettings(slowRelay.url);
+    const clusterHosts = cluster().servers.map((server) => new URL(server.url).host);
+    const settingsWithAllServers = { ...settings, servers: [...settings.servers, ...clusterHosts] };
+    return (await runRestore({ ...request({ cleanUp }), settings: settingsWithAllServers })).result;
   }
 
-  type Fail = (cleanUp: string[]) => Promise<RestoreResult>;
+  type FailingRestore = (cleanUp: string[]) => Promise<RestoreResult>;
 
-  async function assertReportsLeftovers(fail: Fail, code: ErrorCode): Promise<void> {
-    const [stream] = (await fail([])).streams;
+  async function assertReportsLeftovers(runFailingRestore: FailingRestore, code: ErrorCode): Promise<void> {
+    const [stream] = (await runFailingRestore([])).streams;
     assert.equal(stream?.error?.code, code, stream?.error?.message);
     if (code === 'cancelled') {
       // The server is notified immediately and releases the name of a restore that is a few seconds old (2.9.10,
       // 2.14.9).
-      if (stream.leftBehind === 'nothing') assert.deepEqual(await names(), []);
+      if (stream.leftBehind === 'nothing') assert.deepEqual(await listStreamNames(), []);
     } else {
       // The empty stream may or may not exist yet when the server is queried.
       assert.match(stream.leftBehind, /^(name|partial)$/);
-      assert.deepEqual(await names(), ['BIG']);
+      assert.deepEqual(await listStreamNames(), ['BIG']);
       // The result may be a timeout instead of `streamExists` while the empty stream elects a leader.
-      const [again] = (await runRestore(request())).result.streams;
-      assert.match(again?.error?.code ?? '', /^(streamExists|timeout)$/, again?.error?.message);
+      const [retryResult] = (await runRestore(request())).result.streams;
+      assert.match(retryResult?.error?.code ?? '', /^(streamExists|timeout)$/, retryResult?.error?.message);
     }
-    await remove();
+    await deleteBigStream();
     await assertRestoreSucceeds();
   }
 
-  async function assertCleanedUp(fail: Fail, code: ErrorCode): Promise<void> {
-    const [stream] = (await fail(['BIG'])).streams;
+  async function assertCleanedUp(runFailingRestore: FailingRestore, code: ErrorCode): Promise<void> {
+    const [stream] = (await runFailingRestore(['BIG'])).streams;
     assert.equal(stream?.error?.code, code, stream?.error?.message);
     assert.equal(stream.leftBehind, 'nothing');
-    assert.deepEqual(await names(), []);
+    assert.deepEqual(await listStreamNames(), []);
     await assertRestoreSucceeds();
   }
 
   it('because it was canceled reports its leftovers and can be repeated after a delete', () =>
-    assertReportsLeftovers(cancelled, 'cancelled'));
+    assertReportsLeftovers(cancelMidUpload, 'cancelled'));
 
-  it('because it was canceled is cleaned up if requested', () => assertCleanedUp(cancelled, 'cancelled'));
+  it('because it was canceled is cleaned up if requested', () => assertCleanedUp(cancelMidUpload, 'cancelled'));
 
   it('because it was canceled before the server replied is cleaned up if requested', () =>
     assertCleanedUp(cancelImmediately, 'cancelled'));
@@ -144,13 +145,13 @@ eachCluster('a restore that fails', (cluster, version) => {
   // 2.9.10 sometimes stops responding for tens of seconds after these failures.
   if (version !== natsServerVersions[0]) {
     it('because it stalled reports its leftovers and can be repeated after a delete @full', () =>
-      assertReportsLeftovers(stalled, 'stalled'));
+      assertReportsLeftovers(stallUpload, 'stalled'));
 
     it('because the connection was lost reports its leftovers and can be repeated after a delete @full', () =>
-      assertReportsLeftovers(cut, 'connectionLost'));
+      assertReportsLeftovers(disconnectMidUpload, 'connectionLost'));
 
     it('because the connection was lost is cleaned up if requested @full', () =>
-      assertCleanedUp(cut, 'connectionLost'));
+      assertCleanedUp(disconnectMidUpload, 'connectionLost'));
   }
 
   /**

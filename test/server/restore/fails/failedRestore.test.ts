@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileIdentity } from '../../../../src/engine/disk/archiveFile';
+import { readFileIdentity } from '../../../../src/engine/disk/archiveFile';
 import type { ErrorCode } from '../../../../src/engine/errors';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
@@ -26,7 +26,7 @@ import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools
 
 const slowBytesPerSecond = 8 * 1024 * 1024;
 const megabytes = 16;
-const someBytes = 3 * 1024 * 1024;
+const bytesBeforeFault = 3 * 1024 * 1024;
 const admin = { user: 'admin', pass: 'secret' };
 
 const config = `authorization { users = [
@@ -49,8 +49,8 @@ eachServerTiered(
     /** Expected leftover on the server after an interrupted upload. */
     const expectedLeftover = hasArchiveV2(version) ? 'partial' : 'nothing';
     /** Variant of `it` that runs only on the newest server, for tests that do not depend on the version. */
-    const itOnce = version === natsServerVersions.at(-1) ? it : () => undefined;
-    let original: string;
+    const itOnNewestServer = version === natsServerVersions.at(-1) ? it : () => undefined;
+    let originalBackupFolder: string;
     let set: string;
     let relay: Relay;
 
@@ -59,64 +59,64 @@ eachServerTiered(
       credentials: { user, password: 'secret' },
     });
     const request = (overrides: Partial<RestoreRequest> = {}) => restoreRequest(settings(relay.url), set, overrides);
-    const names = () => withClient(server().url, async (_, jsm) => await jsm.streams.names().next(), admin);
-    const deleteBig = () => withClient(server().url, (_, jsm) => jsm.streams.delete('BIG'), admin);
-    const archive = () => {
+    const listStreamNames = () => withClient(server().url, async (_, jsm) => await jsm.streams.names().next(), admin);
+    const deleteBigStream = () => withClient(server().url, (_, jsm) => jsm.streams.delete('BIG'), admin);
+    const findArchivePath = () => {
       const data = join(set, 'data', 'BIG');
       return join(data, readdirSync(data).find((name) => name.startsWith('stream.')) ?? '');
     };
 
     before(async () => {
       await createBigStream(server().url, { name: 'BIG', megabytes, credentials: admin });
-      original = mkdtempSync(join(tmpdir(), 'jetstream-backup-original-'));
-      await runBackup(backupRequest(settings(server().url), original));
-      await deleteBig();
+      originalBackupFolder = mkdtempSync(join(tmpdir(), 'jetstream-backup-original-'));
+      await runBackup(backupRequest(settings(server().url), originalBackupFolder));
+      await deleteBigStream();
     });
-    after(() => rmSync(original, { recursive: true, force: true }));
+    after(() => rmSync(originalBackupFolder, { recursive: true, force: true }));
 
     beforeEach(async () => {
-      const [name = ''] = readdirSync(join(original, 'test'));
+      const [name = ''] = readdirSync(join(originalBackupFolder, 'test'));
       set = folder('set');
-      cpSync(join(original, 'test', name), set, { recursive: true });
+      cpSync(join(originalBackupFolder, 'test', name), set, { recursive: true });
       relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: slowBytesPerSecond });
     });
     afterEach(async () => {
       await relay.cut();
       // Delete leftovers so that they do not affect other tests.
-      if ((await names()).includes('BIG')) await deleteBig();
+      if ((await listStreamNames()).includes('BIG')) await deleteBigStream();
     });
 
     it('reports a cancellation during the upload and its leftovers', async () => {
       const cancel = new AbortController();
-      void relay.passed(someBytes).then(() => cancel.abort());
+      void relay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
       const { result } = await runRestore(request(), cancel.signal);
       assertFailed(result.streams[0], 'cancelled', /canceled/);
       // The leftover is unknown if the server is too busy to reply within the cancellation grace period.
       assert.ok([expectedLeftover, 'unknown'].includes(result.streams[0]?.leftBehind ?? ''));
-      assert.deepEqual(await names(), expectedLeftover === 'partial' ? ['BIG'] : []);
+      assert.deepEqual(await listStreamNames(), expectedLeftover === 'partial' ? ['BIG'] : []);
     });
 
     it('deletes the leftovers of a canceled restore if requested', async () => {
       const cancel = new AbortController();
-      void relay.passed(someBytes).then(() => cancel.abort());
+      void relay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
       const { result } = await runRestore(request({ cleanUp: ['BIG'] }), cancel.signal);
       assertFailed(result.streams[0], 'cancelled', /canceled/);
       assert.equal(result.streams[0]?.leftBehind, 'nothing');
-      assert.deepEqual(await names(), []);
+      assert.deepEqual(await listStreamNames(), []);
       const again = await runRestore({ ...request(), settings: settings(server().url) });
       assert.equal(again.result.streams[0]?.outcome, 'restored', 'the name can be restored immediately');
     });
 
-    itOnce('reports a lost connection with unknown leftovers', async () => {
-      void relay.passed(someBytes).then(() => relay.cut());
+    itOnNewestServer('reports a lost connection with unknown leftovers', async () => {
+      void relay.waitForBytes(bytesBeforeFault).then(() => relay.cut());
       const { result, messages } = await runRestore(request());
       assertFailed(result.streams[0], 'connectionLost', /cannot be resumed; start it again/);
       assert.equal(result.streams[0]?.leftBehind, 'unknown');
       assert.match(messages.join('\n'), /unknown whether this restore left all or part of stream BIG/);
     });
 
-    itOnce('reports that the server stalled', async () => {
-      void relay.passed(someBytes).then(() => server().signal('SIGSTOP'));
+    itOnNewestServer('reports that the server stalled', async () => {
+      void relay.waitForBytes(bytesBeforeFault).then(() => server().signal('SIGSTOP'));
       try {
         const { result } = await runRestore(request({ idleTimeoutMs: 1500 }));
         assertFailed(result.streams[0], 'stalled', /sent no acknowledgment for 2 s/);
@@ -127,20 +127,20 @@ eachServerTiered(
     });
 
     it('reports missing permissions immediately and leaves nothing behind', async () => {
-      const requested = await runRestore({ ...request(), settings: settings(server().url, 'norestore') });
-      assertFailed(requested.result.streams[0], 'permissionDenied', /publish on "\$JS.API.STREAM.RESTORE.BIG"/);
-      assert.equal(requested.result.streams[0]?.leftBehind, 'nothing');
-      const sent = await runRestore({ ...request(), settings: settings(server().url, 'noupload') });
-      assertFailed(sent.result.streams[0], 'permissionDenied', /publish on "\$JS.SNAPSHOT.RESTORE.BIG/);
-      assert.equal(sent.result.streams[0]?.leftBehind, 'nothing');
-      assert.deepEqual(await names(), []);
+      const deniedRequestRun = await runRestore({ ...request(), settings: settings(server().url, 'norestore') });
+      assertFailed(deniedRequestRun.result.streams[0], 'permissionDenied', /publish on "\$JS.API.STREAM.RESTORE.BIG"/);
+      assert.equal(deniedRequestRun.result.streams[0]?.leftBehind, 'nothing');
+      const deniedUploadRun = await runRestore({ ...request(), settings: settings(server().url, 'noupload') });
+      assertFailed(deniedUploadRun.result.streams[0], 'permissionDenied', /publish on "\$JS.SNAPSHOT.RESTORE.BIG/);
+      assert.equal(deniedUploadRun.result.streams[0]?.leftBehind, 'nothing');
+      assert.deepEqual(await listStreamNames(), []);
     });
 
-    itOnce('does not upload an archive that was truncated or modified on disk', async () => {
-      const bytes = readFileSync(archive());
+    itOnNewestServer('does not upload an archive that was truncated or modified on disk', async () => {
+      const bytes = readFileSync(findArchivePath());
       for (const damage of [
-        () => truncateSync(archive(), bytes.length - 20_000),
-        () => writeFileSync(archive(), flipped(bytes, Math.floor(bytes.length / 2))),
+        () => truncateSync(findArchivePath(), bytes.length - 20_000),
+        () => writeFileSync(findArchivePath(), flipBit(bytes, Math.floor(bytes.length / 2))),
       ]) {
         damage();
         const { plan, result } = await runRestore(request());
@@ -148,34 +148,34 @@ eachServerTiered(
         assertFailed(result.streams[0], plan.streams[0].error?.code ?? 'internal', /BIG/);
         assert.match(plan.streams[0].error?.code ?? '', /^archive/);
         assert.ok(relay.sent < 10_000, 'no archive was sent');
-        assert.deepEqual(await names(), []);
+        assert.deepEqual(await listStreamNames(), []);
       }
     });
 
     it('does not complete the upload of a file that changed after planning', async () => {
-      const direct = { ...request(), settings: settings(server().url) };
+      const directRequest = { ...request(), settings: settings(server().url) };
       const neverAborted = new AbortController().signal;
-      const plan = (await finishRun(planRestore(direct, neverAborted))).result;
+      const plan = (await finishRun(planRestore(directRequest, neverAborted))).result;
       const planned = plan.streams[0];
       assert.ok(planned?.upload);
-      const bytes = readFileSync(archive());
+      const bytes = readFileSync(findArchivePath());
       // Corrupt the last chunk, which is not sent until the entire archive is verified.
-      writeFileSync(archive(), flipped(bytes, bytes.length - 1));
-      const { result } = await finishRun(uploadStreams(direct, plan, neverAborted));
-      assertFailedChange(result.streams[0], /changed after it was checked/);
+      writeFileSync(findArchivePath(), flipBit(bytes, bytes.length - 1));
+      const { result } = await finishRun(uploadStreams(directRequest, plan, neverAborted));
+      assertArchiveChangeDetected(result.streams[0], /changed after it was checked/);
 
       // Simulate a different file with the same size and timestamp, which only the hash can detect.
-      const identity = await fileIdentity(archive());
+      const identity = await readFileIdentity(findArchivePath());
       const tamperedPlan = { ...plan, streams: [{ ...planned, upload: { ...planned.upload, identity } }] };
-      const second = await finishRun(uploadStreams({ ...direct, cleanUp: ['BIG'] }, tamperedPlan, neverAborted));
-      assertFailedChange(second.result.streams[0], /changed after it was verified/);
-      assert.deepEqual(await names(), []);
+      const second = await finishRun(uploadStreams({ ...directRequest, cleanUp: ['BIG'] }, tamperedPlan, neverAborted));
+      assertArchiveChangeDetected(second.result.streams[0], /changed after it was verified/);
+      assert.deepEqual(await listStreamNames(), []);
     });
 
-    itOnce('reports a lost connection if the server is killed during the upload', async () => {
+    itOnNewestServer('reports a lost connection if the server is killed during the upload', async () => {
       await withNatsServer({ version, config }, async (serverToKill) => {
         const link = await startRelay({ target: new URL(serverToKill.url).host, bytesPerSecond: slowBytesPerSecond });
-        void link.passed(someBytes).then(() => serverToKill.signal('SIGKILL'));
+        void link.waitForBytes(bytesBeforeFault).then(() => serverToKill.signal('SIGKILL'));
         try {
           const { result } = await runRestore({ ...request(), settings: settings(link.url) });
           assertFailed(result.streams[0], 'connectionLost', /connection to .* was lost/);
@@ -189,14 +189,14 @@ eachServerTiered(
   { config },
 );
 
-function assertFailedChange(result: StreamRestoreResult | undefined, text: RegExp): void {
+function assertArchiveChangeDetected(result: StreamRestoreResult | undefined, text: RegExp): void {
   assert.equal(result?.outcome, 'failed');
   assert.equal(result.error?.code, 'archiveMismatch');
   assert.match(result.error.message, text);
   assert.equal(result.leftBehind, 'nothing');
 }
 
-function flipped(bytes: Buffer, position: number): Buffer {
+function flipBit(bytes: Buffer, position: number): Buffer {
   const copy = Buffer.from(bytes);
   copy[position]! ^= 0x10;
   return copy;

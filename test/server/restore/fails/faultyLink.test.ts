@@ -6,7 +6,7 @@ import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } f
 import { withFault } from '../../../support/faults/withFault';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
-import { readStream, withClient, type ReadStream } from '../../../support/streams/sampleStreams';
+import { readStream, withClient, type RestorableStreamState } from '../../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
 
@@ -14,7 +14,7 @@ describe('a restore whose connection fails @full', () => {
   const folder = useSuiteTempDir();
   let server: NatsServer;
   let set: string;
-  let original: ReadStream;
+  let original: RestorableStreamState;
 
   before(async () => {
     server = await startNatsServer({ version });
@@ -24,7 +24,7 @@ describe('a restore whose connection fails @full', () => {
     });
     original = await readStream(server.url, 'ORDERS');
     set = (await runBackup(backupRequest(plainSettings(server.url), folder()))).result.directory ?? '';
-    await remove();
+    await deleteOrdersStream();
   });
   after(() => server.stop());
 
@@ -39,14 +39,15 @@ describe('a restore whose connection fails @full', () => {
         const { value, hit } = await withFault(fault, attemptRestore);
         if (hit === undefined) {
           assert.ok(nth > 10, `only ${nth} calls were found`);
-          return await remove();
+          return await deleteOrdersStream();
         }
         const { outcome, error, leftBehind } = value;
         if (outcome === 'restored')
           assert.deepEqual(await readStream(server.url, 'ORDERS'), original, `${call} ${nth}`);
         else assert.match(error?.code ?? '', /^connection(Lost|Refused)$/, `${call} ${nth}: ${error?.message}`);
-        if (outcome !== 'restored' && leftBehind === 'nothing') assert.deepEqual(await names(), [], `${call} ${nth}`);
-        await remove();
+        if (outcome !== 'restored' && leftBehind === 'nothing')
+          assert.deepEqual(await listStreamNames(), [], `${call} ${nth}`);
+        await deleteOrdersStream();
       }
     });
   }
@@ -64,9 +65,10 @@ describe('a restore whose connection fails @full', () => {
     }
   }
 
-  const names = () => withClient(server.url, (_, jsm) => jsm.streams.names().next());
+  const listStreamNames = () => withClient(server.url, (_, jsm) => jsm.streams.names().next());
 
-  async function remove(): Promise<void> {
-    if ((await names()).includes('ORDERS')) await withClient(server.url, (_, jsm) => jsm.streams.delete('ORDERS'));
+  async function deleteOrdersStream(): Promise<void> {
+    if ((await listStreamNames()).includes('ORDERS'))
+      await withClient(server.url, (_, jsm) => jsm.streams.delete('ORDERS'));
   }
 });

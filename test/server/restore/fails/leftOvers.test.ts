@@ -25,12 +25,12 @@ describe('a stream that exists after a failed restore', () => {
   it('is deleted only if that restore verifiably created it, even if cleanup was confirmed', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       const settings = plainSettings(url);
-      const create = () =>
+      const createOrdersStream = () =>
         withClient(url, async (nc, jsm) => {
           await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
           await nc.jetstream().publish('orders', 'one');
         });
-      await create();
+      await createOrdersStream();
       const { result } = await runBackup(backupRequest(settings, temp()));
       const request = restoreRequest(settings, result.directory ?? '');
       await deleteStream(url, 'ORDERS');
@@ -44,21 +44,21 @@ describe('a stream that exists after a failed restore', () => {
         expectedLeftover: string,
         isKept: boolean,
       ][] = [
-        ["another client's", create, 'nothing', 'nothing', true],
-        ["another client's", create, 'part', 'unknown', true],
-        ["another client's", create, 'all', 'unknown', true],
-        ["another client's", create, 'unproved', 'unknown', true],
+        ["another client's", createOrdersStream, 'nothing', 'nothing', true],
+        ["another client's", createOrdersStream, 'part', 'unknown', true],
+        ["another client's", createOrdersStream, 'all', 'unknown', true],
+        ["another client's", createOrdersStream, 'unproved', 'unknown', true],
         ['ours', () => runRestore(request), 'all', 'unknown', true],
         ['ours', () => runRestore(request), 'unproved', 'unknown', true],
         ['ours', () => runRestore(request), 'part', 'nothing', false],
       ];
       const api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
       try {
-        for (const [owner, createStream, left, expectedLeftover, isKept] of cases) {
+        for (const [owner, createStream, possibleLeftover, expectedLeftover, isKept] of cases) {
           await createStream();
-          const leftBehind = await cleanUpFailedRestore(api, upload, left, true, neverAborted);
+          const leftBehind = await cleanUpFailedRestore(api, upload, possibleLeftover, true, neverAborted);
           const exists = (await api.streamNames()).includes('ORDERS');
-          assert.deepEqual([leftBehind, exists], [expectedLeftover, isKept], `${owner}, ${left}`);
+          assert.deepEqual([leftBehind, exists], [expectedLeftover, isKept], `${owner}, ${possibleLeftover}`);
           if (exists) await deleteStream(url, 'ORDERS');
         }
       } finally {

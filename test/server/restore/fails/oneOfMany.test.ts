@@ -46,7 +46,7 @@ eachServerTiered(
       );
     });
 
-    async function run(user: string, signal: AbortSignal, onUpload: () => void): Promise<RestoreResult> {
+    async function restoreAsUser(user: string, signal: AbortSignal, onUpload: () => void): Promise<RestoreResult> {
       const request = restoreRequest(settings(user), set);
       const plan = (await finishRun(planRestore(request, signal))).result;
       for await (const event of uploadStreams(request, plan, signal)) {
@@ -57,7 +57,7 @@ eachServerTiered(
     }
 
     it('fails only for the streams that the user is not permitted to restore', async () => {
-      const { streams } = await run('some', new AbortController().signal, () => undefined);
+      const { streams } = await restoreAsUser('some', new AbortController().signal, () => undefined);
       const failed = streams.filter(({ outcome }) => outcome !== 'restored');
       assert.deepEqual(
         failed.map(({ name, leftBehind, error }) => [name, leftBehind, error?.code]),
@@ -71,14 +71,14 @@ eachServerTiered(
 
     it('reports an accurate result for every stream after a cancellation', async () => {
       const cancel = new AbortController();
-      const { streams } = await run('admin', cancel.signal, () => cancel.abort());
+      const { streams } = await restoreAsUser('admin', cancel.signal, () => cancel.abort());
       assert.deepEqual(
         streams.map(({ name }) => name),
         names,
       );
-      const held = new Set(await listStreamNames());
+      const existingStreams = new Set(await listStreamNames());
       const misreported = streams.filter(({ name, outcome, leftBehind }) =>
-        held.has(name) ? outcome !== 'restored' && leftBehind === 'nothing' : outcome === 'restored',
+        existingStreams.has(name) ? outcome !== 'restored' && leftBehind === 'nothing' : outcome === 'restored',
       );
       assert.deepEqual(misreported, []);
       assert.ok(streams.some(({ outcome }) => outcome === 'cancelled'));

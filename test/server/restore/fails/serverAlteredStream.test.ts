@@ -24,27 +24,27 @@ import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
-const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
+const [oldestVersion = '', newestVersion = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
 
 /** Covers changes that the server itself makes to a stream during a backup and restore. */
 describe('a stream that the server does not restore identically', () => {
   const folder = useTempDir();
 
-  type Use<T = void> = (nc: NatsConnection, jsm: JetStreamManager) => Promise<T>;
+  type ClientAction<T = void> = (nc: NatsConnection, jsm: JetStreamManager) => Promise<T>;
 
   /**
    * Creates stream ODD, backs it up, restores it to another server of the same version, and inspects it with `inspect`.
    */
-  async function roundTrip(
+  async function runRoundTrip(
     version: string,
     retention: RetentionPolicy,
-    use: Use,
-    inspect: Use = () => Promise.resolve(),
+    populateStream: ClientAction,
+    inspect: ClientAction = () => Promise.resolve(),
   ) {
     const backedUp = await withNatsServer({ version }, async ({ url }) => {
       await withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'ODD', subjects: ['odd.*'], storage: StorageType.File, retention });
-        await use(nc, jsm);
+        await populateStream(nc, jsm);
       });
       return (await runBackup(backupRequest(plainSettings(url), folder()))).result;
     });
@@ -65,10 +65,10 @@ describe('a stream that the server does not restore identically', () => {
     for (let id = 0; id < count; id += 1) await nc.jetstream().publish(subject, 'body');
   }
 
-  it(`is reported to lack messages that no consumer has interest in on nats-server ${newest}`, async () => {
-    const from = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 3 };
-    const { explained } = await roundTrip(newest, RetentionPolicy.Interest, async (nc, jsm) => {
-      await jsm.consumers.add('ODD', { durable_name: 'FROM3', ack_policy: AckPolicy.Explicit, ...from });
+  it(`is reported to lack messages that no consumer has interest in on nats-server ${newestVersion}`, async () => {
+    const startPosition = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 3 };
+    const { explained } = await runRoundTrip(newestVersion, RetentionPolicy.Interest, async (nc, jsm) => {
+      await jsm.consumers.add('ODD', { durable_name: 'FROM3', ack_policy: AckPolicy.Explicit, ...startPosition });
       await publish(nc, 'odd.1', 5);
       const first = await (await nc.jetstream().consumers.get('ODD', 'FROM3')).next({ expires: waitTimeoutMs });
       await first?.ackAck();
@@ -77,9 +77,9 @@ describe('a stream that the server does not restore identically', () => {
     const reason = 'no consumer needs the removed messages';
     assert.deepEqual(explained?.[0], { what: 'messages', expected: '4', actual: '2', because: reason });
   });
-  it(`resumes at an earlier sequence on nats-server ${oldest} without consumers missing new messages`, async () => {
-    const { backup, warnings, explained } = await roundTrip(
-      oldest,
+  it(`resumes at an earlier sequence on nats-server ${oldestVersion} without consumers missing new messages`, async () => {
+    const { backup, warnings, explained } = await runRoundTrip(
+      oldestVersion,
       RetentionPolicy.Interest,
       async (nc, jsm) => {
         await publish(nc, 'odd.1', 30);
@@ -97,13 +97,13 @@ describe('a stream that the server does not restore identically', () => {
   });
 
   /** Cases in which the oldest server writes an index that lists fewer deletes than it counts, or is inconsistent. */
-  const miscounted = [
+  const miscountCases = [
     { deleted: [3, 9, 11, 2], purged: [3], held: 7, archived: 7, reappearing: 1 },
     { deleted: [10, 8, 12, 2], purged: [6, 3], held: 4, archived: 6, reappearing: 2 },
   ];
-  for (const { deleted, purged, held, archived, reappearing } of miscounted) {
-    it(`can be backed up if nats-server ${oldest} miscounts deletes before ${purged.join(' and ')}`, async () => {
-      const { backup, warnings } = await roundTrip(oldest, RetentionPolicy.Limits, async (nc, jsm) => {
+  for (const { deleted, purged, held, archived, reappearing } of miscountCases) {
+    it(`can be backed up if nats-server ${oldestVersion} miscounts deletes before ${purged.join(' and ')}`, async () => {
+      const { backup, warnings } = await runRoundTrip(oldestVersion, RetentionPolicy.Limits, async (nc, jsm) => {
         await publish(nc, 'odd.1', 12);
         for (const seq of deleted) await jsm.streams.deleteMessage('ODD', seq, seq === 8);
         for (const seq of purged) await jsm.streams.purge('ODD', { seq });

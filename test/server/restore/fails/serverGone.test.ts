@@ -44,7 +44,7 @@ describe('an operation on 40 streams', () => {
 
   const plan = async () =>
     (await finishRun(planRestore(restoreRequest(plainSettings(server.url), set), neverAborted))).result;
-  const restoring = (planned: RestorePlan, signal = neverAborted) =>
+  const startRestore = (planned: RestorePlan, signal = neverAborted) =>
     uploadStreams(
       restoreRequest(plainSettings(server.url), set, { cleanUp: names, serverAwayMs: downtimeMs }),
       planned,
@@ -53,11 +53,11 @@ describe('an operation on 40 streams', () => {
 
   it('ends and reports every unstarted stream if the server is killed', async () => {
     const planned = await plan();
-    const ended = await afterThreeStreams(restoring(planned), () => server.signal('SIGKILL'));
-    const restoredCount = ended.streams.filter(({ outcome }) => outcome === 'restored').length;
+    const runResult = await interruptAfterThreeStreams(startRestore(planned), () => server.signal('SIGKILL'));
+    const restoredCount = runResult.streams.filter(({ outcome }) => outcome === 'restored').length;
     assert.ok(restoredCount >= 3 && restoredCount < 40, `${restoredCount} were restored`);
-    const others = ended.streams.slice(-20);
-    for (const { name, error, leftBehind } of others) {
+    const unstartedStreams = runResult.streams.slice(-20);
+    for (const { name, error, leftBehind } of unstartedStreams) {
       assert.equal(error?.code, 'connectionLost');
       assert.match(error.message, new RegExp(`${name} was not started: .* stopped responding`));
       assert.equal(leftBehind, 'nothing');
@@ -67,25 +67,25 @@ describe('an operation on 40 streams', () => {
   it('can be canceled during a restore if the server hangs', async () => {
     const planned = await plan();
     const cancel = new AbortController();
-    const ended = await afterThreeStreams(restoring(planned, cancel.signal), () => {
+    const runResult = await interruptAfterThreeStreams(startRestore(planned, cancel.signal), () => {
       server.signal('SIGSTOP');
       cancel.abort();
     });
-    assert.equal(ended.streams.at(-1)?.outcome, 'cancelled');
+    assert.equal(runResult.streams.at(-1)?.outcome, 'cancelled');
   });
 
   it('can be canceled during a backup if the server hangs', async () => {
     // Use large streams, because small ones would all be in progress concurrently.
     await createStreams(server.url, 300_000);
     const cancel = new AbortController();
-    const ended = await afterThreeStreams(
+    const runResult = await interruptAfterThreeStreams(
       backup(backupRequest(plainSettings(server.url), join(folder, 'more')), cancel.signal),
       () => {
         server.signal('SIGSTOP');
         cancel.abort();
       },
     );
-    assert.equal(ended.streams.at(-1)?.outcome, 'cancelled');
+    assert.equal(runResult.streams.at(-1)?.outcome, 'cancelled');
   });
 });
 
@@ -111,27 +111,28 @@ describe('ServerWatch with an unresponsive server', () => {
 
   it('drops the connection within 2 s of a cancellation, and otherwise after 20 s', async () => {
     const cancel = new AbortController();
-    const [cancelled, patient] = await Promise.all(
+    const [canceledWatch, uncanceledWatch] = await Promise.all(
       [cancel.signal, neverAborted].map((signal) =>
         ServerWatch.connect({ settings: plainSettings(server.url) }, signal),
       ),
     );
-    assert.ok(cancelled && patient);
-    const lost = () => [cancelled, patient].map(({ connection }) => connection.lost?.code);
+    assert.ok(canceledWatch && uncanceledWatch);
+    const getConnectionErrorCodes = () =>
+      [canceledWatch, uncanceledWatch].map(({ connection }) => connection.lostReason?.code);
     server.signal('SIGSTOP');
     cancel.abort();
     await advanceTimers(1900);
-    assert.deepEqual(lost(), ['cancelled', undefined]);
+    assert.deepEqual(getConnectionErrorCodes(), ['cancelled', undefined]);
     await advanceTimers(17_000);
-    assert.deepEqual(lost(), ['cancelled', undefined]);
+    assert.deepEqual(getConnectionErrorCodes(), ['cancelled', undefined]);
     await advanceTimers(3000);
-    assert.deepEqual(lost(), ['cancelled', 'connectionLost']);
-    await assert.rejects(patient.waitUntilReachable('The next stream'), /The next stream was not started/);
+    assert.deepEqual(getConnectionErrorCodes(), ['cancelled', 'connectionLost']);
+    await assert.rejects(uncanceledWatch.waitUntilReachable('The next stream'), /The next stream was not started/);
   });
 });
 
 /** Calls `action` once three streams are done, and returns the result of the run. */
-async function afterThreeStreams<T>(run: AsyncIterable<RunEvent<T>>, action: () => void): Promise<T> {
+async function interruptAfterThreeStreams<T>(run: AsyncIterable<RunEvent<T>>, action: () => void): Promise<T> {
   let hasTriggered = false;
   for await (const event of run) {
     if (event.kind === 'finished') return event.result;

@@ -12,7 +12,7 @@ import { deleteStream } from '../../../support/streams/sampleStreams';
 /** The oldest server version, which accepts the largest chunks. */
 const version = natsServerVersions[0] ?? '';
 /** Read delay that exceeds the server's timeout of 5 s without a chunk. */
-const lateMs = 7000;
+const readDelayMs = 7000;
 /** Stream size that exceeds the data read before the restore request: 8 MiB, plus a read-ahead of three. */
 const megabytes = 16;
 const neverAborted = new AbortController().signal;
@@ -27,7 +27,7 @@ describe(`a restore to nats-server ${version} from a disk`, () => {
       await deleteStream(url, 'BIG');
       const request = restoreRequest(plainSettings(url), set);
       const { result: plan } = await finishRun(planRestore(request, neverAborted));
-      const fault = { calls: ['read'], place: set, nth: 11, everyPiece: true, effect: { lateMs } };
+      const fault = { calls: ['read'], place: set, nth: 11, everyPiece: true, effect: { lateMs: readDelayMs } };
       const { value, hit } = await withFault(fault, () => finishRun(uploadStreams(request, plan, neverAborted)));
       assert.match(hit ?? '', /^read .*BIG/);
       const [stream] = value.result.streams;

@@ -61,7 +61,7 @@ eachServerTiered('a stream that another client creates during a restore of the s
 
   it('is neither deleted nor reported as a leftover after a cancellation', async () => {
     const cancel = new AbortController();
-    void relay.passed(2.5 * 1024 * 1024).then(() => cancel.abort());
+    void relay.waitForBytes(2.5 * 1024 * 1024).then(() => cancel.abort());
     const stream = await restoreWithRace(cancel.signal);
     assert.equal(stream?.outcome, 'cancelled', stream?.error?.message);
     assert.match(stream.leftBehind, /^(nothing|unknown)$/);

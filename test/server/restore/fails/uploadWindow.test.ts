@@ -19,17 +19,17 @@ describe('UploadWindow', () => {
   let connection: ServerConnection;
   let received: Msg[];
   let window: UploadWindow;
-  let acknowledged: number[];
+  let acknowledgedSizes: number[];
 
-  const open = (limit: UploadLimit) => (window = new UploadWindow(connection, limit, 'Restoring stream S'));
-  const send = (bytes: number) => window.send(subject, new Uint8Array(bytes), (size) => acknowledged.push(size));
-  const arrived = (count: number) => eventually(() => assert.equal(received.length, count));
+  const openWindow = (limit: UploadLimit) => (window = new UploadWindow(connection, limit, 'Restoring stream S'));
+  const send = (bytes: number) => window.send(subject, new Uint8Array(bytes), (size) => acknowledgedSizes.push(size));
+  const waitForChunks = (count: number) => eventually(() => assert.equal(received.length, count));
   /** Flushes both connections in order, so that the receiver has every chunk published so far. */
-  const settled = async () => {
+  const flushConnections = async () => {
     await connection.flush();
     await receiver.flush();
   };
-  const rejects = (run: Promise<unknown>, code: string, text: RegExp) =>
+  const assertRejectsWith = (run: Promise<unknown>, code: string, text: RegExp) =>
     assert.rejects(run, (error) => isBackupError(error) && error.code === code && text.test(error.message));
 
   before(async () => {
@@ -37,7 +37,7 @@ describe('UploadWindow', () => {
   });
   after(() => server.stop());
   beforeEach(async () => {
-    acknowledged = [];
+    acknowledgedSizes = [];
     received = [];
     receiver = await connect({ servers: server.url });
     receiver.subscribe(subject, { callback: (_, message) => void received.push(message) });
@@ -51,115 +51,115 @@ describe('UploadWindow', () => {
   });
 
   it('limits the chunks in flight and sends the next one after an acknowledgment', async () => {
-    open(longTimeoutLimit);
+    openWindow(longTimeoutLimit);
     await Promise.all([send(1), send(2)]);
     const third = send(3);
-    await arrived(2);
-    await settled();
+    await waitForChunks(2);
+    await flushConnections();
     assert.equal(received.length, 2);
     received[0]?.respond();
     await third;
-    await arrived(3);
-    assert.deepEqual(acknowledged, [1]);
+    await waitForChunks(3);
+    assert.deepEqual(acknowledgedSizes, [1]);
   });
 
   it('limits the bytes in flight but allows a single chunk of any size', async () => {
-    open({ ...longTimeoutLimit, chunks: 10 });
+    openWindow({ ...longTimeoutLimit, chunks: 10 });
     await send(500);
     const second = send(60);
-    await arrived(1);
-    await settled();
+    await waitForChunks(1);
+    await flushConnections();
     assert.equal(received.length, 1);
     received[0]?.respond();
     await second;
     await send(40);
     const fourth = send(1);
-    await arrived(3);
-    await settled();
+    await waitForChunks(3);
+    await flushConnections();
     assert.equal(received.length, 3);
     received[2]?.respond();
     await fourth;
-    assert.deepEqual(acknowledged, [500, 40]);
+    assert.deepEqual(acknowledgedSizes, [500, 40]);
   });
 
   it('drains when all chunks are acknowledged, in any order', async () => {
-    open({ ...longTimeoutLimit, chunks: 3 });
+    openWindow({ ...longTimeoutLimit, chunks: 3 });
     await Promise.all([send(1), send(2), send(3)]);
     let drained = false;
-    const end = window.drained().then(() => (drained = true));
-    await arrived(3);
+    const drainPromise = window.waitUntilDrained().then(() => (drained = true));
+    await waitForChunks(3);
     for (const index of [2, 0]) received[index]?.respond();
-    await eventually(() => assert.deepEqual(acknowledged, [3, 1]));
+    await eventually(() => assert.deepEqual(acknowledgedSizes, [3, 1]));
     assert.equal(drained, false);
     received[1]?.respond();
-    await end;
+    await drainPromise;
   });
 
   it("fails with the server's first error and stops sending", async () => {
-    open(longTimeoutLimit);
+    openWindow(longTimeoutLimit);
     await send(1);
-    await arrived(1);
+    await waitForChunks(1);
     const error = { code: 500, err_code: 10062, description: 'restore failed: s2: corrupt input' };
     received[0]?.respond(
       Buffer.from(JSON.stringify({ type: 'io.nats.jetstream.api.v1.stream_create_response', error })),
     );
-    await rejects(window.drained(), 'serverError', /s2: corrupt input/);
-    await rejects(send(2), 'serverError', /s2: corrupt input/);
-    await settled();
+    await assertRejectsWith(window.waitUntilDrained(), 'serverError', /s2: corrupt input/);
+    await assertRejectsWith(send(2), 'serverError', /s2: corrupt input/);
+    await flushConnections();
     assert.equal(received.length, 1);
   });
 
   it('parses the plain-text errors of older servers', async () => {
-    open(longTimeoutLimit);
+    openWindow(longTimeoutLimit);
     await send(1);
-    await arrived(1);
+    await waitForChunks(1);
     received[0]?.respond(Buffer.from("-ERR 'storage failure during restore'"));
-    await rejects(
-      window.drained(),
+    await assertRejectsWith(
+      window.waitUntilDrained(),
       'serverError',
       /storage failure during restore\. Check whether the server's disk is full/,
     );
   });
 
   it('fails if the chunk subject has no responders', async () => {
-    open(longTimeoutLimit);
+    openWindow(longTimeoutLimit);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
-    await rejects(window.drained(), 'stalled', /stopped accepting data/);
+    await assertRejectsWith(window.waitUntilDrained(), 'stalled', /stopped accepting data/);
   });
 
   it("stops sending and waits for the server's error if a no-responders status arrives first", async () => {
-    open({ ...longTimeoutLimit, chunks: 10 });
+    openWindow({ ...longTimeoutLimit, chunks: 10 });
     await send(1);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
-    await settled();
-    const rejected = rejects(send(3), 'serverError', /storage failure/);
-    await settled();
+    await flushConnections();
+    const rejected = assertRejectsWith(send(3), 'serverError', /storage failure/);
+    await flushConnections();
     assert.equal(received.length, 1);
     received[0]?.respond(Buffer.from("-ERR 'storage failure during restore'"));
     await rejected;
   });
 
   it('fails if a chunk has no responders and the previous chunk never gets a reply', async () => {
-    open(longTimeoutLimit);
+    openWindow(longTimeoutLimit);
     await send(1);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
-    await rejects(window.drained(), 'stalled', /stopped accepting data/);
+    await assertRejectsWith(window.waitUntilDrained(), 'stalled', /stopped accepting data/);
   });
 
   it('fails if no chunk is acknowledged within the idle timeout', async () => {
-    open({ ...longTimeoutLimit, idleTimeoutMs: 300 });
+    openWindow({ ...longTimeoutLimit, idleTimeoutMs: 300 });
     await send(1);
-    await rejects(window.drained(), 'stalled', /sent no acknowledgment/);
+    await assertRejectsWith(window.waitUntilDrained(), 'stalled', /sent no acknowledgment/);
   });
 
   it('returns the reply to the final message, which has its own timeout', async () => {
-    open({ ...longTimeoutLimit, idleTimeoutMs: 100 });
-    const answer = window.sendEnd(subject, 60_000);
-    await arrived(1);
+    openWindow({ ...longTimeoutLimit, idleTimeoutMs: 100 });
+    const finalReply = window.sendEnd(subject, 60_000);
+    await waitForChunks(1);
     assert.equal(received[0]?.data.length, 0);
     await new Promise((resolve) => setTimeout(resolve, 400));
     received[0]?.respond(Buffer.from('{"created":"now"}'));
-    assert.equal(Buffer.from(await answer).toString(), '{"created":"now"}');
-    await rejects(window.sendEnd(subject, 200), 'timeout', /did not finish the restore/);
+    assert.equal(Buffer.from(await finalReply).toString(), '{"created":"now"}');
+    await assertRejectsWith(window.sendEnd(subject, 200), 'timeout', /did not finish the restore/);
   });
 });

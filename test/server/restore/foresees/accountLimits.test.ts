@@ -62,12 +62,12 @@ eachServerTiered(
       return result.directory;
     }
 
-    async function planOf(options: RestoreRequest): Promise<RestorePlan> {
+    async function createRestorePlan(options: RestoreRequest): Promise<RestorePlan> {
       return (await finishRun(planRestore(options, new AbortController().signal))).result;
     }
 
     async function assertRejected(options: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {
-      const plan = await planOf(options);
+      const plan = await createRestorePlan(options);
       const [forced] = await forceRejectedRestore(options, plan);
       assert.equal(forced?.outcome, 'failed', 'the server accepted the stream');
       assert.match(forced.error?.message ?? '', serverError);
@@ -111,7 +111,7 @@ eachServerTiered(
     it('counts memory and file storage separately', async function () {
       if (!hasArchiveV2(version)) this.skip();
       const sets = [await backUp('FILES'), await backUp('MEMORY', StorageType.Memory)] as const;
-      const before = (await planOf(request('SMALL_FILES', sets[1]))).streams;
+      const before = (await createRestorePlan(request('SMALL_FILES', sets[1]))).streams;
       assert.equal(before[0]?.action, 'restore');
       await assertRestored(request('SMALL_FILES', sets[0], { before }));
       await assertRestored(request('SMALL_FILES', sets[1]));

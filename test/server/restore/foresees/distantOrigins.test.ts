@@ -8,8 +8,8 @@ import { startNatsServer, withNatsServer } from '../../../support/servers/natsSe
 import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
-const newest = natsServerVersions.filter(hasArchiveV2);
-const older = natsServerVersions.filter((version) => !hasArchiveV2(version));
+const v2Versions = natsServerVersions.filter(hasArchiveV2);
+const v1Versions = natsServerVersions.filter((version) => !hasArchiveV2(version));
 
 async function createSourcingStream(url: string, config: Partial<StreamConfig>): Promise<void> {
   await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ALL', storage: StorageType.File, ...config }));
@@ -38,10 +38,10 @@ async function assertEachMessageOnce(url: string, last: number): Promise<void> {
 describe('a restored stream that sources another domain @full', () => {
   const folder = useTempDir();
 
-  for (const version of newest) {
+  for (const version of v2Versions) {
     it(`gets a warning that explains how to avoid duplicates on nats-server ${version}`, async () => {
-      const both = await startHubAndLeaf(version, version);
-      const hub = both.settings;
+      const hubAndLeaf = await startHubAndLeaf(version, version);
+      const hub = hubAndLeaf.settings;
       try {
         const url = `nats://${hub.servers[0]}`;
         const origin = JSON.stringify({ name: 'ORDERS', subjects: ['orders'], storage: 'file' });
@@ -56,7 +56,7 @@ describe('a restored stream that sources another domain @full', () => {
         const advice = /restore ALL first, then set opt_start_seq 6 on its source ORDERS, and only then restore ORDERS/;
         assert.match(plan.streams[0]?.warnings.join() ?? '', advice);
       } finally {
-        await both.stop();
+        await hubAndLeaf.stop();
       }
     });
   }
@@ -65,7 +65,7 @@ describe('a restored stream that sources another domain @full', () => {
 describe('a restored sourcing stream whose server was upgraded before the backup', () => {
   const folder = useTempDir();
 
-  for (const [version, target] of older.flatMap((each) => newest.map((to) => [each, to] as const))) {
+  for (const [version, target] of v1Versions.flatMap((each) => v2Versions.map((to) => [each, to] as const))) {
     it(`has each message once, from nats-server ${version} to ${target}`, async () => {
       const storeDirectory = folder(`store-${version}`);
       await withNatsServer({ version, storeDirectory }, async ({ url }) => {

@@ -5,19 +5,19 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { waitTimeoutMs } from '../../../support/waitTimeout';
 import { eachServerTiered } from '../../../support/servers/eachServer';
-import { natsCliOk } from '../../../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../../../support/servers/natsCli';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 eachServerTiered('the restore of an interest stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
-  const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
+  const withServerClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
   const addConsumer = (jsm: JetStreamManager, name: string, overrides = {}) =>
     jsm.consumers.add('JOBS', { durable_name: name, ack_policy: AckPolicy.Explicit, ...overrides });
 
   beforeEach(() =>
-    client(async (nc, jsm) => {
+    withServerClient(async (nc, jsm) => {
       const retention = RetentionPolicy.Interest;
       await jsm.streams.add({ name: 'JOBS', subjects: ['jobs'], storage: StorageType.File, retention });
       await addConsumer(jsm, 'FIRST');
@@ -44,7 +44,7 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
     );
 
     // Confirm the warning: a new message is dropped, and a message that the first consumer acknowledges is removed.
-    await client(async (nc, jsm) => {
+    await withServerClient(async (nc, jsm) => {
       await nc.jetstream().publish('jobs', 'job 4');
       assert.equal((await jsm.streams.info('JOBS')).state.messages, 3);
       await addConsumer(jsm, 'FIRST');
@@ -61,9 +61,9 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
   });
 
   it('counts the consumers that are missing from a NATS CLI backup', async () => {
-    const saved = folder('theirs');
-    await natsCliOk(['--server', server().url, 'stream', 'backup', 'JOBS', saved, '--no-progress']);
-    const warnings = await restoreAndGetWarnings(saved);
+    const cliBackupFolder = folder('theirs');
+    await runNatsCliOrThrow(['--server', server().url, 'stream', 'backup', 'JOBS', cliBackupFolder, '--no-progress']);
+    const warnings = await restoreAndGetWarnings(cliBackupFolder);
     if (hasArchiveV2(version)) assert.equal(warnings, '');
     else
       assert.match(warnings, /^JOBS keeps only messages .* the backup contains only 1 of 2 consumers\. Do not publish/);

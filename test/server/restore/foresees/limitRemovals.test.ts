@@ -20,9 +20,9 @@ import { deleteStream, withClient } from '../../../support/streams/sampleStreams
 import { writeStreamFolder } from '../../../support/streams/streamFolder';
 
 const neverAborted = new AbortController().signal;
-const count = 2000;
-const subjects = 40;
-const day = 24 * 3_600_000;
+const messageCount = 2000;
+const subjectCount = 40;
+const dayMs = 24 * 3_600_000;
 
 eachServerTiered('limits on a restored stream', (server, version) => {
   const folder = useTempDir();
@@ -31,8 +31,8 @@ eachServerTiered('limits on a restored stream', (server, version) => {
   const createStream = (config: Partial<StreamConfig> = {}) =>
     withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'BIG', subjects: ['big.*'], storage: StorageType.File, ...config });
-      const publish = (id: number) => nc.jetstream().publish(`big.${id % subjects}`, 'x'.repeat(id % 100));
-      await Promise.all(Array.from({ length: count }, (_, id) => publish(id)));
+      const publish = (id: number) => nc.jetstream().publish(`big.${id % subjectCount}`, 'x'.repeat(id % 100));
+      await Promise.all(Array.from({ length: messageCount }, (_, id) => publish(id)));
     });
 
   async function backUp(): Promise<string> {
@@ -41,7 +41,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
   }
 
   /** Restores with `config`, and returns the plan's warnings, the remaining message count and the reported reason. */
-  async function restoreWith(set: string, config: JsonObject) {
+  async function restoreWithConfig(set: string, config: JsonObject) {
     const { plan, result } = await runRestore(restoreRequest(settings(), set, { overrides: { config } }));
     const [stream] = result.streams;
     assert.equal(stream?.outcome, 'restored', stream?.error?.message);
@@ -56,40 +56,40 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     const set = await backUp();
     await deleteStream(server().url, 'BIG');
 
-    const perSubject = await restoreWith(set, { max_msgs_per_subject: 5 });
-    assert.equal(perSubject.left, 5 * subjects);
+    const perSubject = await restoreWithConfig(set, { max_msgs_per_subject: 5 });
+    assert.equal(perSubject.left, 5 * subjectCount);
     assert.equal(perSubject.warnings, 'max_msgs_per_subject is 5: 1,800 of 2,000 messages will be removed.');
     assert.equal(perSubject.because, 'max_msgs_per_subject is 5');
 
-    const bytes = await restoreWith(set, { max_bytes: 50_000 });
-    const [, most] = /up to ([\d,]+) of 2,000 messages will be removed/.exec(bytes.warnings) ?? [];
-    const slack = Number(most?.replace(',', '')) - (count - bytes.left);
+    const bytes = await restoreWithConfig(set, { max_bytes: 50_000 });
+    const [, maxRemoved] = /up to ([\d,]+) of 2,000 messages will be removed/.exec(bytes.warnings) ?? [];
+    const slack = Number(maxRemoved?.replace(',', '')) - (messageCount - bytes.left);
     assert.ok(slack >= 0 && slack < 5, `${bytes.warnings} ${bytes.left} were left`);
     assert.equal(bytes.because, 'max_bytes is 50,000');
 
-    const both = await restoreWith(set, { max_bytes: 80_000, max_msgs_per_subject: 20 });
-    assert.ok(both.left < 20 * subjects + 1 && both.left > 0);
-    assert.match(both.because ?? '', /^max_/);
+    const combinedLimitsResult = await restoreWithConfig(set, { max_bytes: 80_000, max_msgs_per_subject: 20 });
+    assert.ok(combinedLimitsResult.left < 20 * subjectCount + 1 && combinedLimitsResult.left > 0);
+    assert.match(combinedLimitsResult.because ?? '', /^max_/);
   });
 
   it('do not explain the loss of more messages than they remove', async () => {
     await createStream();
-    const whole = await backUp();
+    const fullSet = await backUp();
     await withClient(server().url, (_, jsm) => jsm.streams.purge('BIG', { keep: 1 }));
-    const almostEmpty = await backUp();
+    const almostEmptySet = await backUp();
     await deleteStream(server().url, 'BIG');
     for (const config of [{ max_bytes: 150_000 }, { max_msgs_per_subject: 40 }]) {
-      const planOf = async (set: string) =>
+      const createRestorePlan = async (set: string) =>
         (await finishRun(planRestore(restoreRequest(settings(), set, { overrides: { config } }), neverAborted))).result;
-      const plan = await planOf(whole);
+      const plan = await createRestorePlan(fullSet);
       const [planned] = plan.streams;
-      const sent = (await planOf(almostEmpty)).streams[0]?.upload;
+      const sent = (await createRestorePlan(almostEmptySet)).streams[0]?.upload;
       assert.ok(planned?.upload !== undefined && sent !== undefined);
       // Simulate a server that lost all but one message of the first archive.
       const { archiveBytes } = sent.summary;
       const upload: PlannedUpload = { ...sent, summary: { ...planned.upload.summary, archiveBytes } };
-      const lossy = { ...plan, streams: [{ ...planned, upload }] };
-      const { result } = await finishRun(uploadStreams(restoreRequest(settings(), whole), lossy, neverAborted));
+      const lossyPlan = { ...plan, streams: [{ ...planned, upload }] };
+      const { result } = await finishRun(uploadStreams(restoreRequest(settings(), fullSet), lossyPlan, neverAborted));
       assert.equal(result.streams[0]?.actual?.messages, 1);
       assert.equal(result.streams[0].error?.code, 'restoredDiffers', JSON.stringify(config));
       await deleteStream(server().url, 'BIG');
@@ -100,17 +100,17 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     await createStream({ max_msgs_per_subject: 3 });
     const set = await backUp();
     await deleteStream(server().url, 'BIG');
-    const same = await restoreWith(set, {});
-    assert.deepEqual(same, { warnings: '', left: 3 * subjects, because: undefined });
-    const fewer = await restoreWith(set, { max_msgs_per_subject: 2 });
-    assert.equal(fewer.warnings, 'max_msgs_per_subject is 2: 40 of 120 messages will be removed.');
-    assert.equal(fewer.left, 2 * subjects);
+    const unchangedLimitResult = await restoreWithConfig(set, {});
+    assert.deepEqual(unchangedLimitResult, { warnings: '', left: 3 * subjectCount, because: undefined });
+    const lowerLimitResult = await restoreWithConfig(set, { max_msgs_per_subject: 2 });
+    assert.equal(lowerLimitResult.warnings, 'max_msgs_per_subject is 2: 40 of 120 messages will be removed.');
+    assert.equal(lowerLimitResult.left, 2 * subjectCount);
   });
 
   it('are reported with the number of messages older than max_age', async () => {
     const now = Date.now();
-    const times = Array.from({ length: 300 }, (_, index) => now - (index < 100 ? 3 * day : day / 24));
-    const config = { name: 'BIG', subjects: ['big.*'], max_age: 2 * day * 1e6 };
+    const times = Array.from({ length: 300 }, (_, index) => now - (index < 100 ? 3 * dayMs : dayMs / 24));
+    const config = { name: 'BIG', subjects: ['big.*'], max_age: 2 * dayMs * 1e6 };
     const format = hasArchiveV2(version) ? 'v2' : 'v1';
     const archive = { format, config, subjects: times.map((_, index) => `big.${index}`), times } as const;
     const set = await writeStreamFolder(folder('old'), archive);

@@ -12,7 +12,7 @@ eachServerTiered('the warning about forgotten message IDs', (server) => {
     withClient(server().url, (nc) => nc.jetstream().publish('orders', 'order', options));
 
   /** Backs up and restores a stream with one message, and returns whether the plan warned. */
-  async function restoreWith(message: { msgID?: string }, windowMs = 120_000): Promise<boolean> {
+  async function restoreAndCheckForWarning(message: { msgID?: string }, windowMs = 120_000): Promise<boolean> {
     const config = { name: 'ORDERS', subjects: ['orders'], duplicate_window: windowMs * 1e6 };
     await withClient(server().url, (_, jsm) => jsm.streams.add(config));
     await publish(message);
@@ -26,15 +26,15 @@ eachServerTiered('the warning about forgotten message IDs', (server) => {
   }
 
   it('appears exactly if the server stores a retry again', async () => {
-    const hasWarned = await restoreWith({ msgID: 'order-1' });
+    const hasWarned = await restoreAndCheckForWarning({ msgID: 'order-1' });
     assert.equal(hasWarned, !(await publish({ msgID: 'order-1' })).duplicate);
   });
 
   it('does not appear for messages without an ID', async () => {
-    assert.equal(await restoreWith({}), false);
+    assert.equal(await restoreAndCheckForWarning({}), false);
   });
 
   it('does not appear once the duplicate window has passed', async () => {
-    assert.equal(await restoreWith({ msgID: 'order-1' }, 100), false);
+    assert.equal(await restoreAndCheckForWarning({ msgID: 'order-1' }, 100), false);
   });
 });

@@ -13,15 +13,30 @@ eachServer('an archive with null fields', (server, version) => {
 
   it('is restored and planned as if those fields were missing', async () => {
     const settings = plainSettings(server().url);
-    const absent = { description: null, max_age: null, mirror: null, sources: null, republish: null, placement: null };
-    const common = { ack_policy: 'explicit', deliver_policy: 'all', max_deliver: null, filter_subjects: null };
+    const nullFields = {
+      description: null,
+      max_age: null,
+      mirror: null,
+      sources: null,
+      republish: null,
+      placement: null,
+    };
+    const commonConsumerConfig = {
+      ack_policy: 'explicit',
+      deliver_policy: 'all',
+      max_deliver: null,
+      filter_subjects: null,
+    };
     const source = await writeStreamFolder(folder('S'), {
       format,
-      config: { name: 'S', subjects: ['s'], storage: 'file', retention: 'limits', num_replicas: 1, ...absent },
+      config: { name: 'S', subjects: ['s'], storage: 'file', retention: 'limits', num_replicas: 1, ...nullFields },
       subjects: ['s'],
       consumers: [
-        { name: 'DURABLE', config: { ...common, durable_name: 'DURABLE', deliver_subject: null } },
-        { name: 'OTHER', config: { ...common, durable_name: null, name: 'OTHER', inactive_threshold: 3.6e12 } },
+        { name: 'DURABLE', config: { ...commonConsumerConfig, durable_name: 'DURABLE', deliver_subject: null } },
+        {
+          name: 'OTHER',
+          config: { ...commonConsumerConfig, durable_name: null, name: 'OTHER', inactive_threshold: 3.6e12 },
+        },
       ],
     });
     const { plan, result } = await runRestore(restoreRequest(settings, source));

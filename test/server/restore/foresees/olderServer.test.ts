@@ -58,13 +58,13 @@ describe('a restore to an older server', () => {
   it('sends a valid index, so that messages removed by limits stay removed', async () => {
     const { archivePath } = upload.source;
     assert.ok(upload.summary.index);
-    const older = folder('older');
-    mkdirSync(older);
-    copyFileSync(join(dirname(archivePath), backupJsonName), join(older, backupJsonName));
+    const olderFormatFolder = folder('older');
+    mkdirSync(olderFormatFolder);
+    copyFileSync(join(dirname(archivePath), backupJsonName), join(olderFormatFolder, backupJsonName));
     const chunks = adaptArchiveForServer(createReadStream(archivePath), 'LIFTED', upload.summary, 1);
-    await pipeline(chunks, createWriteStream(join(older, basename(archivePath))));
+    await pipeline(chunks, createWriteStream(join(olderFormatFolder, basename(archivePath))));
 
-    const { plan, result } = await runRestore(restoreRequest(plainSettings(server.url), older));
+    const { plan, result } = await runRestore(restoreRequest(plainSettings(server.url), olderFormatFolder));
     assert.equal(plan.streams[0]?.upload?.summary.index?.version, 1);
     assert.equal(result.streams[0]?.actual?.messages, 10);
     assert.deepEqual(result.streams[0].differences, []);

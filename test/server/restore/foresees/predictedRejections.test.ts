@@ -12,34 +12,37 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { writeStreamFolder } from '../../../support/streams/streamFolder';
 
-const day = 24 * 3600 * 1e9;
-const consumer = (name: string, overrides: object = {}) => ({
+const dayNanos = 24 * 3600 * 1e9;
+const createArchivedConsumer = (name: string, overrides: object = {}) => ({
   name,
   config: { durable_name: name, ack_policy: 'explicit', deliver_policy: 'all', ...overrides },
 });
 
 /** Invalid streams, each with the server's error after the upload and the plan's error before it. */
-const rejected = {
+const rejectedStreamCases = {
   SHARED: {
     config: { retention: 'workqueue' },
-    consumers: [consumer('A', { filter_subject: 'SHARED.>' }), consumer('B', { filter_subject: 'SHARED.1' })],
+    consumers: [
+      createArchivedConsumer('A', { filter_subject: 'SHARED.>' }),
+      createArchivedConsumer('B', { filter_subject: 'SHARED.1' }),
+    ],
     serverError: /10100|not unique/,
     plan: /Consumer B of stream SHARED.*overlaps consumer A, which is not allowed/,
   },
   UNACKNOWLEDGED: {
     config: { retention: 'workqueue' },
-    consumers: [consumer('A', { ack_policy: 'none' })],
+    consumers: [createArchivedConsumer('A', { ack_policy: 'none' })],
     serverError: /requires (explicit )?ack/,
     plan: /Consumer A of stream UNACKNOWLEDGED.*acknowledge/,
   },
   REPLICATED: {
     config: {},
-    consumers: [consumer('A', { num_replicas: 3 })],
+    consumers: [createArchivedConsumer('A', { num_replicas: 3 })],
     serverError: /replica/,
     plan: /Consumer A of stream REPLICATED.*replicas/,
   },
   WINDOW: {
-    config: { max_age: 3000 * day, duplicate_window: 4000 * day },
+    config: { max_age: 3000 * dayNanos, duplicate_window: 4000 * dayNanos },
     consumers: [],
     serverError: /duplicates window/,
     plan: /Stream WINDOW.*duplicates window.*"config"/,
@@ -47,7 +50,7 @@ const rejected = {
 };
 
 /** Streams that can be restored, including a configuration that the server rejects when creating a stream. */
-const restored = {
+const restorableStreamCases = {
   SEALED: {
     config: {
       sealed: true,
@@ -56,11 +59,14 @@ const restored = {
       deny_purge: true,
       metadata: { '_nats.req.level': '0', '_nats.ver': '2.14.9', '_nats.level': '4' },
     },
-    consumers: [consumer('A')],
+    consumers: [createArchivedConsumer('A')],
   },
   PARTED: {
     config: { retention: 'workqueue' },
-    consumers: [consumer('A', { filter_subject: 'PARTED.1' }), consumer('B', { filter_subject: 'PARTED.2' })],
+    consumers: [
+      createArchivedConsumer('A', { filter_subject: 'PARTED.1' }),
+      createArchivedConsumer('B', { filter_subject: 'PARTED.2' }),
+    ],
   },
 };
 
@@ -68,9 +74,9 @@ eachServerTiered('predicting server rejections', (server, version) => {
   const folder = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
 
-  async function write(
+  async function writeBackupAndBuildRequest(
     source: string,
-    streams: Record<string, { config: object; consumers: ReturnType<typeof consumer>[] }>,
+    streams: Record<string, { config: object; consumers: ReturnType<typeof createArchivedConsumer>[] }>,
   ) {
     for (const [name, { config, consumers }] of Object.entries(streams)) {
       const common = { name, subjects: [`${name}.*`], storage: 'file', retention: 'limits', num_replicas: 1 };
@@ -81,10 +87,10 @@ eachServerTiered('predicting server rejections', (server, version) => {
   }
 
   it('reports each stream that the server would reject, with the cause', async () => {
-    const request = await write(folder('refused'), rejected);
+    const request = await writeBackupAndBuildRequest(folder('refused'), rejectedStreamCases);
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
     const forced = await forceRejectedRestore(request, plan);
-    for (const [name, { serverError, plan: text }] of Object.entries(rejected)) {
+    for (const [name, { serverError, plan: text }] of Object.entries(rejectedStreamCases)) {
       const result = forced.find((each) => each.name === name);
       assert.match(result?.error?.message ?? `the server accepted ${name}`, serverError);
       const planned = plan.streams.find((each) => each.name === name);
@@ -94,17 +100,17 @@ eachServerTiered('predicting server rejections', (server, version) => {
   });
 
   it('rejects a consumer whose archived name differs from its configured name', async () => {
-    const consumers = [{ ...consumer('OTHER'), name: 'OWN' }];
-    const request = await write(folder('renamed'), { RENAMED: { config: {}, consumers } });
+    const consumers = [{ ...createArchivedConsumer('OTHER'), name: 'OWN' }];
+    const request = await writeBackupAndBuildRequest(folder('renamed'), { RENAMED: { config: {}, consumers } });
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
     assert.match(plan.streams[0]?.error?.message ?? '', /configuration of consumer OWN has a different name, "OTHER"/);
   });
 
   it("raises max_consumers if the stream has more consumers than the server's default limit", async function () {
     if (!hasArchiveV2(version)) this.skip();
-    const consumers = Array.from({ length: 1001 }, (_, index) => consumer(`C${index}`));
+    const consumers = Array.from({ length: 1001 }, (_, index) => createArchivedConsumer(`C${index}`));
     const request = {
-      ...(await write(folder('crowded'), { CROWDED: { config: {}, consumers } })),
+      ...(await writeBackupAndBuildRequest(folder('crowded'), { CROWDED: { config: {}, consumers } })),
       cleanUp: ['CROWDED'],
     };
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
@@ -117,12 +123,18 @@ eachServerTiered('predicting server rejections', (server, version) => {
     };
     const [forced] = await forceRejectedRestore(request, { ...plan, streams: [unlimited] });
     assert.match(forced?.error?.message ?? 'the server accepted the consumers', /maximum consumers limit reached/);
-    const [whole] = await forceRejectedRestore(request, plan);
-    assert.deepEqual([whole?.outcome, whole?.differences], ['restored', []], whole?.error?.message);
+    const [fullRestoreResult] = await forceRejectedRestore(request, plan);
+    assert.deepEqual(
+      [fullRestoreResult?.outcome, fullRestoreResult?.differences],
+      ['restored', []],
+      fullRestoreResult?.error?.message,
+    );
   });
 
   it('accepts configurations that the server rejects only when creating a stream', async () => {
-    const { plan, result } = await runRestore(await write(folder('restored'), restored));
+    const { plan, result } = await runRestore(
+      await writeBackupAndBuildRequest(folder('restored'), restorableStreamCases),
+    );
     for (const { outcome, differences, error } of result.streams) {
       assert.deepEqual([outcome, differences], ['restored', []], error?.message);
     }

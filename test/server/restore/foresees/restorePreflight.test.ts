@@ -23,32 +23,35 @@ import { writeStreamFolder } from '../../../support/streams/streamFolder';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools';
 
-const day = 24 * 3600 * 1e9;
-const aged = (nanoseconds: number) => ({ overrides: { config: { max_age: nanoseconds, duplicate_window: 1e8 } } });
+const dayNanos = 24 * 3600 * 1e9;
+const createMaxAgeOverride = (nanoseconds: number) => ({
+  overrides: { config: { max_age: nanoseconds, duplicate_window: 1e8 } },
+});
 
 eachServer('a restore plan @full', (server, version) => {
   const folder = useTempDir();
   let set: string;
 
-  const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
+  const withServerClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
   const addStream = (config: Partial<StreamConfig> & { name: string }) =>
-    client(async (nc, jsm) => {
+    withServerClient(async (nc, jsm) => {
       const options = { subjects: [`${config.name}.*`], storage: StorageType.File, ...config };
       await jsm.streams.add(options);
       for (let id = 1; id <= 20; id += 1) await nc.jetstream().publish(`${config.name}.${id % 3}`, `body ${id}`);
     });
-  const request = (more: Partial<RestoreRequest> = {}) => restoreRequest(plainSettings(server().url), set, more);
-  const names = () => client(async (_, jsm) => await jsm.streams.names().next());
+  const request = (requestOverrides: Partial<RestoreRequest> = {}) =>
+    restoreRequest(plainSettings(server().url), set, requestOverrides);
+  const listStreamNames = () => withServerClient(async (_, jsm) => await jsm.streams.names().next());
 
   beforeEach(async () => {
     await addStream({ name: 'ORDERS' });
     const { result } = await runBackup(backupRequest(plainSettings(server().url), folder('backups')));
     assert.ok(result.directory);
     set = result.directory;
-    await client((_, jsm) => jsm.streams.delete('ORDERS'));
+    await withServerClient((_, jsm) => jsm.streams.delete('ORDERS'));
   });
   afterEach(() =>
-    client(async (_, jsm) => {
+    withServerClient(async (_, jsm) => {
       for (const name of await jsm.streams.names().next()) await jsm.streams.delete(name);
     }),
   );
@@ -57,13 +60,13 @@ eachServer('a restore plan @full', (server, version) => {
    * Asserts that the plan rejects the restore, the run fails without leftovers, and the server's streams are unchanged.
    */
   async function assertRestoreRejected(
-    more: Partial<RestoreRequest>,
+    requestOverrides: Partial<RestoreRequest>,
     code: string,
     text: RegExp,
     url = server().url,
   ): Promise<void> {
     const before = await withClient(url, async (_, jsm) => await jsm.streams.names().next());
-    const { plan, result } = await runRestore({ ...request(more), settings: plainSettings(url) });
+    const { plan, result } = await runRestore({ ...request(requestOverrides), settings: plainSettings(url) });
     assertRejected(plan, result, code, text);
     assert.deepEqual(await withClient(url, async (_, jsm) => await jsm.streams.names().next()), before);
   }
@@ -90,12 +93,12 @@ eachServer('a restore plan @full', (server, version) => {
     await addStream({ name: 'FIRST' });
     await addStream({ name: 'SECOND' });
     const { result } = await runBackup(backupRequest(plainSettings(server().url), folder('swapped')));
-    await client(async (_, jsm) => {
+    await withServerClient(async (_, jsm) => {
       await jsm.streams.update('FIRST', { subjects: ['elsewhere'] });
       await jsm.streams.update('SECOND', { subjects: ['FIRST.*'] });
     });
-    const replacing = request({ source: result.directory ?? '', existing: 'replace' });
-    const { streams } = (await finishRun(planRestore(replacing, new AbortController().signal))).result;
+    const replaceRequest = request({ source: result.directory ?? '', existing: 'replace' });
+    const { streams } = (await finishRun(planRestore(replaceRequest, new AbortController().signal))).result;
     assert.deepEqual(
       streams.map(({ name, action }) => `${name} ${action}`),
       ['FIRST refused', 'SECOND replace'],
@@ -112,26 +115,30 @@ eachServer('a restore plan @full', (server, version) => {
   });
 
   it('rejects restoring a V1 archive to memory storage, which would yield an empty stream', async () => {
-    const more = { overrides: { config: { storage: 'memory' } } };
+    const requestOverrides = { overrides: { config: { storage: 'memory' } } };
     if (!hasArchiveV2(version))
-      return await assertRestoreRejected(more, 'notSupported', /memory.*empty.*storage "file"/);
-    const { result } = await runRestore(request(more));
+      return await assertRestoreRejected(requestOverrides, 'notSupported', /memory.*empty.*storage "file"/);
+    const { result } = await runRestore(request(requestOverrides));
     assert.equal(result.streams[0]?.outcome, 'restored');
     assert.equal(result.streams[0].actual?.messages, 20);
     assert.deepEqual(result.streams[0].differences, []);
   });
 
   it('rejects a max_age that would drop every message, but accepts one that drops none', async () => {
-    await assertRestoreRejected(aged(1e8), 'archiveMismatch', /delete all messages .* max_age is 100 ms /);
-    const rejected = request(aged(1e8));
+    await assertRestoreRejected(
+      createMaxAgeOverride(1e8),
+      'archiveMismatch',
+      /delete all messages .* max_age is 100 ms /,
+    );
+    const rejected = request(createMaxAgeOverride(1e8));
     const { result: planned } = await finishRun(planRestore(rejected, new AbortController().signal));
     await forceRejectedRestore(rejected, planned);
     // With a V2 archive, the messages exist briefly after the server's success reply.
     await eventually(async () => {
-      assert.equal(await client(async (_, jsm) => (await jsm.streams.info('ORDERS')).state.messages), 0);
+      assert.equal(await withServerClient(async (_, jsm) => (await jsm.streams.info('ORDERS')).state.messages), 0);
     });
-    await client((_, jsm) => jsm.streams.delete('ORDERS'));
-    const { plan, result } = await runRestore(request(aged(day)));
+    await withServerClient((_, jsm) => jsm.streams.delete('ORDERS'));
+    const { plan, result } = await runRestore(request(createMaxAgeOverride(dayNanos)));
     assert.deepEqual([plan.streams[0]?.warnings, plan.streams[0]?.trimmed], [[], false]);
     assert.deepEqual([result.streams[0]?.outcome, result.streams[0]?.actual?.messages], ['restored', 20]);
   });
@@ -140,16 +147,19 @@ eachServer('a restore plan @full', (server, version) => {
     const format = hasArchiveV2(version) ? 'v2' : 'v1';
     const config = { name: 'AGED', subjects: ['AGED.*'], storage: 'file', retention: 'limits', num_replicas: 1 };
     // The archived messages are dated November 2026. Those published afterward have the current time.
-    const old = await writeStreamFolder(folder('AGED'), { format, config, subjects: ['AGED.1', 'AGED.2'] });
-    await runRestore({ ...request(), source: old });
-    await client(async (nc, jsm) => {
+    const oldBackupFolder = await writeStreamFolder(folder('AGED'), { format, config, subjects: ['AGED.1', 'AGED.2'] });
+    await runRestore({ ...request(), source: oldBackupFolder });
+    await withServerClient(async (nc, jsm) => {
       for (let id = 1; id <= 3; id += 1) await nc.jetstream().publish(`AGED.${id}`, 'body');
       assert.equal((await jsm.streams.info('AGED')).state.messages, 5);
     });
     const options = { streams: ['AGED'] };
     const backedUp = await runBackup(backupRequest(plainSettings(server().url), folder('aged'), options));
-    await client((_, jsm) => jsm.streams.delete('AGED'));
-    const { plan, result } = await runRestore({ ...request(aged(day)), source: backedUp.result.directory ?? '' });
+    await withServerClient((_, jsm) => jsm.streams.delete('AGED'));
+    const { plan, result } = await runRestore({
+      ...request(createMaxAgeOverride(dayNanos)),
+      source: backedUp.result.directory ?? '',
+    });
     assert.match(
       plan.streams[0]?.warnings.join() ?? '',
       /^max_age is 24 h: 2 of 5 messages will be removed immediately as expired/,
@@ -178,7 +188,7 @@ eachServer('a restore plan @full', (server, version) => {
     const overrides = { tags: ['fast'], config: { description: 'restored', max_msgs: 1000 } };
     const { result } = await runRestore(request({ overrides }));
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
-    const { config } = await client((_, jsm) => jsm.streams.info('ORDERS'));
+    const { config } = await withServerClient((_, jsm) => jsm.streams.info('ORDERS'));
     assert.equal(config.description, 'restored');
     assert.equal(config.max_msgs, 1000);
     assert.deepEqual(config.placement?.tags, ['fast']);
@@ -197,28 +207,29 @@ eachServer('a restore plan @full', (server, version) => {
 
   it('rejects a restore that exceeds the account quota', async () => {
     const config = `accounts { A { users: [{ user: a, password: a }], jetstream: { max_file: 500 } } }\nno_auth_user: a`;
-    await withNatsServer({ version, config }, async (small) => {
-      await assertRestoreRejected({}, 'serverError', /ORDERS needs .* of 500 B/, small.url);
+    await withNatsServer({ version, config }, async (smallQuotaServer) => {
+      await assertRestoreRejected({}, 'serverError', /ORDERS needs .* of 500 B/, smallQuotaServer.url);
     });
   });
 
   it('warns about missing information but still restores if the manifest is damaged', async () => {
-    const unknown = /manifest cannot be read.*consumers that the snapshot omitted.*SHA-256.*manifest\.json is damaged/;
+    const damagedManifestWarning =
+      /manifest cannot be read.*consumers that the snapshot omitted.*SHA-256.*manifest\.json is damaged/;
     writeFileSync(join(set, 'manifest.json'), '{"kind": "jetstream-backup-set", "version": 1, "streams": 7}');
-    const planOf = async (source: string) => {
+    const planAndAssertWarning = async (source: string) => {
       const plan = (await finishRun(planRestore({ ...request(), source }, new AbortController().signal))).result;
       assert.equal(plan.streams.length, 1);
       assert.equal(plan.streams[0]?.warnings.length, 1, plan.streams[0]?.warnings.join('\n'));
-      assert.match(plan.streams[0].warnings[0] ?? '', unknown);
+      assert.match(plan.streams[0].warnings[0] ?? '', damagedManifestWarning);
       assert.equal(plan.streams[0].trimmed, false);
       return plan.streams[0];
     };
-    assert.equal((await planOf(set)).action, 'restore');
-    assert.equal((await planOf(join(set, 'data', 'ORDERS'))).action, 'restore');
+    assert.equal((await planAndAssertWarning(set)).action, 'restore');
+    assert.equal((await planAndAssertWarning(join(set, 'data', 'ORDERS'))).action, 'restore');
     const { result } = await runRestore(request());
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
     assert.equal(result.streams[0].actual?.messages, 20);
-    assert.equal((await planOf(set)).action, 'refused', 'it exists now');
+    assert.equal((await planAndAssertWarning(set)).action, 'refused', 'it exists now');
   });
 
   it('reports a requested stream that is not in the backup', async () => {
@@ -230,7 +241,7 @@ eachServer('a restore plan @full', (server, version) => {
   it('accounts for streams from another backup in the same restore', async () => {
     await addStream({ name: 'OTHER', subjects: ['ORDERS.1', 'OTHER.*'] });
     const { result } = await runBackup(backupRequest(plainSettings(server().url), folder('more')));
-    await client((_, jsm) => jsm.streams.delete('OTHER'));
+    await withServerClient((_, jsm) => jsm.streams.delete('OTHER'));
     const before = (await finishRun(planRestore(request(), new AbortController().signal))).result.streams;
     const source = result.directory ?? '';
     await assertRestoreRejected(
@@ -246,7 +257,7 @@ eachServer('a restore plan @full', (server, version) => {
       backupRequest(plainSettings(server().url), folder('queue'), { streams: ['WORK'] }),
     );
     const before = await readStream(server().url, 'WORK');
-    await client((_, jsm) => jsm.streams.delete('WORK'));
+    await withServerClient((_, jsm) => jsm.streams.delete('WORK'));
     const restored = await runRestore({ ...request(), source: result.directory ?? '' });
     assert.deepEqual(restored.result.streams[0]?.differences, []);
     assert.deepEqual(await readStream(server().url, 'WORK'), before);
@@ -254,7 +265,7 @@ eachServer('a restore plan @full', (server, version) => {
 
   for (const target of natsServerVersions.filter((other) => other !== version)) {
     it(`determines before the upload whether nats-server ${target} can restore the backup`, async () => {
-      await client(async (nc, jsm) => {
+      await withServerClient(async (nc, jsm) => {
         await jsm.streams.add({ name: 'HOLES', subjects: ['HOLES.*'] });
         for (let id = 1; id <= 20; id += 1) await nc.jetstream().publish(`HOLES.${id}`, 'body');
         for (const seq of [3, 4, 20]) await jsm.streams.deleteMessage('HOLES', seq);
@@ -281,7 +292,7 @@ eachServer('a restore plan @full', (server, version) => {
     const cancel = new AbortController();
     cancel.abort();
     await assert.rejects(finishRun(planRestore(request(), cancel.signal)), { code: 'cancelled' });
-    assert.deepEqual(await names(), []);
+    assert.deepEqual(await listStreamNames(), []);
   });
 });
 

@@ -22,18 +22,18 @@ const neverAborted = new AbortController().signal;
 eachServerTiered('a restored sourcing stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
-  const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
+  const withServerClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
   /** Before 2.10, a stream can have only one source per name and no subject transforms. */
-  const isOld = version.startsWith('2.9.');
+  const isBefore210 = version.startsWith('2.9.');
 
-  const add = (config: Partial<StreamConfig> & { name: string }) =>
-    client((_, jsm) => jsm.streams.add({ storage: StorageType.File, ...config }));
+  const addStream = (config: Partial<StreamConfig> & { name: string }) =>
+    withServerClient((_, jsm) => jsm.streams.add({ storage: StorageType.File, ...config }));
   const publish = (subject: string, first: number, last: number) =>
-    client(async (nc) => {
+    withServerClient(async (nc) => {
       for (let id = first; id <= last; id += 1) await nc.jetstream().publish(`${subject}.${id % 2}`, `${id}`);
     });
   /** Returns every message formatted as `subject body`. */
-  const messagesOf = async (name: string) => {
+  const readFormattedMessages = async (name: string) => {
     const { messages } = await readStream(server().url, name);
     return messages.map(({ subject, body }) => `${subject} ${Buffer.from(body, 'base64').toString()}`);
   };
@@ -44,15 +44,16 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
   const assertMessages = async (name: string, expected: string[]) => {
     const last = expected.at(-1) ?? '';
     const messages = await eventually(async () => {
-      const found = await messagesOf(name);
+      const found = await readFormattedMessages(name);
       assert.ok(found.includes(last), `${name} has ${found.join(', ')}, and not ${last}`);
       return found;
     });
     assert.deepEqual(messages, expected, name);
   };
-  const orders = (first: number, last: number, subject = (id: number) => `orders.${id % 2}`) =>
+  const buildExpectedOrders = (first: number, last: number, subject = (id: number) => `orders.${id % 2}`) =>
     Array.from({ length: last - first + 1 }, (_, index) => `${subject(first + index)} ${first + index}`);
-  const odd = (first: number, last: number) => orders(first, last).filter((text) => text.startsWith('orders.1'));
+  const buildExpectedOddOrders = (first: number, last: number) =>
+    buildExpectedOrders(first, last).filter((text) => text.startsWith('orders.1'));
   const backUp = async (...streams: string[]) =>
     (await runBackup(backupRequest(settings(), folder('backups'), streams.length === 0 ? {} : { streams }))).result
       .directory ?? '';
@@ -61,73 +62,73 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
     for (const stream of result.streams) assert.equal(stream.outcome, 'restored', JSON.stringify(stream));
     return { plan, result };
   };
-  const deleteAll = () =>
-    client(async (_, jsm) => {
+  const deleteAllStreams = () =>
+    withServerClient(async (_, jsm) => {
       for (const name of await jsm.streams.names().next()) await jsm.streams.delete(name);
     });
 
   beforeEach(async () => {
-    await add({ name: 'ORDERS', subjects: ['orders.*'] });
+    await addStream({ name: 'ORDERS', subjects: ['orders.*'] });
     await publish('orders', 1, 5);
   });
-  afterEach(deleteAll);
+  afterEach(deleteAllStreams);
 
   it('has every message once if the entire account is restored', async () => {
-    await add({ name: 'OTHERS', subjects: ['others.*'] });
+    await addStream({ name: 'OTHERS', subjects: ['others.*'] });
     await publish('others', 1, 2);
-    const halves = isOld
+    const splitSources = isBefore210
       ? [{ name: 'ORDERS', filter_subject: 'orders.1' }]
       : [
           { name: 'ORDERS', filter_subject: 'orders.1' },
           { name: 'ORDERS', subject_transforms: [{ src: 'orders.0', dest: 'even' }] },
         ];
-    await add({ name: 'ALL', subjects: ['own.*'], sources: [{ name: 'ORDERS' }] });
-    await add({ name: 'CHAIN', sources: [{ name: 'ALL' }] });
-    await add({ name: 'HALVES', sources: halves });
-    await add({ name: 'BOTH', sources: [{ name: 'ORDERS' }, { name: 'OTHERS' }] });
-    await add({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
-    await add({ name: 'DONE', retention: RetentionPolicy.Workqueue, sources: [{ name: 'ORDERS' }] });
-    await assertMessages('DONE', orders(1, 5));
-    await client(async (nc, jsm) => {
+    await addStream({ name: 'ALL', subjects: ['own.*'], sources: [{ name: 'ORDERS' }] });
+    await addStream({ name: 'CHAIN', sources: [{ name: 'ALL' }] });
+    await addStream({ name: 'HALVES', sources: splitSources });
+    await addStream({ name: 'BOTH', sources: [{ name: 'ORDERS' }, { name: 'OTHERS' }] });
+    await addStream({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
+    await addStream({ name: 'DONE', retention: RetentionPolicy.Workqueue, sources: [{ name: 'ORDERS' }] });
+    await assertMessages('DONE', buildExpectedOrders(1, 5));
+    await withServerClient(async (nc, jsm) => {
       await jsm.consumers.add('DONE', { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit });
       const worker = await nc.jetstream().consumers.get('DONE', 'WORKER');
       for await (const job of await worker.fetch({ max_messages: 5, expires: waitTimeoutMs })) await job.ackAck();
     });
-    await assertMessages('CHAIN', orders(1, 5));
+    await assertMessages('CHAIN', buildExpectedOrders(1, 5));
     const before = new Map<string, string[]>();
     for (const name of ['HALVES', 'BOTH']) {
-      const all = name === 'BOTH' ? 7 : isOld ? 3 : 5;
+      const expectedCount = name === 'BOTH' ? 7 : isBefore210 ? 3 : 5;
       before.set(
         name,
         await eventually(async () => {
-          const found = await messagesOf(name);
-          assert.equal(found.length, all);
+          const found = await readFormattedMessages(name);
+          assert.equal(found.length, expectedCount);
           return found;
         }),
       );
     }
-    await assertMessages('MIRROR', orders(1, 5));
+    await assertMessages('MIRROR', buildExpectedOrders(1, 5));
 
     const set = await backUp();
-    await deleteAll();
+    await deleteAllStreams();
     const { result } = await restore(set);
     await publish('orders', 6, 9);
     await publish('others', 3, 4);
 
-    await assertMessages('ORDERS', orders(1, 9));
-    await assertMessages('ALL', orders(1, 9));
-    await assertMessages('CHAIN', orders(1, 9));
-    await assertMessages('MIRROR', orders(1, 9));
-    await assertMessages('DONE', orders(6, 9));
+    await assertMessages('ORDERS', buildExpectedOrders(1, 9));
+    await assertMessages('ALL', buildExpectedOrders(1, 9));
+    await assertMessages('CHAIN', buildExpectedOrders(1, 9));
+    await assertMessages('MIRROR', buildExpectedOrders(1, 9));
+    await assertMessages('DONE', buildExpectedOrders(6, 9));
     const more = {
-      HALVES: [...odd(6, 9), ...(isOld ? [] : ['even 6', 'even 8'])],
-      BOTH: [...orders(6, 9), 'others.1 3', 'others.0 4'],
+      HALVES: [...buildExpectedOddOrders(6, 9), ...(isBefore210 ? [] : ['even 6', 'even 8'])],
+      BOTH: [...buildExpectedOrders(6, 9), 'others.1 3', 'others.0 4'],
     };
-    for (const [name, came] of Object.entries(more)) {
-      const expected = [...(before.get(name) ?? []), ...came].sort();
+    for (const [name, newMessages] of Object.entries(more)) {
+      const expected = [...(before.get(name) ?? []), ...newMessages].sort();
       await eventually(async () => {
-        const found = await messagesOf(name);
-        for (const message of came) assert.ok(found.includes(message), `${name} has ${found.join()}`);
+        const found = await readFormattedMessages(name);
+        for (const message of newMessages) assert.ok(found.includes(message), `${name} has ${found.join()}`);
         assert.deepEqual(found.sort(), expected, name);
       });
     }
@@ -145,21 +146,21 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
   });
 
   it('receives every message of an origin that was restored earlier', async () => {
-    await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
-    await assertMessages('ALL', orders(1, 5));
+    await addStream({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
+    await assertMessages('ALL', buildExpectedOrders(1, 5));
     const set = await backUp('ALL');
     await publish('orders', 6, 7);
     const origin = await backUp('ORDERS');
-    await deleteAll();
+    await deleteAllStreams();
     await restore(origin);
     await publish('orders', 8, 9);
     await restore(set);
-    await assertMessages('ALL', orders(1, 9));
+    await assertMessages('ALL', buildExpectedOrders(1, 9));
   });
 
   it('resumes from an origin that was never deleted', async () => {
-    await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
-    await assertMessages('ALL', orders(1, 5));
+    await addStream({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
+    await assertMessages('ALL', buildExpectedOrders(1, 5));
     const set = await backUp('ALL');
     await deleteStream(server().url, 'ALL');
     await publish('orders', 6, 9);
@@ -168,32 +169,33 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
       result.streams[0]?.explained.filter(({ what }) => what.startsWith('source')),
       [],
     );
-    await assertMessages('ALL', orders(1, 9));
+    await assertMessages('ALL', buildExpectedOrders(1, 9));
   });
 
   it('is backed up before its origin, so that concurrent publishing never puts it ahead', async () => {
-    await add({ name: 'ODD', sources: [{ name: 'ORDERS', filter_subject: 'orders.1' }] });
-    await add({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
-    let [published, busy] = [0, true];
-    const publishing = client(async (nc) => {
-      for (; busy; published += 1) await nc.jetstream().publish('orders.1', 'busy');
+    await addStream({ name: 'ODD', sources: [{ name: 'ORDERS', filter_subject: 'orders.1' }] });
+    await addStream({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
+    let [published, isPublishing] = [0, true];
+    const publishing = withServerClient(async (nc) => {
+      for (; isPublishing; published += 1) await nc.jetstream().publish('orders.1', 'busy');
     });
     await eventually(() => assert.ok(published > 100));
-    const set = await backUp().finally(() => (busy = false));
+    const set = await backUp().finally(() => (isPublishing = false));
     await publishing;
-    await deleteAll();
+    await deleteAllStreams();
     const { streams } = (await finishRun(planRestore(restoreRequest(settings(), set), neverAborted))).result;
     const summaries = new Map(streams.map(({ name, upload }) => [name, upload?.summary]));
-    const end = summaries.get('ORDERS')?.lastSeq ?? 0n;
-    const read = [summaries.get('MIRROR')?.lastSeq, summaries.get('ODD')?.sources?.[0]?.seq];
-    for (const position of read) assert.ok(position !== undefined && position <= end, `${position} is after ${end}`);
+    const originLastSeq = summaries.get('ORDERS')?.lastSeq ?? 0n;
+    const dependentPositions = [summaries.get('MIRROR')?.lastSeq, summaries.get('ODD')?.sources?.[0]?.seq];
+    for (const position of dependentPositions)
+      assert.ok(position !== undefined && position <= originLastSeq, `${position} is after ${originLastSeq}`);
   });
 
   it('warns about the restore order if its origin does not exist yet', async () => {
-    await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
-    await assertMessages('ALL', orders(1, 5));
+    await addStream({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
+    await assertMessages('ALL', buildExpectedOrders(1, 5));
     const set = await backUp('ALL');
-    await deleteAll();
+    await deleteAllStreams();
     const { streams } = (await finishRun(planRestore(restoreRequest(settings(), set), neverAborted))).result;
     const warnings = streams[0]?.warnings.join() ?? '';
     if (!hasArchiveV2(version)) return assert.equal(warnings, '');

@@ -15,7 +15,7 @@ import {
   runRestore,
   workerFile,
 } from '../../../support/engine/engineRun';
-import { natsCliOk } from '../../../support/servers/natsCli';
+import { runNatsCliOrThrow } from '../../../support/servers/natsCli';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
@@ -32,11 +32,16 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
   after(() => server.stop());
 
   /** Creates a stream with three messages. The second has the given size and headers. */
-  async function fill(url: string, name: string, size: number, values: Record<string, string> = {}): Promise<void> {
+  async function createThreeMessageStream(
+    url: string,
+    name: string,
+    size: number,
+    headerValues: Record<string, string> = {},
+  ): Promise<void> {
     await withClient(url, async (nc, jsm) => {
       await jsm.streams.add({ name, subjects: [name] });
       const messageHeaders = headers();
-      for (const [key, value] of Object.entries(values)) messageHeaders.set(key, value);
+      for (const [key, value] of Object.entries(headerValues)) messageHeaders.set(key, value);
       await nc.jetstream().publish(name, 'first');
       await nc.jetstream().publish(name, 'x'.repeat(size), { headers: messageHeaders });
       await nc.jetstream().publish(name, 'last');
@@ -67,7 +72,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
 
   /** Asserts that a replace keeps a stream that could not be rolled back. */
   async function assertNotReplaced(name: string): Promise<void> {
-    await fill(server.url, 'OTHER', 10);
+    await createThreeMessageStream(server.url, 'OTHER', 10);
     const source = await backUpAndDelete(server.url, 'OTHER');
     const options = { renameTo: name, existing: 'replace' as const, cleanUp: [name] };
     const request = {
@@ -83,7 +88,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
   }
 
   it('is rejected by the plan if it exceeds the size limit of the stream or the server', async () => {
-    await fill(server.url, 'BIG', 40_000);
+    await createThreeMessageStream(server.url, 'BIG', 40_000);
     const set = await backUpAndDelete(server.url, 'BIG');
     const limited = { overrides: { config: { max_msg_size: 30_000 } } };
     const sameServerRequest = restoreRequest(plainSettings(server.url), set);
@@ -92,8 +97,8 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
       /message 2 is .*max_msg_size is 30000/,
       /exceeds maximum message size/,
     );
-    await withNatsServer({ version, config: 'max_payload: 30000' }, async (small) => {
-      const smallServerRequest = { ...sameServerRequest, settings: plainSettings(small.url) };
+    await withNatsServer({ version, config: 'max_payload: 30000' }, async (smallPayloadServer) => {
+      const smallServerRequest = { ...sameServerRequest, settings: plainSettings(smallPayloadServer.url) };
       await assertRejected(
         smallServerRequest,
         /message 2 is .*accepts at most 30000 bytes \(max_payload\)/,
@@ -105,9 +110,11 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
 
   it('is reported by backup, verify and plan if its TTL cannot be parsed', async () => {
     // Servers before 2.11 accept any Nats-TTL value, and later servers accept a V1 archive that contains one.
-    await withNatsServer({ version: natsServerVersions[0] ?? '' }, async (old) => {
-      await fill(old.url, 'FLEETING', 10, { 'Nats-TTL': 'soon' });
-      await assertRestored(restoreRequest(plainSettings(server.url), await backUpAndDelete(old.url, 'FLEETING')));
+    await withNatsServer({ version: natsServerVersions[0] ?? '' }, async (oldestServer) => {
+      await createThreeMessageStream(oldestServer.url, 'FLEETING', 10, { 'Nats-TTL': 'soon' });
+      await assertRestored(
+        restoreRequest(plainSettings(server.url), await backUpAndDelete(oldestServer.url, 'FLEETING')),
+      );
     });
     const { result, messages } = await runBackup(
       backupRequest(plainSettings(server.url), folder('reported'), { streams: ['FLEETING'] }),
@@ -127,7 +134,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     const request = restoreRequest(plainSettings(server.url), set);
     await assertRejected(request, /message 2 has the invalid header Nats-TTL "soon"/, /failed to parse message TTL/);
     const copy = folder('copy');
-    await natsCliOk(['backup', 'edit', `${set}/data/FLEETING`, copy, '--exclude-header', 'Nats-TTL']);
+    await runNatsCliOrThrow(['backup', 'edit', `${set}/data/FLEETING`, copy, '--exclude-header', 'Nats-TTL']);
     await assertRestored({ ...request, source: copy });
   });
 });

@@ -25,7 +25,7 @@ const publish = (url: string, from: number, to: number) =>
       await eventually(() => nc.jetstream().publish('orders', `order ${id}`, { msgID: String(id) }));
     }
   });
-const readInfo = (url: string) =>
+const waitForStreamInfo = (url: string) =>
   eventually(() =>
     withClient(url, async (nc) => {
       const info = await (await nc.jetstreamManager({ timeout: 2000 })).streams.info('ORDERS');
@@ -41,12 +41,12 @@ describe('replacing a stream that is listed as missing', () => {
     for (const each of started.reverse()) await each.stop();
     started = [];
   });
-  const keep = <T extends Cluster | NatsServer>(each: T): T => (started.push(each), each);
+  const registerForCleanUp = <T extends Cluster | NatsServer>(each: T): T => (started.push(each), each);
 
   /** Starts a cluster whose stream ORDERS has 100 messages and a backup of the first 10. */
-  async function prepare(version: string, replicas: number, size = 3) {
+  async function startClusterWithBackup(version: string, replicas: number, size = 3) {
     const config = (server: string) => `server_tags: [${server}, ${server <= 'n3' ? 'first' : 'last'}]`;
-    const cluster = keep(await startCluster({ version, size, config }));
+    const cluster = registerForCleanUp(await startCluster({ version, size, config }));
     const placement = { cluster: cluster.name, tags: [replicas === 1 ? 'n3' : 'first'] };
     await withClient(cluster.url, (_, jsm) =>
       jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: replicas, placement }),
@@ -54,59 +54,60 @@ describe('replacing a stream that is listed as missing', () => {
     await publish(cluster.url, 1, 10);
     const planReplace = await backUpForReplace(cluster.url, 'ORDERS', temp());
     await publish(cluster.url, 11, 100);
-    const leaderName = (await readInfo(cluster.url)).cluster?.leader;
+    const leaderName = (await waitForStreamInfo(cluster.url)).cluster?.leader;
     const leader = cluster.servers.find((_, index) => `n${index + 1}` === leaderName);
     const survivor = cluster.servers.findLast((server) => server !== leader);
     assert.ok(leader && survivor);
     const { url } = survivor;
     const overrides = { replicas: 1, config: { placement: null } };
-    const plan: typeof planReplace = (more) => planReplace({ settings: plainSettings(url), overrides, ...more });
+    const plan: typeof planReplace = (requestOverrides) =>
+      planReplace({ settings: plainSettings(url), overrides, ...requestOverrides });
     return { cluster, leader, url, plan };
   }
 
   for (const version of natsServerVersions) {
     it(`waits for the election and takes a safety backup on nats-server ${version} @full`, async () => {
-      const { leader, plan } = await prepare(version, 3);
+      const { leader, plan } = await startClusterWithBackup(version, 3);
       leader.signal('SIGKILL');
       const { planned, run } = await plan();
       assert.equal(planned.unanswered, undefined);
       assert.match(planned.warnings[0] ?? '', /up to 90 messages that are newer than the backup/);
       // The cluster may place a stream on the killed server for minutes, which is not the subject of this test.
-      keep(await leader.restart());
+      registerForCleanUp(await leader.restart());
       const source = (await run()).replaced?.savedIn ?? '';
       const { result } = await finishRun(verifyBackup({ source, workerFile, parallel: 1 }, neverAborted));
       assert.equal(result.archives[0]?.messages, 100);
     });
 
     it(`keeps a stream that is merely unresponsive on nats-server ${version} @full`, async () => {
-      const { leader, url, plan } = await prepare(version, 1);
+      const { leader, url, plan } = await startClusterWithBackup(version, 1);
       leader.signal('SIGKILL');
       const { error } = await (await plan()).run();
       assert.deepEqual([error?.code, error?.option], ['confirmationRequired', 'assumeLost']);
-      keep(await leader.restart());
-      assert.equal((await readInfo(url)).state.messages, 100);
+      registerForCleanUp(await leader.restart());
+      assert.equal((await waitForStreamInfo(url)).state.messages, 100);
     });
 
     it(`keeps a stream whose lost server returned and crashed after the plan on nats-server ${version} @full`, async () => {
-      const { leader, url, plan } = await prepare(version, 1);
+      const { leader, url, plan } = await startClusterWithBackup(version, 1);
       await leader.end();
       const { planned, run } = await plan();
       assert.equal(planned.action, 'replace', planned.error?.message);
-      const returned = keep(await leader.restart());
+      const restartedServer = registerForCleanUp(await leader.restart());
       await publish(url, 101, 101);
-      returned.signal('SIGKILL');
+      restartedServer.signal('SIGKILL');
       const { error, replaced } = await run();
       assert.equal(replaced?.now, 'asItWas');
       assert.match(error?.message ?? '', /ORDERS was not deleted/);
-      keep(await returned.restart());
-      assert.equal((await readInfo(url)).state.messages, 101);
+      registerForCleanUp(await restartedServer.restart());
+      assert.equal((await waitForStreamInfo(url)).state.messages, 101);
     });
   }
 
-  const newest = natsServerVersions.at(-1) ?? '';
+  const newestVersion = natsServerVersions.at(-1) ?? '';
 
   it('keeps a stream without a quorum whose last replica is running @full', async () => {
-    const { cluster, url, plan } = await prepare(newest, 3, 5);
+    const { cluster, url, plan } = await startClusterWithBackup(newestVersion, 3, 5);
     for (const server of cluster.servers.slice(0, 2)) await server.end();
     // A leader that has lost its followers steps down only after some seconds.
     await eventually(() =>
@@ -121,32 +122,32 @@ describe('replacing a stream that is listed as missing', () => {
   });
 
   it('keeps the origin of a promoted mirror if the origin is merely unresponsive @full', async () => {
-    const { cluster, leader, url } = await prepare(newest, 1);
+    const { cluster, leader, url } = await startClusterWithBackup(newestVersion, 1);
     const placement = { cluster: cluster.name, tags: ['n1'] };
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' }, placement }));
     await leader.end();
-    const returned = keep(await leader.restart());
-    await readInfo(url);
-    returned.signal('SIGKILL');
+    const restartedServer = registerForCleanUp(await leader.restart());
+    await waitForStreamInfo(url);
+    restartedServer.signal('SIGKILL');
     await eventually(() =>
       withClient(url, async (nc) => (await nc.jetstreamManager({ timeout: 2000 })).getAccountInfo()),
     );
     const options = { stream: 'COPY', as: 'COPY', subjects: ['orders'], confirmed: ['COPY', 'ORDERS'] };
     const promoted = finishRun(promoteInPlace({ settings: plainSettings(url), ...options }, neverAborted));
     await assert.rejects(promoted, { code: 'confirmationRequired', option: 'assumeLost' });
-    keep(await returned.restart());
-    assert.equal((await readInfo(url)).state.messages, 100);
+    registerForCleanUp(await restartedServer.restart());
+    assert.equal((await waitForStreamInfo(url)).state.messages, 100);
   });
 
   for (const version of natsServerVersions.slice(1)) {
     it(`rejects a stream that nats-server ${version} keeps offline, even if it is assumed lost${tierSuffixFor(version)}`, async () => {
-      const server = keep(await startNatsServer({ version }));
+      const server = registerForCleanUp(await startNatsServer({ version }));
       await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
       await publish(server.url, 1, 2);
       const plan = await backUpForReplace(server.url, 'ORDERS', temp());
       await server.end();
       requireNewerServer(server, 'ORDERS');
-      keep(await server.restart());
+      registerForCleanUp(await server.restart());
       const { outcome, error } = await (await plan({ assumeLost: ['ORDERS'] })).run();
       assert.equal(outcome, 'failed');
       assert.match(error?.message ?? '', /keeps it offline: .*required API level: 99.*Upgrade the server/);

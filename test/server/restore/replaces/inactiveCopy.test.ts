@@ -10,12 +10,12 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
-const body = (replicas: number) => (server: () => { url: string }, version: string) => {
+const defineCopyTests = (replicas: number) => (server: () => { url: string }, version: string) => {
   const temp = useTempDir();
   // Five seconds after a restore, a 2.15.2 cluster adds the restored consumers again to any stream of that name that lacks them.
-  let copies = 0;
+  let copyCount = 0;
   let copyName = '';
-  beforeEach(() => (copyName = `COPY${++copies}`));
+  beforeEach(() => (copyName = `COPY${++copyCount}`));
   afterEach(async () => {
     for (const stream of await withClient(server().url, (_, jsm) => jsm.streams.names().next())) {
       await deleteStream(server().url, stream);
@@ -34,7 +34,7 @@ const body = (replicas: number) => (server: () => { url: string }, version: stri
   }
 
   /** Backs up a stream with one job, which a worker then finishes. The worker stays subscribed. */
-  async function finishJob(nc: NatsConnection, retention = RetentionPolicy.Workqueue) {
+  async function backUpThenFinishJob(nc: NatsConnection, retention = RetentionPolicy.Workqueue) {
     const jsm = await nc.jetstreamManager();
     await jsm.streams.add({ name: 'JOBS', subjects: ['jobs.>'], retention, num_replicas: replicas });
     await jsm.consumers.add('JOBS', {
@@ -58,7 +58,7 @@ const body = (replicas: number) => (server: () => { url: string }, version: stri
   for (const retention of [RetentionPolicy.Workqueue, RetentionPolicy.Interest]) {
     it(`does not redeliver a finished job if it is inactive, with ${retention} retention`, async () => {
       await withClient(server().url, async (nc) => {
-        const { jsm, restoreCopy, deliveries } = await finishJob(nc, retention);
+        const { jsm, restoreCopy, deliveries } = await backUpThenFinishJob(nc, retention);
         const { compared, warnings } = await restoreCopy({ inactive: 'copiesInSameAccount' });
         const { config, push_bound: isBound } = await jsm.consumers.info(copyName, 'WORKER');
         assert.deepEqual([config.deliver_subject, isBound], [`_INACTIVE.${copyName}.work`, undefined]);
@@ -88,7 +88,7 @@ const body = (replicas: number) => (server: () => { url: string }, version: stri
 
   it('keeps its push consumer by default, with a warning in the result', async () => {
     await withClient(server().url, async (nc) => {
-      const { restoreCopy, deliveries } = await finishJob(nc);
+      const { restoreCopy, deliveries } = await backUpThenFinishJob(nc);
       const { warnings } = await restoreCopy({});
       assert.match(warnings?.[0] ?? '', /Push consumer WORKER of COPY\d+ still delivers to work/);
       // In a cluster, the consumer's leader may start before its replica of the stream has caught up. The server does not
@@ -124,9 +124,9 @@ const body = (replicas: number) => (server: () => { url: string }, version: stri
       schedule.set('Nats-Schedule', `@at ${new Date(Date.now() + 3000).toISOString()}`);
       schedule.set('Nats-Schedule-Target', 'jobs.due');
       await nc.jetstream().publish('jobs.schedule', 'job', { headers: schedule });
-      const fired = nc.subscribe('out.jobs.due', { callback: () => undefined });
+      const firedSubscription = nc.subscribe('out.jobs.due', { callback: () => undefined });
       const restoreCopy = await backUp();
-      await eventually(() => assert.equal(fired.getReceived(), 1));
+      await eventually(() => assert.equal(firedSubscription.getReceived(), 1));
       // Without the original, a copy can keep the subjects that its schedule and republish refer to.
       await deleteStream(server().url, 'JOBS');
 
@@ -140,12 +140,12 @@ const body = (replicas: number) => (server: () => { url: string }, version: stri
         active.warnings?.join(' ') ?? '',
         /republishes new messages to out\.>.*schedules in ACTIVE will fire/,
       );
-      await eventually(() => assert.equal(fired.getReceived(), 2));
+      await eventually(() => assert.equal(firedSubscription.getReceived(), 2));
       const { config, state } = await jsm.streams.info(copyName);
       assert.deepEqual([config.republish, state.messages, state.last_seq], [undefined, 1, 1]);
     });
   });
 };
 
-eachServerTiered('a copy under a new name', body(1));
-describe('with three replicas @full', () => eachCluster('a copy under a new name', body(3)));
+eachServerTiered('a copy under a new name', defineCopyTests(1));
+describe('with three replicas @full', () => eachCluster('a copy under a new name', defineCopyTests(3)));

@@ -25,19 +25,19 @@ eachCluster('an interrupted replace of a replicated stream @full', (cluster) => 
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   const publish = (name: string, body: string) => withClient(cluster().url, (nc) => nc.jetstream().publish(name, body));
-  const create = (name: string) =>
+  const createReplicatedStream = (name: string) =>
     withClient(cluster().url, (_, jsm) => jsm.streams.add({ name, subjects: [name], num_replicas: 3 }));
 
   it('is rolled back after a kill in the middle of the upload', async () => {
     const { url } = cluster();
     const relay = cleanUp(await startRelay({ target: new URL(url).host, bytesPerSecond: 4e6 }), (each) => each.cut());
-    await create('KILLED');
+    await createReplicatedStream('KILLED');
     for (let count = 0; count < 40; count += 1) await publish('KILLED', randomBytes(150_000).toString('base64'));
     const source = await backUpStream(url, 'KILLED', temp('sets'));
     await withClient(url, (_, jsm) => jsm.streams.purge('KILLED'));
     await publish('KILLED', 'only on the server');
     const planned = await planReplace(relay.url, 'KILLED', { source, safetyFolder: temp('safe') });
-    await killDuring(planned, relay.passed(relay.sent + relay.received + 3_000_000));
+    await killDuring(planned, relay.waitForBytes(relay.sent + relay.received + 3_000_000));
 
     const [operation] = (await findOperations(temp('safe'))).operations;
     assert.ok(operation?.isDeleted);
@@ -52,20 +52,22 @@ eachCluster('an interrupted replace of a replicated stream @full', (cluster) => 
   });
 
   it('keeps its subjects if its leader crashes while they are swapped', async () => {
-    const { cluster: group } = await create('CRASH');
+    const { cluster: group } = await createReplicatedStream('CRASH');
     await publish('CRASH', 'first');
     const leader = cluster().servers.find((_, index) => `n${index + 1}` === group?.leader);
     const { url } = cluster().servers.find((server) => server !== leader) ?? cluster();
     let isSwapped = false;
     let isArmed = false;
-    const late = (bytes: Buffer) => {
+    const killLeaderAfterSwap = (bytes: Buffer) => {
       isSwapped ||= isArmed && bytes.includes('STREAM.UPDATE.CRASH');
       if (!isSwapped || !isArmed || !bytes.includes('CONSUMER.LIST.CRASH')) return 0;
       isArmed = false;
       leader?.signal('SIGKILL');
       return 100;
     };
-    const relay = cleanUp(await startRelay({ target: new URL(url).host, late }), (each) => each.cut());
+    const relay = cleanUp(await startRelay({ target: new URL(url).host, late: killLeaderAfterSwap }), (each) =>
+      each.cut(),
+    );
     const source = await backUpStream(url, 'CRASH', temp('sets'));
     const planned = await planReplace(relay.url, 'CRASH', { source, safetyFolder: temp('safe') });
     isArmed = true;

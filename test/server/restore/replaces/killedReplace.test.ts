@@ -31,9 +31,9 @@ eachServerTiered('an operation that is killed', (server, version) => {
   let relay: Relay;
   let source: string;
   const publish = (body: string) => withClient(server().url, (nc) => nc.jetstream().publish('orders', body));
-  const payloads = () => readPayloads(server().url, 'ORDERS');
-  const streamNames = () => withClient(server().url, (_, jsm) => jsm.streams.names().next());
-  const operations = async () => (await findOperations(temp('safe'))).operations;
+  const readOrderPayloads = () => readPayloads(server().url, 'ORDERS');
+  const listStreamNames = () => withClient(server().url, (_, jsm) => jsm.streams.names().next());
+  const listOperations = async () => (await findOperations(temp('safe'))).operations;
   const plan = (extra = {}) => planReplace(relay.url, 'ORDERS', { source, safetyFolder: temp('safe') }, extra);
 
   beforeEach(async () => {
@@ -49,45 +49,46 @@ eachServerTiered('an operation that is killed', (server, version) => {
   afterEach(() => relay.cut());
 
   /** Resolves once the server has carried out a request. The reply never reaches the operation. */
-  const after = async (request: 'UPDATE' | 'DELETE') => {
+  const dropReplyAndAwaitRequest = async (request: 'UPDATE' | 'DELETE') => {
     await relay.dropRepliesAfter(`STREAM.${request}.ORDERS`);
     await eventually(async () => {
       const names = await withClient(server().url, (_, jsm) => jsm.streams.names('orders').next());
-      assert.deepEqual(request === 'UPDATE' ? names : await streamNames(), []);
+      assert.deepEqual(request === 'UPDATE' ? names : await listStreamNames(), []);
     });
   };
   const killReplace = async (request: 'UPDATE' | 'DELETE', extra = {}) => {
     const planned = await plan(extra);
-    await killDuring(planned, after(request));
+    await killDuring(planned, dropReplyAndAwaitRequest(request));
   };
-  const dismiss = async () => dismissOperation((await operations())[0]?.folder ?? '', plainSettings(relay.url));
-  const resolve = async (resolution: Resolution, confirmed = ['ORDERS'], url = relay.url) => {
-    const [operation] = await operations();
+  const dismissFirstOperation = async () =>
+    dismissOperation((await listOperations())[0]?.folder ?? '', plainSettings(relay.url));
+  const resolveFirstOperation = async (resolution: Resolution, confirmed = ['ORDERS'], url = relay.url) => {
+    const [operation] = await listOperations();
     assert.ok(operation);
     const request = { ...deleteRequest(url, 'ORDERS', temp('safe')), folder: operation.folder, resolution, confirmed };
     const planned = (await finishRun(planResolution(request, neverAborted))).result;
     const { result } = await finishRun(resolveOperation(request, planned, neverAborted));
     assert.ok(result.isResolved, JSON.stringify(result));
-    assert.deepEqual(await operations(), []);
+    assert.deepEqual(await listOperations(), []);
     return planned;
   };
 
   it('is reported by the next plan and rolled back from its safety backup after the delete', async () => {
     await killReplace('DELETE');
-    const [operation] = await operations();
+    const [operation] = await listOperations();
     assert.deepEqual([operation?.stream, operation?.isRunning], ['ORDERS', false]);
     const [warning = ''] = (await plan()).plan.streams[0]?.warnings ?? [];
     assert.match(warning, /replace of stream ORDERS .* did not finish/);
     assert.ok(warning.includes(operation?.original?.savedIn ?? '?'));
-    await resolve('rollBack', []);
-    assert.deepEqual(await payloads(), ['old', 'new']);
+    await resolveFirstOperation('rollBack', []);
+    assert.deepEqual(await readOrderPayloads(), ['old', 'new']);
     assert.equal((await publish('next')).seq, 3);
   });
 
   it('is finished with the planned configuration after the delete @full', async () => {
     await killReplace('DELETE', { overrides: { config: { max_msgs: 77 } } });
-    await resolve('finish', []);
-    assert.deepEqual(await payloads(), ['old']);
+    await resolveFirstOperation('finish', []);
+    assert.deepEqual(await readOrderPayloads(), ['old']);
     const { config } = await withClient(server().url, (_, jsm) => jsm.streams.info('ORDERS'));
     assert.deepEqual([config.max_msgs, config.subjects], [77, ['orders']]);
   });
@@ -99,18 +100,18 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.equal(planned?.action, 'refused');
     assert.match(planned.error?.message ?? '', /does not have its real subjects/);
     assert.equal(planned.unfinished?.length, 1);
-    await assert.rejects(dismiss(), /does not have its real subjects/);
-    assert.equal((await resolve('rollBack', [])).restore, undefined);
+    await assert.rejects(dismissFirstOperation(), /does not have its real subjects/);
+    assert.equal((await resolveFirstOperation('rollBack', [])).restore, undefined);
     await publish('next');
-    assert.deepEqual(await payloads(), ['old', 'new', 'next']);
+    assert.deepEqual(await readOrderPayloads(), ['old', 'new', 'next']);
   });
 
   it('is finished after the swap only if the stream is confirmed @full', async () => {
     await killReplace('UPDATE');
-    await assert.rejects(resolve('finish', []), { code: 'confirmationRequired' });
-    await resolve('finish');
+    await assert.rejects(resolveFirstOperation('finish', []), { code: 'confirmationRequired' });
+    await resolveFirstOperation('finish');
     await publish('next');
-    assert.deepEqual(await payloads(), ['old', 'next']);
+    assert.deepEqual(await readOrderPayloads(), ['old', 'next']);
   });
 
   it('is rolled back from the middle of the upload @full', async () => {
@@ -119,12 +120,12 @@ eachServerTiered('an operation that is killed', (server, version) => {
     await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
     await publish('only on the server');
     const planned = await plan();
-    await killDuring(planned, relay.passed(relay.sent + relay.received + 3_000_000));
-    assert.equal((await operations())[0]?.isDeleted, true);
+    await killDuring(planned, relay.waitForBytes(relay.sent + relay.received + 3_000_000));
+    assert.equal((await listOperations())[0]?.isDeleted, true);
     // The server aborts the restore after five silent seconds. From 2.15, it then keeps the partial stream.
-    if (version.startsWith('2.15.')) await eventually(async () => assert.ok((await payloads()).length > 0));
-    await resolve('rollBack');
-    assert.deepEqual(await payloads(), ['only on the server']);
+    if (version.startsWith('2.15.')) await eventually(async () => assert.ok((await readOrderPayloads()).length > 0));
+    await resolveFirstOperation('rollBack');
+    assert.deepEqual(await readOrderPayloads(), ['only on the server']);
   });
 
   for (const [request, resolution, streams] of [
@@ -133,38 +134,41 @@ eachServerTiered('an operation that is killed', (server, version) => {
     ['DELETE', 'rollBack', ['ORDERS']],
   ] as const) {
     it(`is resolved with ${resolution} after the ${request} request of a deletion @full`, async () => {
-      await killDuring(deleteRequest(relay.url, 'ORDERS', temp('safe')), after(request));
-      await resolve(resolution);
-      assert.deepEqual(await streamNames(), streams);
+      await killDuring(deleteRequest(relay.url, 'ORDERS', temp('safe')), dropReplyAndAwaitRequest(request));
+      await resolveFirstOperation(resolution);
+      assert.deepEqual(await listStreamNames(), streams);
     });
   }
 
   it('is not resolved on another server @full', async () => {
     await killReplace('DELETE');
     await withNatsServer({ version }, ({ url }) =>
-      assert.rejects(resolve('rollBack', [], url), { code: 'changedMeanwhile' }),
+      assert.rejects(resolveFirstOperation('rollBack', [], url), { code: 'changedMeanwhile' }),
     );
   });
 
   it('keeps its safety backup from being pruned or deleted, even if its record is damaged @full', async () => {
     const credentials = { user: 'app', password: 'a-secret-password' };
     await killReplace('DELETE', { settings: { ...plainSettings(relay.url), credentials } });
-    const [{ folder = '', original = undefined } = {}] = await operations();
+    const [{ folder = '', original = undefined } = {}] = await listOperations();
     const [file, savedIn] = [join(folder, 'operation.json'), original?.savedIn ?? ''];
     const record = readFileSync(file, 'utf8');
     assert.ok(!record.includes(credentials.password));
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
     await backUpStream(server().url, 'ORDERS', temp('safe'));
-    const pruneAction = async () =>
-      (await planPruning({ folders: [temp('safe')], rule: { keepLast: 1 } })).find((set) => set.directory === savedIn)
-        ?.action;
-    assert.equal(await pruneAction(), 'keep');
+    // Every safety backup is kept for 30 days, so only a later prune shows the effect of the record.
+    const now = Date.now() + 31 * 24 * 60 * 60 * 1000;
+    const getPruneAction = async () =>
+      (await planPruning({ folders: [temp('safe')], rule: { keepLast: 1 }, now })).find(
+        (set) => set.directory === savedIn,
+      )?.action;
+    assert.equal(await getPruneAction(), 'keep');
     await assert.rejects(deleteSet(savedIn), /needed by an unfinished operation on stream ORDERS/);
     writeFileSync(file, '{}');
-    assert.equal(await pruneAction(), 'keep');
+    assert.equal(await getPruneAction(), 'keep');
     writeFileSync(file, record);
-    await dismiss();
-    assert.equal(await pruneAction(), 'remove');
+    await dismissFirstOperation();
+    assert.equal(await getPruneAction(), 'remove');
   });
 
   it('has changed nothing if its record cannot be written @full', async () => {

@@ -29,14 +29,14 @@ const config = `
   ] }`;
 
 /** Gives each test its own stream and a relay that can delay one request while an action runs. */
-function useStream(url: () => string, replicas = 1) {
+function useRelayedStream(url: () => string, replicas = 1) {
   const temp = useTempDir();
   let [count, relay]: [number, Relay?] = [0];
-  let held: { text: string; action: () => Promise<unknown> } | undefined;
+  let heldRequest: { text: string; action: () => Promise<unknown> } | undefined;
   const hold = (bytes: Buffer) => {
-    if (held === undefined || !bytes.includes(held.text)) return undefined;
-    const { action } = held;
-    held = undefined;
+    if (heldRequest === undefined || !bytes.includes(heldRequest.text)) return undefined;
+    const { action } = heldRequest;
+    heldRequest = undefined;
     return action();
   };
   beforeEach(async () => {
@@ -46,12 +46,14 @@ function useStream(url: () => string, replicas = 1) {
   afterEach(() => relay?.cut());
   const name = () => `LATE${count}`;
   const publish = (body: string) => withClient(url(), (nc) => nc.jetstream().publish(`${name()}.new`, body));
-  const during = <T>(request: string, action: () => Promise<T>) =>
-    new Promise<T>((resolve) => (held = { text: `STREAM.${request}.${name()}`, action: () => action().then(resolve) }));
+  const runDuringRequest = <T>(request: string, action: () => Promise<T>) =>
+    new Promise<T>(
+      (resolve) => (heldRequest = { text: `STREAM.${request}.${name()}`, action: () => action().then(resolve) }),
+    );
   return {
-    ...{ name, publish, during, safetyFolder: () => temp('safe'), relayUrl: () => relay?.url ?? '' },
+    ...{ name, publish, during: runDuringRequest, safetyFolder: () => temp('safe'), relayUrl: () => relay?.url ?? '' },
     /** Publishes while a request is in flight. Resolves to whether the message was acknowledged. */
-    publishDuring: (request: string) => during(request, () => publish('late').then(Boolean, () => false)),
+    publishDuring: (request: string) => runDuringRequest(request, () => publish('late').then(Boolean, () => false)),
     subjects: () => withClient(url(), async (_, jsm) => (await jsm.streams.info(name())).config.subjects),
     create: async (overrides: Partial<StreamConfig> = {}) => {
       const stream = { name: name(), subjects: [`${name()}.*`], num_replicas: replicas, ...overrides };
@@ -67,7 +69,7 @@ function useStream(url: () => string, replicas = 1) {
   };
 }
 
-function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useStream>, tier: string): void {
+function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useRelayedStream>, tier: string): void {
   it(`is rejected between the last check and the delete of a replace${tier}`, async () => {
     await stream.create();
     const planned = await stream.plan();
@@ -102,14 +104,14 @@ function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useStream
 
 eachCluster('a late message to a replicated stream', (cluster) => {
   const url = () => cluster().url;
-  itLosesNoMessage(url, useStream(url, 3), ' @full');
+  itLosesNoMessage(url, useRelayedStream(url, 3), ' @full');
 });
 
 eachServerTiered(
   'a late message',
   (server, version) => {
     const url = () => server().url;
-    const stream = useStream(url);
+    const stream = useRelayedStream(url);
     itLosesNoMessage(url, stream, '');
 
     it('is rejected between the last check and the deletion of a stream', async () => {
@@ -123,8 +125,12 @@ eachServerTiered(
 
     it('is accepted again after a failed delete, and the work queue keeps its consumer and messages @full', async () => {
       await stream.create({ retention: RetentionPolicy.Workqueue });
-      const worker = { durable_name: 'W', ack_policy: AckPolicy.Explicit, filter_subject: `${stream.name()}.new` };
-      await withClient(url(), (_, jsm) => jsm.consumers.add(stream.name(), worker));
+      const workerConfig = {
+        durable_name: 'W',
+        ack_policy: AckPolicy.Explicit,
+        filter_subject: `${stream.name()}.new`,
+      };
+      await withClient(url(), (_, jsm) => jsm.consumers.add(stream.name(), workerConfig));
       const { error, replaced } = await runReplace(await stream.plan('no_delete'));
       assert.deepEqual([error?.code, replaced?.now], ['permissionDenied', 'asItWas']);
       await stream.publish('second');
@@ -142,7 +148,7 @@ eachServerTiered(
       assert.equal((await stream.publish('second')).seq, 2);
     });
 
-    const assertWarned = async (reason: RegExp, user?: string) => {
+    const assertMessageLossWarning = async (reason: RegExp, user?: string) => {
       const planned = await stream.plan(user);
       const { outcome, error, replaced } = await runReplace(planned);
       assert.equal(outcome, 'restored', error?.message);
@@ -154,25 +160,25 @@ eachServerTiered(
 
     it('is reported as at risk if the user may not update the stream @full', async () => {
       await stream.create();
-      await assertWarned(/may not update/, 'no_update');
+      await assertMessageLossWarning(/may not update/, 'no_update');
     });
 
     it('is reported as at risk for a mirror @full', async () => {
       await stream.create({ subjects: [], mirror: { name: 'ORIGIN' } });
-      await assertWarned(/its origin/);
+      await assertMessageLossWarning(/its origin/);
     });
 
     it('is reported as at risk for a sourcing stream, which still rejects its own publishers @full', async () => {
       await stream.create({ sources: [{ name: 'ORIGIN' }] });
       const isAcknowledged = stream.publishDuring('DELETE');
-      await assertWarned(/its sources/);
+      await assertMessageLossWarning(/its sources/);
       assert.equal(await isAcknowledged, false);
     });
 
     it('is reported as at risk if the server rejects the swap because of republish @full', async function () {
       if (!version.startsWith('2.9.')) this.skip();
       await stream.create({ republish: { src: `${stream.name()}.new`, dest: 'copies' } });
-      await assertWarned(/rejects the update.*10052/);
+      await assertMessageLossWarning(/rejects the update.*10052/);
     });
   },
   { config },

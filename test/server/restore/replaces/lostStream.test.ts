@@ -16,13 +16,13 @@ const neverAborted = new AbortController().signal;
 describe('a stream whose only server is lost', () => {
   const temp = useTempDir();
   it('is replaced with only its name confirmed if the cluster reports that server offline', async () => {
-    await replaceOn(natsServerVersions.at(-1) ?? '', true);
+    await replaceLostStream(natsServerVersions.at(-1) ?? '', true);
   });
 
   // The versions run concurrently, because most of the time is spent waiting for elections.
   it('is replaced on every version, after a crash only if it is assumed lost @full', async () => {
-    await Promise.all(natsServerVersions.map((version) => replaceOn(version, false)));
-    await Promise.all(natsServerVersions.slice(0, -1).map((version) => replaceOn(version, true)));
+    await Promise.all(natsServerVersions.map((version) => replaceLostStream(version, false)));
+    await Promise.all(natsServerVersions.slice(0, -1).map((version) => replaceLostStream(version, true)));
   });
 
   /**
@@ -30,7 +30,7 @@ describe('a stream whose only server is lost', () => {
    *
    * @param isGraceful Whether the server shuts down gracefully, so that the others report it offline immediately.
    */
-  const replaceOn = async (version: string, isGraceful: boolean) => {
+  const replaceLostStream = async (version: string, isGraceful: boolean) => {
     const folder = (name: string) => temp(`${name}-${version}`);
     const cluster = await startCluster({ version, small: ['n3'], config: (server) => `server_tags: [${server}]` });
     try {
@@ -46,25 +46,35 @@ describe('a stream whose only server is lost', () => {
       // The stopped server may have been the meta leader, so wait for an election.
       await eventually(() => withClient(cluster.url, (_, jsm) => jsm.getAccountInfo()));
 
-      assert.deepEqual(await listed(settings), { streams: [], offline: isGraceful ? ['LOST'] : [], missing: ['LOST'] });
+      assert.deepEqual(await listStreamsByStatus(settings), {
+        streams: [],
+        offline: isGraceful ? ['LOST'] : [],
+        missing: ['LOST'],
+      });
 
       const source = saved.directory ?? '';
-      const plan = async (more: Parameters<typeof restoreRequest>[2]) => {
+      const plan = async (requestOverrides: Parameters<typeof restoreRequest>[2]) => {
         const request = restoreRequest(settings, source, {
           cleanUp: ['LOST'],
           assumeLost: isGraceful ? [] : ['LOST'],
-          ...more,
+          ...requestOverrides,
         });
         return { request, plan: (await finishRun(planRestore(request, neverAborted))).result };
       };
       const overrides = { config: { placement: null } };
-      const [left, same, { request, plan: accepted }] = await Promise.all([
+      const [withoutReplace, withOriginalPlacement, { request, plan: accepted }] = await Promise.all([
         plan({}),
         plan({ existing: 'replace' }),
         plan({ existing: 'replace', overrides }),
       ]);
-      assert.match(left.plan.streams[0]?.error?.message ?? '', /LOST exists, but none of its servers replied/);
-      assert.match(same.plan.streams[0]?.error?.message ?? '', /not be deleted for a restore that may fail.*tags n3/);
+      assert.match(
+        withoutReplace.plan.streams[0]?.error?.message ?? '',
+        /LOST exists, but none of its servers replied/,
+      );
+      assert.match(
+        withOriginalPlacement.plan.streams[0]?.error?.message ?? '',
+        /not be deleted for a restore that may fail.*tags n3/,
+      );
       assert.match(accepted.streams[0]?.warnings[0] ?? '', /will be deleted without a safety backup/);
       const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
       const { result } = await finishRun(restore({ ...request, ...replaceOptions }, accepted, neverAborted));
@@ -78,7 +88,7 @@ describe('a stream whose only server is lost', () => {
   };
 });
 
-async function listed(settings: ConnectionSettings) {
+async function listStreamsByStatus(settings: ConnectionSettings) {
   const api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
   const { streams, offline, missing } = await api.listStreams().finally(() => api.connection.close());
   const names = (infos: readonly StreamInfo[]) => infos.map(({ config }) => config.name);

@@ -17,30 +17,30 @@ const version = natsServerVersions.at(-1) ?? '';
 
 describe('an operation whose context points to a different server than it was planned for', () => {
   const folder = useSuiteTempDir();
-  let planned: NatsServer;
-  let other: NatsServer;
-  const readOther = () =>
-    withClient(other.url, async (_, jsm) =>
+  let plannedServer: NatsServer;
+  let otherServer: NatsServer;
+  const readOtherServerStreams = () =>
+    withClient(otherServer.url, async (_, jsm) =>
       (await jsm.streams.list().next()).map(({ created, config, state }) => [created, config, state.messages]),
     );
-  let untouched: unknown;
+  let initialOtherStreams: unknown;
 
   before(async () => {
-    planned = await startNatsServer({ version, storeDirectory: folder('store') });
-    other = await startNatsServer({ version });
-    for (const { url } of [planned, other]) {
+    plannedServer = await startNatsServer({ version, storeDirectory: folder('store') });
+    otherServer = await startNatsServer({ version });
+    for (const { url } of [plannedServer, otherServer]) {
       await withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
         await nc.jetstream().publish('orders', url);
       });
     }
   });
-  beforeEach(async () => (untouched = await readOther()));
-  after(() => Promise.all([planned.stop(), other.stop()]));
+  beforeEach(async () => (initialOtherStreams = await readOtherServerStreams()));
+  after(() => Promise.all([plannedServer.stop(), otherServer.stop()]));
 
   const plan = async (safetyFolder: string) =>
-    planReplace(planned.url, 'ORDERS', {
-      source: await backUpStream(planned.url, 'ORDERS', folder('sets')),
+    planReplace(plannedServer.url, 'ORDERS', {
+      source: await backUpStream(plannedServer.url, 'ORDERS', folder('sets')),
       safetyFolder,
     });
 
@@ -48,17 +48,17 @@ describe('an operation whose context points to a different server than it was pl
     const replace = await plan(folder('unused'));
     const result = await runReplace({
       ...replace,
-      request: { ...replace.request, settings: plainSettings(other.url) },
+      request: { ...replace.request, settings: plainSettings(otherServer.url) },
     });
     assert.deepEqual([result.error?.code, result.replaced], ['changedMeanwhile', { now: 'asItWas', steps: [] }]);
-    assert.deepEqual(await readOther(), untouched);
+    assert.deepEqual(await readOtherServerStreams(), initialOtherStreams);
     assert.equal(existsSync(folder('unused')), false);
   });
 
   it('is not confused with a restart of a server that has only the replaced stream @full', async () => {
     const replace = await plan(folder('safe'));
-    await planned.stop();
-    planned = await planned.restart();
+    await plannedServer.stop();
+    plannedServer = await plannedServer.restart();
     const result = await runReplace(replace);
     assert.equal(result.replaced?.now, 'replaced', result.error?.message);
   });
@@ -66,30 +66,30 @@ describe('an operation whose context points to a different server than it was pl
   for (const removal of [{ kind: 'stream' }, { kind: 'messages' }] satisfies Removal[]) {
     for (const backUpFirst of [true, false]) {
       it(`deletes no ${removal.kind} ${backUpFirst ? 'with' : 'without'} a safety backup`, async () => {
-        const request = { ...deleteRequest(planned.url, 'ORDERS', folder('unused')), removal, backUpFirst };
+        const request = { ...deleteRequest(plannedServer.url, 'ORDERS', folder('unused')), removal, backUpFirst };
         const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
-        const moved = { ...request, server, settings: plainSettings(other.url) };
-        const [result] = (await finishRun(removeFromStreams(moved, neverAborted))).result.streams;
+        const redirectedRequest = { ...request, server, settings: plainSettings(otherServer.url) };
+        const [result] = (await finishRun(removeFromStreams(redirectedRequest, neverAborted))).result.streams;
         assert.equal(result?.error?.code, 'changedMeanwhile');
-        assert.deepEqual(await readOther(), untouched);
+        assert.deepEqual(await readOtherServerStreams(), initialOtherStreams);
       });
     }
   }
 
   it('promotes no mirror', async () => {
-    for (const { url } of [planned, other]) {
+    for (const { url } of [plannedServer, otherServer]) {
       await withClient(url, (_, jsm) => jsm.streams.add({ name: 'MIRROR', mirror: { name: 'GONE' } }));
     }
-    untouched = await readOther();
-    const mirror = { settings: plainSettings(planned.url), stream: 'MIRROR' };
+    initialOtherStreams = await readOtherServerStreams();
+    const mirror = { settings: plainSettings(plannedServer.url), stream: 'MIRROR' };
     const { server } = (await finishRun(inspectMirror(mirror, neverAborted))).result;
     assert.ok(server);
     const options = { as: 'MIRROR', subjects: ['gone'], confirmed: ['MIRROR'] };
     const promotion = promoteInPlace(
-      { ...mirror, ...options, server, settings: plainSettings(other.url) },
+      { ...mirror, ...options, server, settings: plainSettings(otherServer.url) },
       neverAborted,
     );
     await assert.rejects(finishRun(promotion), { code: 'changedMeanwhile' });
-    assert.deepEqual(await readOther(), untouched);
+    assert.deepEqual(await readOtherServerStreams(), initialOtherStreams);
   });
 });

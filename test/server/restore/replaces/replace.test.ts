@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { AckPolicy } from 'nats';
-import { deleteUnchanged } from '../../../../src/engine/jobs/delete/deleteUnchanged';
+import { deleteStreamIfUnchanged } from '../../../../src/engine/jobs/delete/deleteStreamIfUnchanged';
 import { IntakePause } from '../../../../src/engine/jobs/delete/intake/intakePause';
 import { readFingerprint, type StreamFingerprint } from '../../../../src/engine/jobs/delete/streamFingerprint';
 import { withApi } from '../../../../src/engine/jobs/delete/withApi';
@@ -34,20 +34,23 @@ const config = `
     { user: no_restore, password: p, permissions: { publish: { deny: ["$JS.API.STREAM.RESTORE.>"] } } }
   ] }`;
 
-const body = (server: () => NatsServer) => {
+const defineReplaceTests = (server: () => NatsServer) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
-  const current = () => readStream(server().url, 'ORDERS');
+  const readOrdersStream = () => readStream(server().url, 'ORDERS');
   const publish = (count: number) =>
     withClient(server().url, async (nc) => {
       for (let id = 1; id <= count; id += 1) await nc.jetstream().publish('orders.new', `after the backup ${id}`);
     });
   /** Backs up ORDERS, then publishes two more messages to it. */
-  const prepare = async (): Promise<{ source: string; backedUp: Awaited<ReturnType<typeof current>> }> => {
+  const backUpThenPublish = async (): Promise<{
+    source: string;
+    backedUp: Awaited<ReturnType<typeof readOrdersStream>>;
+  }> => {
     await withClient(server().url, (_, jsm) => jsm.streams.delete('ORDERS')).catch(() => undefined);
     for (const stream of ['EVENTS', 'KV_settings']) await deleteStream(server().url, stream).catch(() => undefined);
     await createSampleStreams(server().url);
-    const backedUp = await current();
+    const backedUp = await readOrdersStream();
     const options = { streams: ['ORDERS'] };
     const { result } = await runBackup(backupRequest(settings(), temp('sets'), options));
     await publish(2);
@@ -77,8 +80,8 @@ const body = (server: () => NatsServer) => {
     replaced?.steps.map(({ step, error }) => (error === undefined ? step : `${step}: ${error.code}`));
 
   it('gets a safety backup and a warning about the messages that will be lost', async () => {
-    const { source, backedUp } = await prepare();
-    const grown = await current();
+    const { source, backedUp } = await backUpThenPublish();
+    const streamBeforeReplace = await readOrdersStream();
     const { warnings, target, result } = await replace(source);
     assert.match(target, /, which has 3 streams$/);
     assert.match(warnings[0] ?? '', /up to 2 messages that are newer than the backup/);
@@ -86,40 +89,44 @@ const body = (server: () => NatsServer) => {
     assert.equal(result.compared, 'equal');
     assert.equal(result.replaced?.now, 'replaced');
     assert.deepEqual(stepsOf(result), ['backUp', 'delete', 'restore']);
-    assert.deepEqual(await current(), backedUp);
+    assert.deepEqual(await readOrdersStream(), backedUp);
 
     const undone = await replace(result.replaced?.savedIn ?? '');
     assert.equal(undone.result.outcome, 'restored');
-    assert.deepEqual(await current(), grown, 'the safety backup contains the entire replaced stream');
+    assert.deepEqual(
+      await readOrdersStream(),
+      streamBeforeReplace,
+      'the safety backup contains the entire replaced stream',
+    );
   });
 
   it('is unchanged if its name is not confirmed or the safety backup fails', async () => {
-    const { source } = await prepare();
-    const before = await current();
+    const { source } = await backUpThenPublish();
+    const before = await readOrdersStream();
     const unconfirmed = await replace(source, { cleanUp: [] });
     assert.deepEqual(
       [unconfirmed.result.error?.code, unconfirmed.result.replaced?.now],
       ['confirmationRequired', 'asItWas'],
     );
     writeFileSync(temp('file'), '');
-    const unsaved = await replace(source, { safetyFolder: temp('file') });
-    assert.equal(unsaved.result.outcome, 'failed');
-    assert.deepEqual(stepsOf(unsaved.result), ['backUp: fileAccess']);
-    assert.equal(unsaved.result.replaced?.now, 'asItWas');
-    assert.deepEqual(await current(), before);
+    const failedSafetyBackup = await replace(source, { safetyFolder: temp('file') });
+    assert.equal(failedSafetyBackup.result.outcome, 'failed');
+    assert.deepEqual(stepsOf(failedSafetyBackup.result), ['backUp: fileAccess']);
+    assert.equal(failedSafetyBackup.result.replaced?.now, 'asItWas');
+    assert.deepEqual(await readOrdersStream(), before);
   });
 
   it('is rolled back if the backup cannot be restored', async () => {
-    const { source } = await prepare();
-    const before = await current();
+    const { source } = await backUpThenPublish();
+    const before = await readOrdersStream();
     const { result } = await replace(source, {}, () => rmSync(source, { recursive: true }));
     assert.equal(result.outcome, 'failed');
     assert.deepEqual(stepsOf(result), ['backUp', 'delete', 'restore: fileAccess', 'putBack']);
     assert.equal(result.replaced?.now, 'putBack');
-    assert.deepEqual(await current(), before);
+    assert.deepEqual(await readOrdersStream(), before);
   });
 
-  const as = (user: string) => ({ settings: { ...settings(), credentials: { user, password: 'p' } } });
+  const requestAsUser = (user: string) => ({ settings: { ...settings(), credentials: { user, password: 'p' } } });
 
   it('is not deleted if it changed after its fingerprint was read', async () => {
     const request = restoreRequest(settings(), temp('none'));
@@ -130,38 +137,38 @@ const body = (server: () => NatsServer) => {
         () => jsm.streams.update('CHANGING', { max_msgs: 1000 }),
         () => jsm.consumers.add('CHANGING', { durable_name: 'LATE', ack_policy: AckPolicy.Explicit }),
       ];
-      const read = () => withApi(request, neverAborted, (api) => readFingerprint(api, 'CHANGING'));
-      const remove = (before: StreamFingerprint) =>
-        deleteUnchanged(request, before, new IntakePause(before.info.config), () => undefined, neverAborted);
+      const readStreamFingerprint = () => withApi(request, neverAborted, (api) => readFingerprint(api, 'CHANGING'));
+      const deleteIfUnchanged = (before: StreamFingerprint) =>
+        deleteStreamIfUnchanged(request, before, new IntakePause(before.info.config), () => undefined, neverAborted);
       for (const change of changes) {
-        const before = await read();
+        const before = await readStreamFingerprint();
         await change();
-        assert.equal(await remove(before), false);
+        assert.equal(await deleteIfUnchanged(before), false);
       }
-      assert.equal(await remove(await read()), true);
+      assert.equal(await deleteIfUnchanged(await readStreamFingerprint()), true);
       await assert.rejects(jsm.streams.info('CHANGING'), /stream not found/);
     });
   });
 
   it('is unchanged if it cannot be deleted', async () => {
-    const { source } = await prepare();
-    const before = await current();
-    const { result } = await replace(source, as('no_delete'));
+    const { source } = await backUpThenPublish();
+    const before = await readOrdersStream();
+    const { result } = await replace(source, requestAsUser('no_delete'));
     assert.deepEqual(stepsOf(result), ['backUp', 'delete: permissionDenied']);
     assert.equal(result.replaced?.now, 'asItWas');
-    assert.deepEqual(await current(), before);
+    assert.deepEqual(await readOrdersStream(), before);
   });
 
   it('is intact in the reported safety backup if the rollback also fails', async () => {
-    const { source } = await prepare();
-    const before = await current();
-    const { result } = await replace(source, as('no_restore'));
+    const { source } = await backUpThenPublish();
+    const before = await readOrdersStream();
+    const { result } = await replace(source, requestAsUser('no_restore'));
     assert.deepEqual(stepsOf(result), ['backUp', 'delete', 'restore: permissionDenied', 'putBack: permissionDenied']);
     assert.equal(result.replaced?.now, 'onlyInBackup');
     const { result: again } = await runRestore(restoreRequest(settings(), result.replaced.savedIn ?? ''));
     assert.equal(again.streams[0]?.compared, 'equal');
-    assert.deepEqual(await current(), before);
+    assert.deepEqual(await readOrdersStream(), before);
   });
 };
 
-eachServerTiered('a stream that is replaced by its backup', body, { config });
+eachServerTiered('a stream that is replaced by its backup', defineReplaceTests, { config });

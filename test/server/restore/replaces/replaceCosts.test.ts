@@ -8,7 +8,7 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-const create = (url: string, replicas = 1) =>
+const createOrdersStream = (url: string, replicas = 1) =>
   withClient(url, async (_, jsm) => {
     await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: replicas });
     await jsm.consumers.add('ORDERS', { durable_name: 'BILLING', ack_policy: AckPolicy.All });
@@ -27,7 +27,7 @@ const acknowledge = (url: string, count: number) =>
 eachServerTiered('the plan of a replace', (server) => {
   const temp = useTempDir();
   beforeEach(async () => {
-    await create(server().url);
+    await createOrdersStream(server().url);
     await publish(server().url, 300);
     await acknowledge(server().url, 150);
   });
@@ -37,7 +37,7 @@ eachServerTiered('the plan of a replace', (server) => {
   it('counts the messages of a recreated stream as newer than the backup', async () => {
     const plan = await backUp();
     await deleteStream(server().url, 'ORDERS');
-    await create(server().url);
+    await createOrdersStream(server().url);
     await publish(server().url, 200);
     const [messages, consumer] = (await plan()).planned.warnings;
     assert.match(messages ?? '', /up to 200 messages that are newer than the backup.*recreated or rewound/);
@@ -67,8 +67,8 @@ eachServerTiered('the plan of a replace', (server) => {
   });
 
   it('reports acknowledgments above an ack floor that one message holds back @full', async () => {
-    const add = { durable_name: 'STUCK', ack_policy: AckPolicy.Explicit };
-    await withClient(server().url, (_, jsm) => jsm.consumers.add('ORDERS', add));
+    const stuckConsumerConfig = { durable_name: 'STUCK', ack_policy: AckPolicy.Explicit };
+    await withClient(server().url, (_, jsm) => jsm.consumers.add('ORDERS', stuckConsumerConfig));
     const plan = await backUp();
     await withClient(server().url, async (nc) => {
       const consumer = await nc.jetstream().consumers.get('ORDERS', 'STUCK');
@@ -83,7 +83,7 @@ eachServerTiered('the plan of a replace', (server) => {
 
   it('reports a different stream if the backup is of an unrelated stream with the same name @full', async () => {
     const plan = await withNatsServer({ version: server().version }, async ({ url }) => {
-      await create(url);
+      await createOrdersStream(url);
       await publish(url, 10);
       const source = await backUpStream(url, 'ORDERS', temp('other'));
       return (await planReplace(server().url, 'ORDERS', { source, safetyFolder: temp('safe') })).plan;
@@ -102,7 +102,7 @@ eachServerTiered('the plan of a replace', (server) => {
 
 eachCluster('a replace with a placement that does not fit @full', (cluster) => {
   const temp = useTempDir();
-  beforeEach(() => create(cluster().url, 3));
+  beforeEach(() => createOrdersStream(cluster().url, 3));
   afterEach(() => deleteStream(cluster().url, 'ORDERS'));
 
   it('is rejected by the plan if it needs more servers than the cluster has', async () => {

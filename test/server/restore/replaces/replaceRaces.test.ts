@@ -10,7 +10,7 @@ import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } fr
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/relay';
 import { natsServerVersions } from '../../../support/servers/tools';
-import { readStream, withClient, type ReadStream } from '../../../support/streams/sampleStreams';
+import { readStream, withClient, type RestorableStreamState } from '../../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
 
@@ -18,8 +18,8 @@ describe('a stream with concurrent events during a replace', () => {
   const folder = useSuiteTempDir();
   let server: NatsServer;
   let source: string;
-  let original: ReadStream;
-  const current = () => readStream(server.url, 'ORDERS');
+  let original: RestorableStreamState;
+  const readOrdersStream = () => readStream(server.url, 'ORDERS');
 
   before(async () => {
     server = await startNatsServer({ version, storeDirectory: folder('store') });
@@ -30,7 +30,7 @@ describe('a stream with concurrent events during a replace', () => {
     const { result } = await runBackup(backupRequest(plainSettings(server.url), folder('sets')));
     source = result.directory ?? '';
     await publish('two');
-    original = await current();
+    original = await readOrdersStream();
   });
   after(() => server.stop());
 
@@ -64,22 +64,22 @@ describe('a stream with concurrent events during a replace', () => {
       );
     });
     assert.equal(existsSync(folder('safe', 'test')), false);
-    original = await current();
+    original = await readOrdersStream();
   });
 
   it('is rolled back after the server restarts', async () => {
-    let killed = false;
+    let isKilled = false;
     const result = await replace(server.url, new AbortController().signal, async (event) => {
-      if (event.kind === 'progress' && event.progress.phase === 'upload' && !killed) {
+      if (event.kind === 'progress' && event.progress.phase === 'upload' && !isKilled) {
         server.signal('SIGKILL');
-        killed = true;
+        isKilled = true;
       }
       if (event.kind === 'message' && event.text.startsWith('Stream ORDERS will be rolled back as soon as')) {
         server = await server.restart();
       }
     });
     assert.equal(result?.replaced?.now, 'putBack', JSON.stringify(result));
-    assert.deepEqual(await current(), original);
+    assert.deepEqual(await readOrdersStream(), original);
   });
 
   it('is replaced together with streams from other plans, even after a server restart', async () => {
@@ -100,8 +100,8 @@ describe('a stream with concurrent events during a replace', () => {
     server = await server.restart();
     const [request, plan] = [requests[0], plans[0]];
     assert.ok(request && plan);
-    const together = { ...plan, streams: plans.flatMap(({ streams }) => streams) };
-    const { streams } = (await finishRun(restore(request, together, signal))).result;
+    const combinedPlan = { ...plan, streams: plans.flatMap(({ streams }) => streams) };
+    const { streams } = (await finishRun(restore(request, combinedPlan, signal))).result;
     assert.deepEqual(
       streams.map(({ replaced, error }) => [replaced?.now, error?.message]),
       names.map(() => ['replaced', undefined]),
@@ -115,7 +115,7 @@ describe('a stream with concurrent events during a replace', () => {
     try {
       const result = await replace(relay.url, cancel.signal);
       assert.deepEqual([result?.outcome, result?.replaced?.now], ['cancelled', 'putBack'], JSON.stringify(result));
-      assert.deepEqual(await current(), original);
+      assert.deepEqual(await readOrdersStream(), original);
     } finally {
       await relay.cut();
     }

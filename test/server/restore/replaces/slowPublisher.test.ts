@@ -9,7 +9,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { NatsConnection } from 'nats';
-import { BackupMessages } from '../../../../src/engine/jobs/messages/backupMessages';
+import { BackupMessageReader } from '../../../../src/engine/jobs/messages/backupMessageReader';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { forwardRunEvents } from '../../../../src/engine/jobs/run/forwardRunEvents';
 import { useTempDir } from '../../../support/disk/tempDir';
@@ -21,7 +21,7 @@ import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
-const replaces = Number(process.env['JETSTREAM_TEST_REPLACES'] ?? 12);
+const replaceCount = Number(process.env['JETSTREAM_TEST_REPLACES'] ?? 12);
 const publishIntervalMs = 2500;
 const oneWayDelayMs = 40;
 /** Number of times that a replace starts again if the stream changed during its safety backup. */
@@ -34,7 +34,7 @@ const serversPerVersion = 3;
 
 class SlowPublisher {
   /** One entry for each message: its payload if it was acknowledged. */
-  readonly sent: Promise<string | undefined>[] = [];
+  readonly ackedPayloads: Promise<string | undefined>[] = [];
   private timer: NodeJS.Timeout | undefined;
 
   constructor(private readonly nc: NatsConnection) {}
@@ -42,8 +42,8 @@ class SlowPublisher {
   async publish(): Promise<void> {
     const payload = crypto.randomUUID();
     const ack = this.nc.jetstream().publish('slow', payload);
-    this.sent.push(ack.then(() => payload).catch(() => undefined));
-    await this.sent.at(-1);
+    this.ackedPayloads.push(ack.then(() => payload).catch(() => undefined));
+    await this.ackedPayloads.at(-1);
   }
 
   resume(waitMs = Math.random() * publishIntervalMs): void {
@@ -63,19 +63,19 @@ class SlowPublisher {
 describe('replaces under a slow publisher @full', () => {
   const temp = useTempDir();
   const counts = { replaced: 0, retries: 0, acknowledged: 0, rejected: 0, lost: 0 };
-  let started = 0;
+  let startedCount = 0;
 
   async function replaceOnce(
     url: string,
     { request, plan }: PlannedReplace,
-    backups: BackupMessages,
-    link: EventEmitter,
+    backupReader: BackupMessageReader,
+    relayEvents: EventEmitter,
   ): Promise<void> {
     const [result, sent] = await withClient(url, async (nc) => {
       const publisher = new SlowPublisher(nc);
       await publisher.publish();
       let retries = 0;
-      link.once('delete', () => publisher.resume(0));
+      relayEvents.once('delete', () => publisher.resume(0));
       const { streams } = await forwardRunEvents(restore(request, plan, neverAborted), (event) => {
         if (event.kind === 'progress' && event.progress.phase === 'verify' && retries < maxRetries) publisher.resume();
         if (event.kind !== 'message') return;
@@ -85,35 +85,35 @@ describe('replaces under a slow publisher @full', () => {
         if (isRetry || event.text.startsWith('nats-server ')) publisher.pause();
       }).finally(() => publisher.pause());
       counts.retries += retries;
-      return [streams[0], await Promise.all(publisher.sent)] as const;
+      return [streams[0], await Promise.all(publisher.ackedPayloads)] as const;
     });
     const { outcome, error, replaced } = result ?? {};
     assert.equal(outcome, 'restored', error?.message);
-    const kept = new Set(await readPayloads(url, 'SLOW'));
+    const survivingPayloads = new Set(await readPayloads(url, 'SLOW'));
     if (replaced?.savedIn !== undefined) {
       const page = await finishRun(
-        backups.read({ source: replaced.savedIn, stream: 'SLOW' }, { limit: 100 }, neverAborted),
+        backupReader.read({ source: replaced.savedIn, stream: 'SLOW' }, { limit: 100 }, neverAborted),
       );
-      for (const { body } of page.result.page.messages) kept.add(Buffer.from(body).toString());
+      for (const { body } of page.result.page.messages) survivingPayloads.add(Buffer.from(body).toString());
     }
     const acknowledged = sent.filter((payload) => payload !== undefined);
     counts.replaced += 1;
     counts.acknowledged += acknowledged.length;
     counts.rejected += sent.length - acknowledged.length;
-    counts.lost += acknowledged.filter((payload) => !kept.has(payload)).length;
+    counts.lost += acknowledged.filter((payload) => !survivingPayloads.has(payload)).length;
     await withClient(url, async (_, jsm) =>
       assert.deepEqual((await jsm.streams.info('SLOW')).config.subjects, ['slow']),
     );
   }
 
   async function replaceRepeatedly(url: string): Promise<void> {
-    const link = new EventEmitter();
-    const late = (bytes: Buffer) => {
-      if (bytes.includes('STREAM.DELETE.SLOW')) link.emit('delete');
+    const relayEvents = new EventEmitter();
+    const getDelayMs = (bytes: Buffer) => {
+      if (bytes.includes('STREAM.DELETE.SLOW')) relayEvents.emit('delete');
       return oneWayDelayMs;
     };
-    const relay = await startRelay({ target: new URL(url).host, late });
-    const backups = new BackupMessages(workerFile);
+    const relay = await startRelay({ target: new URL(url).host, late: getDelayMs });
+    const backupReader = new BackupMessageReader(workerFile);
     try {
       await withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'SLOW', subjects: ['slow'] });
@@ -121,23 +121,23 @@ describe('replaces under a slow publisher @full', () => {
       });
       const { port } = new URL(url);
       const folders = { source: await backUpStream(url, 'SLOW', temp(port, 'sets')), safetyFolder: temp(port, 'safe') };
-      while (started < replaces) {
-        started += 1;
+      while (startedCount < replaceCount) {
+        startedCount += 1;
         // A replace recreates the stream, which invalidates every earlier plan.
-        await replaceOnce(url, await planReplace(relay.url, 'SLOW', folders), backups, link);
+        await replaceOnce(url, await planReplace(relay.url, 'SLOW', folders), backupReader, relayEvents);
       }
     } finally {
-      await Promise.all([relay.cut(), backups.dispose()]);
+      await Promise.all([relay.cut(), backupReader.dispose()]);
     }
   }
 
   it('lose no acknowledged message', async function () {
-    this.timeout(180_000 + replaces * 5000);
+    this.timeout(180_000 + replaceCount * 5000);
     const versions = natsServerVersions.flatMap((version) => Array<string>(serversPerVersion).fill(version));
     await Promise.all(versions.map((version) => withNatsServer({ version }, ({ url }) => replaceRepeatedly(url))));
     console.log(`      ${JSON.stringify(counts)}`);
-    assert.deepEqual([counts.lost, counts.replaced], [0, replaces]);
-    assert.ok(counts.acknowledged >= replaces, 'each replace had an acknowledged message to keep');
+    assert.deepEqual([counts.lost, counts.replaced], [0, replaceCount]);
+    assert.ok(counts.acknowledged >= replaceCount, 'each replace had an acknowledged message to keep');
     assert.ok(counts.rejected > 0, 'messages were published while a stream was being replaced');
   });
 });

@@ -56,7 +56,7 @@ eachCluster('a delete without a reply @full', (cluster) => {
   it('keeps its record and restores the subjects after the connection is lost', async () => {
     const hold = (bytes: Buffer) => {
       if (!bytes.includes('STREAM.DELETE.CUT')) return undefined;
-      relay.drop();
+      relay.dropConnections();
       return Promise.resolve();
     };
     const relay: Relay = cleanUp(await startRelay({ target: new URL(cluster().url).host, hold }), (each) => each.cut());

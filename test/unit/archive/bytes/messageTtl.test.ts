@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { isReadableTtl, ttlOf } from '../../../../src/engine/archive/bytes/messageTtl';
+import { isReadableTtl, readTtlHeader } from '../../../../src/engine/archive/bytes/messageTtl';
 
 describe('per-message TTL', () => {
   it('extracts the raw value from the message headers', () => {
-    const found = (headers: string) => ttlOf(Buffer.from(`##${headers}##`), 2, 2 + headers.length);
-    assert.equal(found('NATS/1.0\r\nA: b\r\nNats-TTL: 1h30m\r\nC: d\r\n\r\n'), '1h30m');
-    assert.equal(found('NATS/1.0\r\nNats-TTL:5\r\n\r\n'), '5');
-    assert.equal(found('NATS/1.0\r\nOther-Nats-TTL: 5\r\n\r\n'), undefined);
+    const extractTtl = (headers: string) => readTtlHeader(Buffer.from(`##${headers}##`), 2, 2 + headers.length);
+    assert.equal(extractTtl('NATS/1.0\r\nA: b\r\nNats-TTL: 1h30m\r\nC: d\r\n\r\n'), '1h30m');
+    assert.equal(extractTtl('NATS/1.0\r\nNats-TTL:5\r\n\r\n'), '5');
+    assert.equal(extractTtl('NATS/1.0\r\nOther-Nats-TTL: 5\r\n\r\n'), undefined);
   });
 
   // Expected results follow the source code of nats-server 2.15.2.

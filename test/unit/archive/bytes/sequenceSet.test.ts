@@ -2,21 +2,21 @@ import assert from 'node:assert/strict';
 import { SequenceSet } from '../../../../src/engine/archive/bytes/sequenceSet';
 
 /** Pairs the set under test with a built-in Set as the reference. */
-class Pair {
+class CheckedSequenceSet {
   readonly set = new SequenceSet();
-  readonly plain = new Set<bigint>();
+  readonly reference = new Set<bigint>();
 
   add(seq: bigint): void {
-    assert.equal(this.set.add(high(seq), low(seq)), !this.plain.has(seq));
-    this.plain.add(seq);
-    assert.equal(this.set.size, this.plain.size);
+    assert.equal(this.set.add(high(seq), low(seq)), !this.reference.has(seq));
+    this.reference.add(seq);
+    assert.equal(this.set.size, this.reference.size);
   }
 
   check(candidates: Iterable<bigint>): void {
-    for (const seq of candidates) assert.equal(this.set.has(high(seq), low(seq)), this.plain.has(seq), `${seq}`);
-    const sorted = [...this.plain].sort((a, b) => (a < b ? -1 : 1));
+    for (const seq of candidates) assert.equal(this.set.has(high(seq), low(seq)), this.reference.has(seq), `${seq}`);
+    const sorted = [...this.reference].sort((a, b) => (a < b ? -1 : 1));
     assert.equal(this.set.first(), sorted[0]);
-    assert.equal(this.set.size, this.plain.size);
+    assert.equal(this.set.size, this.reference.size);
   }
 }
 
@@ -24,7 +24,7 @@ const high = (seq: bigint) => Number(seq >> 32n);
 const low = (seq: bigint) => Number(seq & 0xffffffffn);
 
 /** Yields deterministic pseudorandom numbers below `bound`. */
-function* noise(count: number, bound: number): Generator<bigint> {
+function* generateRandomNumbers(count: number, bound: number): Generator<bigint> {
   let state = 12345;
   for (let i = 0; i < count; i++) {
     state = (Math.imul(state, 1103515245) + 12345) >>> 0;
@@ -39,14 +39,16 @@ describe('sequenceSet', () => {
       [9000, 10_000, (1n << 32n) - 5000n],
       [200, 4_000_000_000, (1n << 61n) + 7n],
     ] as const) {
-      const pair = new Pair();
-      for (const offset of noise(count, bound)) pair.add(base + offset);
-      pair.check([...noise(count + 500, bound)].flatMap((offset) => [base + offset, base + offset + 1n]));
+      const pair = new CheckedSequenceSet();
+      for (const offset of generateRandomNumbers(count, bound)) pair.add(base + offset);
+      pair.check(
+        [...generateRandomNumbers(count + 500, bound)].flatMap((offset) => [base + offset, base + offset + 1n]),
+      );
     }
   });
 
   it('stores a long run of consecutive sequences', () => {
-    const pair = new Pair();
+    const pair = new CheckedSequenceSet();
     for (let seq = 1n; seq <= 140_000n; seq++) pair.add(seq);
     pair.check([0n, 1n, 65535n, 65536n, 140_000n, 140_001n]);
   });
@@ -62,7 +64,7 @@ describe('sequenceSet', () => {
 
   it('counts the members in a range', () => {
     for (const step of [1n, 3n, 40n]) {
-      const pair = new Pair();
+      const pair = new CheckedSequenceSet();
       for (let seq = 10n; seq < 200_000n; seq += step) pair.add(seq);
       for (const [from, to] of [
         [0n, 9n],
@@ -74,7 +76,7 @@ describe('sequenceSet', () => {
         [65_535n, 65_536n],
         [300_000n, 400_000n],
       ] as const) {
-        const expected = [...pair.plain].filter((seq) => seq >= from && seq <= to).length;
+        const expected = [...pair.reference].filter((seq) => seq >= from && seq <= to).length;
         assert.equal(pair.set.countRange(from, to), expected, `${from} to ${to} by ${step}`);
       }
     }
@@ -103,15 +105,15 @@ describe('sequenceSet', () => {
 
   it('counts and removes the members that it shares with another set', () => {
     for (const step of [2n, 7n]) {
-      const ours = new Pair();
+      const ours = new CheckedSequenceSet();
       for (let seq = 1n; seq <= 100_000n; seq++) ours.add(seq);
-      const theirs = new Pair();
+      const theirs = new CheckedSequenceSet();
       for (let seq = 50_000n; seq <= 150_000n; seq += step) theirs.add(seq);
-      const common = [...theirs.plain].filter((seq) => ours.plain.has(seq));
+      const common = [...theirs.reference].filter((seq) => ours.reference.has(seq));
       assert.equal(ours.set.countCommon(theirs.set), common.length);
       assert.equal(ours.set.deleteAll(theirs.set), common.length);
       assert.equal(ours.set.deleteAll(theirs.set), 0);
-      for (const seq of common) ours.plain.delete(seq);
+      for (const seq of common) ours.reference.delete(seq);
       ours.check([1n, 49_999n, 50_000n, 50_001n, 99_999n, 100_000n]);
     }
   });

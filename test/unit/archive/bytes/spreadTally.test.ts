@@ -14,7 +14,7 @@ describe('message distribution statistics', () => {
         assert.equal(oldest, next);
         assert.ok(Math.abs(bytes - 100.5 * messages) <= 0.5);
         next += messages;
-        assert.equal(parts.ends()[at], BigInt(next - 1));
+        assert.equal(parts.lastSequences()[at], BigInt(next - 1));
       }
       assert.equal(next, count + 1);
     }
@@ -28,24 +28,24 @@ describe('message distribution statistics', () => {
 
   it('counts the messages that exceed a per-subject limit', () => {
     const counts = new SubjectCounts();
-    const plain = new Map<string, number>();
+    const expectedCounts = new Map<string, number>();
     for (let id = 0; id < 60_000; id++) {
       const subject = `orders.${(id * id) % 20_011}.new`;
       const bytes = Buffer.from(`..${subject}.`);
       counts.add(bytes, 2, bytes.length - 1);
-      plain.set(subject, (plain.get(subject) ?? 0) + 1);
+      expectedCounts.set(subject, (expectedCounts.get(subject) ?? 0) + 1);
     }
     for (const limit of [1, 3, 100]) {
-      const above = [...plain.values()].reduce((sum, messages) => sum + Math.max(0, messages - limit), 0);
-      assert.equal(counts.above(limit), above);
+      const above = [...expectedCounts.values()].reduce((sum, messages) => sum + Math.max(0, messages - limit), 0);
+      assert.equal(counts.countAboveLimit(limit), above);
     }
-    assert.equal(counts.exact, true);
+    assert.equal(counts.isExact, true);
   });
 
   it('never underestimates the excess messages if the subject table is full', () => {
     const counts = new SubjectCounts(1024);
     for (let id = 0; id < 3000; id++) counts.add(Buffer.from(`s.${id % 1000}`), 0, `s.${id % 1000}`.length);
-    assert.equal(counts.exact, false);
-    assert.equal(counts.above(1), 2 * 768 + 3 * 232);
+    assert.equal(counts.isExact, false);
+    assert.equal(counts.countAboveLimit(1), 2 * 768 + 3 * 232);
   });
 });

@@ -9,7 +9,7 @@ describe('varint', () => {
   it('reads 64-bit values at a nonzero offset', () => {
     for (const value of values) {
       const bytes = Uint8Array.from([255, ...uvarint(value), 255]);
-      const reader = new VarintReader().at(bytes, 1, bytes.length);
+      const reader = new VarintReader().setInput(bytes, 1, bytes.length);
       assert.equal(reader.read(), true);
       assert.equal(reader.bigint, value);
       assert.equal(reader.position, bytes.length - 1);
@@ -20,7 +20,7 @@ describe('varint', () => {
   it('reads signed values', () => {
     for (const value of [0n, -1n, 1n, -(1n << 63n), (1n << 63n) - 1n, -1795479819656503148n]) {
       const bytes = Uint8Array.from(varint(value));
-      const reader = new VarintReader().at(bytes, 0, bytes.length);
+      const reader = new VarintReader().setInput(bytes, 0, bytes.length);
       assert.equal(reader.read(), true);
       assert.equal(reader.signed, value);
     }
@@ -30,7 +30,7 @@ describe('varint', () => {
     for (const value of values) {
       const bytes = Uint8Array.from(uvarint(value));
       for (let end = 0; end < bytes.length; end++) {
-        const reader = new VarintReader().at(bytes, 0, end);
+        const reader = new VarintReader().setInput(bytes, 0, end);
         assert.equal(reader.read(), false);
         assert.equal(reader.position, 0);
       }
@@ -38,10 +38,10 @@ describe('varint', () => {
   });
 
   it('rejects a value that exceeds 64 bits', () => {
-    const ten = new Array<number>(9).fill(0xff);
+    const continuationBytes = new Array<number>(9).fill(0xff);
     for (const last of [2, 0x7f, 0x80, 0x81]) {
-      const bytes = Uint8Array.from([...ten, last, 0]);
-      assert.throws(() => new VarintReader().at(bytes, 0, bytes.length).read(), { code: 'archiveDamaged' });
+      const bytes = Uint8Array.from([...continuationBytes, last, 0]);
+      assert.throws(() => new VarintReader().setInput(bytes, 0, bytes.length).read(), { code: 'archiveDamaged' });
     }
   });
 });

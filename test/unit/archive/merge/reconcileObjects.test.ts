@@ -3,21 +3,21 @@ import { Readable } from 'node:stream';
 import { forEachEntry } from '../../../../src/engine/archive/merge/messageSource';
 import { reconcileObjects } from '../../../../src/engine/archive/merge/reconcileObjects';
 
-const chunk = (nuid: string) => ({ name: `$O.B.C.${nuid}`, body: 'data' });
-const metadata = (nuid: string, chunks: number) => ({
+const createChunkMessage = (nuid: string) => ({ name: `$O.B.C.${nuid}`, body: 'data' });
+const createMetadataMessage = (nuid: string, chunks: number) => ({
   name: `$O.B.M.${nuid}`,
   body: JSON.stringify({ name: `object ${nuid}`, nuid, chunks }),
 });
-type Message = ReturnType<typeof chunk>;
+type Message = ReturnType<typeof createChunkMessage>;
 
-async function reconcile(older: Message[], newer: Message[], onServer: string[] = []) {
+async function reconcile(older: Message[], newer: Message[], subjectsOnServer: string[] = []) {
   const entries = [...older, ...newer].map(({ name, body }, index) => {
     return { name, seq: BigInt(index + 1), time: 0n, headers: new Uint8Array(), body: Buffer.from(body) };
   });
   const { messages, inconsistent } = await reconcileObjects(
     () => Readable.from([entries]),
     () => Readable.from([entries.slice(older.length)]),
-    (subject) => Promise.resolve(onServer.includes(subject)),
+    (subject) => Promise.resolve(subjectsOnServer.includes(subject)),
   );
   const subjects: string[] = [];
   await forEachEntry(messages(), ({ name }) => subjects.push(name));
@@ -26,12 +26,19 @@ async function reconcile(older: Message[], newer: Message[], onServer: string[] 
 
 describe('reconcileObjects', () => {
   it('reports a newer object with a missing chunk, but not one that was already incomplete in the snapshot', async () => {
-    const { inconsistent } = await reconcile([chunk('a'), metadata('a', 2)], [chunk('b'), metadata('b', 2)]);
+    const { inconsistent } = await reconcile(
+      [createChunkMessage('a'), createMetadataMessage('a', 2)],
+      [createChunkMessage('b'), createMetadataMessage('b', 2)],
+    );
     assert.deepEqual(inconsistent, ['object b']);
   });
 
   it('drops chunks without metadata only if the server has purged them', async () => {
-    const { subjects } = await reconcile([chunk('purged')], [chunk('uploading')], ['$O.B.C.uploading']);
+    const { subjects } = await reconcile(
+      [createChunkMessage('purged')],
+      [createChunkMessage('uploading')],
+      ['$O.B.C.uploading'],
+    );
     assert.deepEqual(subjects, ['$O.B.C.uploading']);
   });
 });

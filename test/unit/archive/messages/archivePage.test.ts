@@ -6,17 +6,17 @@ import { createArchiveVerifier } from '../../../../src/engine/archive/open';
 import type { MessagePage } from '../../../../src/engine/results/messageResults';
 import {
   block,
-  blockFile,
-  messages,
-  natsArchive,
-  s2,
-  stateEntry,
-  streamMeta,
-  tar,
+  toBlockFile,
+  createMessages,
+  buildV2Archive,
+  encodeS2,
+  createStateEntry,
+  buildStreamMetaFiles,
+  buildTar,
   type TestRecord,
 } from '../makeArchive';
 
-async function pageOf(archive: Buffer): Promise<MessagePage> {
+async function readPage(archive: Buffer): Promise<MessagePage> {
   const observer = new MessageIndexer();
   const verifier = createArchiveVerifier({ observer });
   verifier.write(archive);
@@ -24,10 +24,10 @@ async function pageOf(archive: Buffer): Promise<MessagePage> {
   return await readArchivePage(observer.end(verifier.end()), { canSeek: true, read }, { limit: 20 });
 }
 
-async function tarOf(blocks: TestRecord[][], config: object = {}): Promise<Buffer> {
-  const files = await streamMeta('S', config);
-  for (const [at, records] of blocks.entries()) files.push(blockFile(at + 1, await block('S', at + 1, records)));
-  return tar(files);
+async function buildTarWithBlocks(blocks: TestRecord[][], config: object = {}): Promise<Buffer> {
+  const files = await buildStreamMetaFiles('S', config);
+  for (const [at, records] of blocks.entries()) files.push(toBlockFile(at + 1, await block('S', at + 1, records)));
+  return buildTar(files);
 }
 
 describe('readArchivePage', () => {
@@ -35,14 +35,14 @@ describe('readArchivePage', () => {
     const [seq, time] = [2n ** 60n + 1n, 1795479819587654204n];
     const sent = { seq, time, headers: 'NATS/1.0\r\nK: v\r\n\r\n', body: 'hi' };
     const state = `{"messages":1,"bytes":0,"first_seq":1,"last_seq":${seq},"consumer_count":0}`;
-    const v2 = natsArchive([
-      { ...stateEntry({}), body: state },
+    const v2 = buildV2Archive([
+      { ...createStateEntry({}), body: state },
       { ...sent, name: 'a.b' },
     ]);
     const parts = { subject: 'a.b', headers: [['K', 'v']], body: Uint8Array.of(104, 105), bodySize: 2 };
-    for (const plain of [await tarOf([[{ ...sent, subject: 'a.b' }]]), v2]) {
+    for (const plain of [await buildTarWithBlocks([[{ ...sent, subject: 'a.b' }]]), v2]) {
       for (let size = 1; size < 40; size++) {
-        assert.deepEqual((await pageOf(s2(plain, size))).messages, [
+        assert.deepEqual((await readPage(encodeS2(plain, size))).messages, [
           { seq, time: '2026-11-24T00:23:39.587654204Z', ...parts },
         ]);
       }
@@ -51,12 +51,14 @@ describe('readArchivePage', () => {
 
   it('uses the records if there is no index, and reports that removed messages may be included', async () => {
     const first: TestRecord[] = [
-      ...messages(1, 2),
+      ...createMessages(1, 2),
       { seq: 1, subject: 'a.b', body: 'again' },
       { seq: 3, kind: 'erased' },
-      ...messages(4, 1),
+      ...createMessages(4, 1),
     ];
-    const page = await pageOf(s2(await tarOf([first, [{ seq: 2, kind: 'tombstone' }]], { max_msgs: 5 })));
+    const page = await readPage(
+      encodeS2(await buildTarWithBlocks([first, [{ seq: 2, kind: 'tombstone' }]], { max_msgs: 5 })),
+    );
     assert.deepEqual(
       page.messages.map(({ body }) => Buffer.from(body).toString()),
       ['message 1', 'message 4'],
@@ -65,6 +67,9 @@ describe('readArchivePage', () => {
   });
 
   it('rejects an archive whose blocks are out of order', async () => {
-    await assert.rejects(pageOf(s2(await tarOf([messages(5, 1), messages(1, 1)]))), /message 1 is out of order/);
+    await assert.rejects(
+      readPage(encodeS2(await buildTarWithBlocks([createMessages(5, 1), createMessages(1, 1)]))),
+      /message 1 is out of order/,
+    );
   });
 });

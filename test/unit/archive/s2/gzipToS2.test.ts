@@ -20,16 +20,16 @@ describe('gzipToS2', () => {
     return Buffer.concat(converted);
   }
 
-  function content(s2: Buffer): { plain: Buffer; chunks: number } {
+  function decodeS2(s2: Buffer): { plain: Buffer; chunks: number } {
     const parts: Buffer[] = [];
     const decoder = new S2Decoder((bytes) => parts.push(Buffer.from(bytes)));
     decoder.write(s2);
     decoder.end();
-    return { plain: Buffer.concat(parts), chunks: decoder.chunks };
+    return { plain: Buffer.concat(parts), chunks: decoder.chunkCount };
   }
 
   /** Builds a stand-in for a tar: full blocks, the last of which is nonzero, followed by two zero blocks. */
-  const tar = (size: number) => {
+  const buildFakeTar = (size: number) => {
     const bytes = Buffer.alloc(size + 1024);
     randomBytes(size).copy(bytes);
     if (size > 0) bytes[size - 512] = 1;
@@ -38,10 +38,10 @@ describe('gzipToS2', () => {
 
   it('produces the same tar for any input slice size', async () => {
     for (const size of [512, MiB - 1536, MiB - 1024, MiB - 512, MiB, 3 * MiB]) {
-      const plain = tar(size);
+      const plain = buildFakeTar(size);
       const gzip = gzipSync(plain);
       const whole = await convert(gzip);
-      const found = content(whole);
+      const found = decodeS2(whole);
       assert.ok(found.plain.equals(plain), String(size));
       assert.equal(found.chunks, 1 + Math.ceil(plain.length / MiB));
       assert.ok((await convert(gzip, 4093)).equals(whole));
@@ -49,23 +49,27 @@ describe('gzipToS2', () => {
   });
 
   it('keeps interior zeros and trims those after the end marker', async () => {
-    const holes = Buffer.concat([tar(1024), Buffer.alloc(2 * MiB + 512), tar(512)]);
-    const padded = Buffer.concat([holes, Buffer.alloc(9 * 1024 * 512)]);
-    for (const plain of [holes, padded]) {
-      const found = content(await convert(gzipSync(plain)));
-      assert.ok(found.plain.equals(holes));
-      assert.equal(found.chunks, 1 + Math.ceil(holes.length / MiB));
+    const tarWithZeroRuns = Buffer.concat([buildFakeTar(1024), Buffer.alloc(2 * MiB + 512), buildFakeTar(512)]);
+    const padded = Buffer.concat([tarWithZeroRuns, Buffer.alloc(9 * 1024 * 512)]);
+    for (const plain of [tarWithZeroRuns, padded]) {
+      const found = decodeS2(await convert(gzipSync(plain)));
+      assert.ok(found.plain.equals(tarWithZeroRuns));
+      assert.equal(found.chunks, 1 + Math.ceil(tarWithZeroRuns.length / MiB));
     }
   });
 
   it('does not pad a truncated tar', async () => {
-    for (const plain of [tar(2048).subarray(0, 2048), tar(2048).subarray(0, 2560), tar(2048).subarray(0, 2000)]) {
-      assert.ok(content(await convert(gzipSync(plain))).plain.equals(plain));
+    for (const plain of [
+      buildFakeTar(2048).subarray(0, 2048),
+      buildFakeTar(2048).subarray(0, 2560),
+      buildFakeTar(2048).subarray(0, 2000),
+    ]) {
+      assert.ok(decodeS2(await convert(gzipSync(plain))).plain.equals(plain));
     }
   });
 
   it('reports whether the gzip file is truncated or damaged', async () => {
-    const gzip = gzipSync(tar(MiB));
+    const gzip = gzipSync(buildFakeTar(MiB));
     const flipped = Buffer.from(gzip);
     flipped[gzip.length - 6]! ^= 1;
     await assert.rejects(convert(gzip.subarray(0, -9)), {
@@ -79,25 +83,25 @@ describe('gzipToS2', () => {
   });
 
   it('propagates input errors and reads the input only on demand', async () => {
-    const failing = async function* () {
-      yield gzipSync(tar(MiB)).subarray(0, 500_000);
+    const failingInput = async function* () {
+      yield gzipSync(buildFakeTar(MiB)).subarray(0, 500_000);
       await Promise.resolve();
       throw new BackupError('fileAccess', 'The disk is gone.');
     };
     const read = async () => {
-      for await (const bytes of gzipToS2(failing())) void bytes;
+      for await (const bytes of gzipToS2(failingInput())) void bytes;
     };
     await assert.rejects(read(), { code: 'fileAccess', message: 'The disk is gone.' });
     let piecesRead = 0;
-    const endless = async function* () {
-      const gzip = gzipSync(tar(8 * MiB), { level: 0 });
+    const largeInput = async function* () {
+      const gzip = gzipSync(buildFakeTar(8 * MiB), { level: 0 });
       for (let at = 0; at < gzip.length; at += 64 * 1024) {
         piecesRead += 1;
         yield gzip.subarray(at, at + 64 * 1024);
         await Promise.resolve();
       }
     };
-    const chunks = gzipToS2(endless());
+    const chunks = gzipToS2(largeInput());
     await chunks.next();
     await chunks.next();
     await chunks.return();

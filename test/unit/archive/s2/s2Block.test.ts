@@ -18,7 +18,7 @@ function littleEndian(value: number, bytes: number): number[] {
   return Array.from({ length: bytes }, (_, i) => Math.floor(value / 256 ** i) & 255);
 }
 
-const corrupt = { code: 'archiveDamaged' };
+const damagedError = { code: 'archiveDamaged' };
 
 describe('s2Block', () => {
   it('reads length prefixes of up to five bytes and rejects longer ones', () => {
@@ -26,8 +26,8 @@ describe('s2Block', () => {
     assert.deepEqual(lengthOf(0x40, 9), { length: 64, used: 1 });
     assert.deepEqual(lengthOf(0xfe, 0xff, 0x7f), { length: 2097150, used: 3 });
     assert.deepEqual(lengthOf(0xff, 0xff, 0xff, 0xff, 0x0f), { length: 0xffffffff, used: 5 });
-    assert.throws(() => lengthOf(0x80), corrupt);
-    assert.throws(() => lengthOf(0x80, 0x80, 0x80, 0x80, 0x80, 1), corrupt);
+    assert.throws(() => lengthOf(0x80), damagedError);
+    assert.throws(() => lengthOf(0x80, 0x80, 0x80, 0x80, 0x80, 1), damagedError);
   });
 
   it('decodes literals with every length encoding', () => {
@@ -54,13 +54,13 @@ describe('s2Block', () => {
     assert.equal(decode([...literal('abcdefgh'), ...copy1(3, 11)], 19), 'abcdefghfghfghfghfg');
     assert.equal(decode([...literal('abcdefgh'), ...copy2(8, 1)], 9), 'abcdefgha');
     assert.equal(decode([...literal('abcdefgh'), ...copy4(6, 3)], 11), 'abcdefghcde');
-    const far = Array.from(
+    const literals = Array.from(
       { length: 70 },
       (_, i) => `${'abcdefghijklmnop'.repeat(3)}${String.fromCharCode(65 + (i % 26))}`,
     );
-    const plain = far.join('');
+    const plain = literals.join('');
     const copied = plain.slice(plain.length - 1025).slice(0, 5);
-    assert.equal(decode([...far.flatMap(literal), ...copy1(1025, 5)], plain.length + 5), plain + copied);
+    assert.equal(decode([...literals.flatMap(literal), ...copy1(1025, 5)], plain.length + 5), plain + copied);
   });
 
   it('decodes copies that overlap their own output', () => {
@@ -93,7 +93,7 @@ describe('s2Block', () => {
   });
 
   it('rejects elements that are truncated or out of bounds', () => {
-    const bad: [string, number[], number][] = [
+    const invalidCases: [string, number[], number][] = [
       ['a repeat before any offset', [...literal('abcdefgh'), ...repeat(0)], 12],
       ['offset 0', [...literal('abcd'), ...copy2(0, 4)], 8],
       ['an offset before the beginning', [...literal('abcd'), ...copy1(5, 4)], 8],
@@ -110,7 +110,8 @@ describe('s2Block', () => {
       ['a truncated repeat', [...literal('abcd'), ...copy1(4, 4), ...repeat(5)], 20],
       ['a truncated literal length', [61 << 2, 1], 2],
     ];
-    for (const [what, elements, length] of bad) assert.throws(() => decode(elements, length), corrupt, what);
+    for (const [description, elements, length] of invalidCases)
+      assert.throws(() => decode(elements, length), damagedError, description);
   });
 
   it('accepts an empty block', () => {

@@ -3,10 +3,10 @@ import { readConsumerState } from '../../../../src/engine/archive/v1/consumerSta
 import { uvarint, varint } from '../makeArchive';
 
 const read = (...bytes: number[]) => readConsumerState(Uint8Array.from(bytes));
-const damaged = { code: 'archiveDamaged' };
+const damagedError = { code: 'archiveDamaged' };
 
 /** Ack floor 10/20, delivered 13/24, two pending, one redelivered. */
-const busy = [
+const busyStateBytes = [
   ...[22, 2, ...uvarint(10), ...uvarint(20), ...uvarint(13), ...uvarint(24), 2, ...varint(1795479819)],
   ...[1, 1, ...varint(5), 4, 3, ...varint(-1)],
   ...[1, 4, 2],
@@ -23,7 +23,7 @@ describe('consumerState', () => {
   });
 
   it('reads pending and redelivered messages', () => {
-    assert.deepEqual(read(...busy), {
+    assert.deepEqual(read(...busyStateBytes), {
       delivered: { consumer: 13n, stream: 24n },
       ackFloor: { consumer: 10n, stream: 20n },
       ackPending: 2,
@@ -52,16 +52,16 @@ describe('consumerState', () => {
   });
 
   it('rejects a state that is truncated or has trailing bytes', () => {
-    for (let size = 0; size < busy.length; size++) {
-      assert.throws(() => read(...busy.slice(0, size)), damaged, `${size} bytes`);
+    for (let size = 0; size < busyStateBytes.length; size++) {
+      assert.throws(() => read(...busyStateBytes.slice(0, size)), damagedError, `${size} bytes`);
     }
-    assert.throws(() => read(...busy, 0), damaged);
+    assert.throws(() => read(...busyStateBytes, 0), damagedError);
   });
 
   it('rejects an invalid magic byte, version, sequence or count', () => {
-    assert.throws(() => read(21, 2, 0, 0, 0, 0, 0, 0), damaged);
-    assert.throws(() => read(22, 3, 0, 0, 0, 0, 0, 0), damaged);
-    assert.throws(() => read(22, 2, 0, ...uvarint(1n << 63n), 0, 0, 0, 0), damaged);
-    assert.throws(() => read(22, 2, 0, 0, 0, 0, ...uvarint(1n << 40n), 0, 0), damaged);
+    assert.throws(() => read(21, 2, 0, 0, 0, 0, 0, 0), damagedError);
+    assert.throws(() => read(22, 3, 0, 0, 0, 0, 0, 0), damagedError);
+    assert.throws(() => read(22, 2, 0, ...uvarint(1n << 63n), 0, 0, 0, 0), damagedError);
+    assert.throws(() => read(22, 2, 0, 0, 0, 0, ...uvarint(1n << 40n), 0, 0), damagedError);
   });
 });

@@ -6,7 +6,7 @@ import {
   type ScannedBlock,
 } from '../../../../src/engine/archive/v1/messageBlock';
 import { SequenceSet } from '../../../../src/engine/archive/bytes/sequenceSet';
-import { block, messages, record, type TestRecord } from '../makeArchive';
+import { block, createMessages, buildRecord, type TestRecord } from '../makeArchive';
 
 /** From a real archive: stream TEST, block 1, sequence 1, subject `foo`, body `msg#1`. */
 const realRecord = Buffer.from('26000000010000000000000068682e8ab03eda160300666f6f6d7367233197e97102df536e52', 'hex');
@@ -36,7 +36,7 @@ async function scanRecords(records: TestRecord[]) {
   return scan(await block('TEST', 1, records));
 }
 
-const damaged = { code: 'archiveDamaged' };
+const damagedError = { code: 'archiveDamaged' };
 
 describe('messageBlock', () => {
   it('reads a real record', async () => {
@@ -53,62 +53,66 @@ describe('messageBlock', () => {
   });
 
   it('builds a test record with the same layout as a real one', async () => {
-    const hashed = Buffer.from(realRecord);
-    const built = await record('TEST', 1, { seq: 1, subject: 'foo', body: 'msg#1' });
-    hashed.copy(built, 12, 12, 20);
+    const realCopy = Buffer.from(realRecord);
+    const built = await buildRecord('TEST', 1, { seq: 1, subject: 'foo', body: 'msg#1' });
+    realCopy.copy(built, 12, 12, 20);
     // Only the timestamp and the resulting hash differ.
-    assert.deepEqual(built.subarray(0, 30), hashed.subarray(0, 30));
+    assert.deepEqual(built.subarray(0, 30), realCopy.subarray(0, 30));
   });
 
   it('rejects a record from another stream or block', async () => {
-    await assert.rejects(scan(realRecord, { stream: 'TEST2' }), damaged);
-    await assert.rejects(scan(realRecord, { index: 2 }), damaged);
+    await assert.rejects(scan(realRecord, { stream: 'TEST2' }), damagedError);
+    await assert.rejects(scan(realRecord, { index: 2 }), damagedError);
   });
 
   it('detects every flipped bit except in the length fields that the hash does not cover', async () => {
     const plain = realRecord;
-    const withHeaders = await record('TEST', 1, {
+    const withHeaders = await buildRecord('TEST', 1, {
       seq: 7,
       subject: 'a.b',
       headers: 'NATS/1.0\r\nK: V\r\n\r\n',
       body: 'body',
     });
-    const missed: string[] = [];
+    const undetectedFlips: string[] = [];
     for (const content of [plain, withHeaders]) {
       for (let at = 0; at < content.length; at++) {
         for (let bit = 0; bit < 8; bit++) {
           const changed = Buffer.from(content);
           changed[at]! ^= 1 << bit;
-          const passes = await scan(changed).then(
+          const isAccepted = await scan(changed).then(
             () => true,
             () => false,
           );
-          if (passes) missed.push(`${content === plain ? 'plain' : 'headers'} ${at}`);
+          if (isAccepted) undetectedFlips.push(`${content === plain ? 'plain' : 'headers'} ${at}`);
         }
       }
     }
     // The hash covers the subject, headers and body as one byte sequence. The subject length (byte 20) and the header
     // length (byte 25) are protected only by the checksum of the enclosing S2 chunk.
-    assert.deepEqual([...new Set(missed)], ['plain 20', 'headers 25']);
+    assert.deepEqual([...new Set(undetectedFlips)], ['plain 20', 'headers 25']);
   });
 
   it('reads records from slices of any size, and rejects a block that ends inside a record', async () => {
-    const content = await block('TEST', 1, [...messages(1, 3), { seq: 4, subject: 'x', headers: 'NATS/1.0\r\n\r\n' }]);
-    const ends = new Set<number>();
-    for (let count = 0; count <= 3; count++) ends.add((await block('TEST', 1, messages(1, count))).length);
+    const content = await block('TEST', 1, [
+      ...createMessages(1, 3),
+      { seq: 4, subject: 'x', headers: 'NATS/1.0\r\n\r\n' },
+    ]);
+    const recordBoundaries = new Set<number>();
+    for (let count = 0; count <= 3; count++)
+      recordBoundaries.add((await block('TEST', 1, createMessages(1, count))).length);
     for (let slice = 1; slice <= content.length; slice++) {
       assert.equal((await scan(content, { slice })).block.messages, 4);
     }
     for (let size = 0; size < content.length; size++) {
       const scanned = scan(content.subarray(0, size));
-      if (ends.has(size)) assert.equal((await scanned).block.size, size);
-      else await assert.rejects(scanned, damaged, `${size} bytes`);
+      if (recordBoundaries.has(size)) assert.equal((await scanned).block.size, size);
+      else await assert.rejects(scanned, damagedError, `${size} bytes`);
     }
   });
 
   it('reads a record that is much larger than a slice', async () => {
     const body = Buffer.alloc(3_000_000, 'x');
-    const content = await block('TEST', 1, [{ seq: 9, subject: 'big', body }, ...messages(10, 2)]);
+    const content = await block('TEST', 1, [{ seq: 9, subject: 'big', body }, ...createMessages(10, 2)]);
     const { block: scanned } = await scan(content, { slice: 65536 });
     assert.deepEqual([scanned.messages, scanned.bytes, scanned.lastSeq], [3, content.length, 11n]);
   });
@@ -117,41 +121,41 @@ describe('messageBlock', () => {
     for (const size of [0, 29, 32 * 1024 * 1024 + 1, 0x7fffffff]) {
       const content = Buffer.from(realRecord);
       content.writeUInt32LE(size, 0);
-      await assert.rejects(scan(content), damaged, `${size}`);
+      await assert.rejects(scan(content), damagedError, `${size}`);
     }
     const subject = Buffer.from(realRecord);
     subject.writeUInt16LE(9, 20);
-    await assert.rejects(scan(subject), damaged);
-    const headers = await record('TEST', 1, { seq: 1, subject: 'a', headers: 'NATS/1.0\r\n\r\n' });
+    await assert.rejects(scan(subject), damagedError);
+    const headers = await buildRecord('TEST', 1, { seq: 1, subject: 'a', headers: 'NATS/1.0\r\n\r\n' });
     headers.writeUInt32LE(13, 23);
-    await assert.rejects(scan(headers), damaged);
+    await assert.rejects(scan(headers), damagedError);
   });
 
   it('rejects a sequence gap so large that a server would hang on it', async () => {
-    const far = 2 ** 49;
-    await assert.rejects(scanRecords([...messages(1, 3), { seq: far, kind: 'erased' }]), damaged);
-    await assert.rejects(scanRecords([...messages(1, 3), ...messages(far, 1)]), damaged);
+    const distantSeq = 2 ** 49;
+    await assert.rejects(scanRecords([...createMessages(1, 3), { seq: distantSeq, kind: 'erased' }]), damagedError);
+    await assert.rejects(scanRecords([...createMessages(1, 3), ...createMessages(distantSeq, 1)]), damagedError);
     // A gap before the first message, as a mirror can have, costs the server no time.
     const { block: scanned } = await scanRecords([
       { seq: 1, kind: 'erased' },
-      { seq: far, kind: 'erased' },
-      ...messages(far + 1, 3),
+      { seq: distantSeq, kind: 'erased' },
+      ...createMessages(distantSeq + 1, 3),
     ]);
     assert.equal(scanned.messages, 3);
   });
 
   it('counts malformed headers and subjects, and finds a TTL header at any position', async () => {
-    const long = `Long: ${'x'.repeat(40)}\r\n`;
+    const longHeader = `Long: ${'x'.repeat(40)}\r\n`;
     const cases: [string, { odd: number; expiring: number }][] = [
       ['NATS/1.0\r\n\r\n', { odd: 0, expiring: 0 }],
-      [`NATS/1.0\r\n${long}\r\n`, { odd: 0, expiring: 0 }],
-      [`NATS/1.0\r\n${long}\r\n${long}\r\n`, { odd: 1, expiring: 0 }],
+      [`NATS/1.0\r\n${longHeader}\r\n`, { odd: 0, expiring: 0 }],
+      [`NATS/1.0\r\n${longHeader}\r\n${longHeader}\r\n`, { odd: 1, expiring: 0 }],
       ['NATS/1.0\r\n\r\n\r\n', { odd: 1, expiring: 0 }],
       ['NATS/1.1\r\n\r\n', { odd: 1, expiring: 0 }],
       ['NATS/1.0\r\n\r', { odd: 1, expiring: 0 }],
       ['NATS/1.0\r\nNats-TTL:5\r\n\r\n', { odd: 0, expiring: 1 }],
-      [`NATS/1.0\r\n${long}Nats-TTL: 1h\r\n${long}\r\n`, { odd: 0, expiring: 1 }],
-      [`NATS/1.0\r\n${long}Not-Nats-TTL: 1h\r\n\r\n`, { odd: 0, expiring: 0 }],
+      [`NATS/1.0\r\n${longHeader}Nats-TTL: 1h\r\n${longHeader}\r\n`, { odd: 0, expiring: 1 }],
+      [`NATS/1.0\r\n${longHeader}Not-Nats-TTL: 1h\r\n\r\n`, { odd: 0, expiring: 0 }],
       ['NATS/1.0\r\nNats-TTL', { odd: 1, expiring: 0 }],
     ];
     for (const [headers, expected] of cases) {
@@ -170,15 +174,15 @@ describe('messageBlock', () => {
 
   it('tracks tombstones separately from messages, for any sequence', async () => {
     const { block: scanned, tally } = await scanRecords([
-      ...messages(5, 2),
+      ...createMessages(5, 2),
       { seq: 5, kind: 'tombstone' },
       { seq: 2, kind: 'tombstone' },
       { seq: 7, subject: 'a' },
     ]);
     assert.deepEqual([scanned.messages, scanned.lastSeq, tally.hasTombstones], [3, 7n, true]);
     assert.deepEqual([tally.tombstones.size, tally.tombstones.has(0, 5), tally.tombstones.has(0, 2)], [2, true, true]);
-    const only = await scanRecords([{ seq: 12, kind: 'tombstone' }]);
-    assert.deepEqual([only.block.messages, only.block.lastSeq], [0, 12n]);
+    const tombstoneOnly = await scanRecords([{ seq: 12, kind: 'tombstone' }]);
+    assert.deepEqual([tombstoneOnly.block.messages, tombstoneOnly.block.lastSeq], [0, 12n]);
   });
 
   it('counts erased and skipped records toward the last sequence but not as messages', async () => {
@@ -195,10 +199,13 @@ describe('messageBlock', () => {
   });
 
   it('reports gaps before a message but not after the last one', async () => {
-    const gaps = async (...records: TestRecord[]) => (await scanRecords(records)).tally.hasGaps;
-    assert.equal(await gaps({ seq: 4 }, { seq: 5, kind: 'erased' }, { seq: 6 }, { seq: 9, kind: 'erased' }), undefined);
-    assert.equal(await gaps({ seq: 4 }, { seq: 6 }), true);
-    assert.equal(await gaps({ seq: 4, kind: 'erased' }, { seq: 6 }), true);
+    const scanForGaps = async (...records: TestRecord[]) => (await scanRecords(records)).tally.hasGaps;
+    assert.equal(
+      await scanForGaps({ seq: 4 }, { seq: 5, kind: 'erased' }, { seq: 6 }, { seq: 9, kind: 'erased' }),
+      undefined,
+    );
+    assert.equal(await scanForGaps({ seq: 4 }, { seq: 6 }), true);
+    assert.equal(await scanForGaps({ seq: 4, kind: 'erased' }, { seq: 6 }), true);
   });
 
   it('keeps the first of two records with the same sequence', async () => {

@@ -1,32 +1,32 @@
 import assert from 'node:assert/strict';
 import {
   block,
-  blockFile,
-  blockIndexFile,
-  consumerFiles,
+  toBlockFile,
+  buildBlockIndexFile,
+  buildConsumerFiles,
   hash64,
-  indexFile,
-  messages,
-  metaFiles,
-  s2,
-  streamMeta,
-  tar,
+  buildIndexFile,
+  createMessages,
+  buildMetaFiles,
+  encodeS2,
+  buildStreamMetaFiles,
+  buildTar,
   type TestFile,
   type TestIndex,
   type TestRecord,
 } from '../makeArchive';
-import { failureOf, verify } from '../verify';
+import { getVerificationErrorCode, verify } from '../verify';
 
-const noPending = [22, 2, 0, 0, 0, 0, 0, 0];
+const idleConsumerState = [22, 2, 0, 0, 0, 0, 0, 0];
 
 /** Builds an archive of stream S with its metadata followed by the given files. */
-async function archive(files: TestFile[], config: object = {}): Promise<Buffer> {
-  return s2(tar([...(await streamMeta('S', config)), ...files]));
+async function buildArchive(files: TestFile[], config: object = {}): Promise<Buffer> {
+  return encodeS2(buildTar([...(await buildStreamMetaFiles('S', config)), ...files]));
 }
 
-async function blocks(...contents: TestRecord[][]): Promise<TestFile[]> {
+async function buildBlockFiles(...contents: TestRecord[][]): Promise<TestFile[]> {
   const files: TestFile[] = [];
-  for (const [i, records] of contents.entries()) files.push(blockFile(i + 1, await block('S', i + 1, records)));
+  for (const [i, records] of contents.entries()) files.push(toBlockFile(i + 1, await block('S', i + 1, records)));
   return files;
 }
 
@@ -34,8 +34,8 @@ async function blocks(...contents: TestRecord[][]): Promise<TestFile[]> {
  * Builds two blocks with three 42-byte messages each (sequences 1 to 6), and an index that matches unless `change`
  * overrides it.
  */
-async function twoBlocks(change: Partial<TestIndex> = {}): Promise<TestFile[]> {
-  const files = await blocks(messages(1, 3), messages(4, 3));
+async function buildTwoBlocksWithIndex(change: Partial<TestIndex> = {}): Promise<TestFile[]> {
+  const files = await buildBlockFiles(createMessages(1, 3), createMessages(4, 3));
   const index: TestIndex = {
     ...{ messages: 6, bytes: 252, first: 1, last: 6, lastBlock: 2, lastContent: files[1]!.content as Uint8Array },
     blocks: [
@@ -44,19 +44,23 @@ async function twoBlocks(change: Partial<TestIndex> = {}): Promise<TestFile[]> {
     ],
     ...change,
   };
-  return [...files, await indexFile('S', index)];
+  return [...files, await buildIndexFile('S', index)];
 }
 
 async function readCounts(files: TestFile[], config: object = {}) {
-  const { messages, bytes, firstSeq, lastSeq, exact } = await verify(await archive(files, config), { stream: 'S' });
+  const { messages, bytes, firstSeq, lastSeq, exact } = await verify(await buildArchive(files, config), {
+    stream: 'S',
+  });
   return { messages, bytes, firstSeq, lastSeq, exact };
 }
 
 describe('tarArchive', () => {
   it('summarizes the stream, its messages and its consumers', async () => {
     const pending = [22, 2, 1, 1, 3, 3, 2, 20, 1, 1, 0, 2, 2, 0, 0];
-    const files = [...(await twoBlocks()), ...(await consumerFiles('S', 'NEW', pending))];
-    const summary = await verify(await archive([...files, ...(await consumerFiles('S', 'a=b,c', noPending))]));
+    const files = [...(await buildTwoBlocksWithIndex()), ...(await buildConsumerFiles('S', 'NEW', pending))];
+    const summary = await verify(
+      await buildArchive([...files, ...(await buildConsumerFiles('S', 'a=b,c', idleConsumerState))]),
+    );
     const { config, consumers, archiveBytes, uncompressedBytes, index, ...rest } = summary;
     assert.deepEqual(rest, {
       format: 'v1',
@@ -99,20 +103,20 @@ describe('tarArchive', () => {
   });
 
   it('preserves configuration integers above 2^53', async () => {
-    const meta = await metaFiles('S', { name: 'S', max_bytes: 0 });
+    const meta = await buildMetaFiles('S', { name: 'S', max_bytes: 0 });
     const text = '{"name":"S","max_bytes":9223372036854775807}';
     const sum = (await hash64('S', Buffer.from(text))).toString('hex');
     const files = [
       { path: meta[0]!.path, content: text },
       { path: meta[1]!.path, content: sum },
     ];
-    assert.equal((await verify(s2(tar(files)))).config?.max_bytes, 9223372036854775807n);
+    assert.equal((await verify(encodeS2(buildTar(files)))).config?.max_bytes, 9223372036854775807n);
   });
 
   it('reads every version of index.db, before or after the blocks', async () => {
     for (const version of [1, 2, 3, 4]) {
       const deleted = { index: 1, bytes: 84, first: 1, last: 3, deleted: [2] };
-      const [one, two, index] = await twoBlocks({
+      const [firstBlock, secondBlock, index] = await buildTwoBlocksWithIndex({
         ...{ version, messages: 5, bytes: 210 },
         subjects: [
           ['a.b', 4],
@@ -121,13 +125,13 @@ describe('tarArchive', () => {
         blocks: [deleted, { index: 2, bytes: 126, first: 4, last: 6 }],
       });
       const expected = { messages: 5, bytes: 210, firstSeq: 1n, lastSeq: 6n, exact: true };
-      assert.deepEqual(await readCounts([one!, two!, index!], { max_msgs: 10 }), expected);
-      assert.deepEqual(await readCounts([index!, one!, two!], { max_msgs: 10 }), expected);
+      assert.deepEqual(await readCounts([firstBlock!, secondBlock!, index!], { max_msgs: 10 }), expected);
+      assert.deepEqual(await readCounts([index!, firstBlock!, secondBlock!], { max_msgs: 10 }), expected);
     }
   });
 
   it('excludes messages whose removal by limits is recorded only in index.db', async () => {
-    const files = await twoBlocks({
+    const files = await buildTwoBlocksWithIndex({
       ...{ messages: 2, bytes: 84, first: 5 },
       blocks: [{ index: 2, bytes: 84, first: 5, last: 6 }],
     });
@@ -136,39 +140,43 @@ describe('tarArchive', () => {
 
   it('rebuilds from the blocks if index.db is stale, as a server does', async () => {
     const rebuilt = { messages: 6, bytes: 252, firstSeq: 1n, lastSeq: 6n, exact: true };
-    const [one, two] = await blocks(messages(1, 3), messages(4, 3));
-    const stale: Partial<TestIndex>[] = [
-      { lastContent: one!.content as Uint8Array },
-      { lastBlock: 1, lastContent: one!.content as Uint8Array, blocks: [{ index: 1, bytes: 126, first: 1, last: 3 }] },
+    const [firstBlock, secondBlock] = await buildBlockFiles(createMessages(1, 3), createMessages(4, 3));
+    const staleIndexChanges: Partial<TestIndex>[] = [
+      { lastContent: firstBlock!.content as Uint8Array },
+      {
+        lastBlock: 1,
+        lastContent: firstBlock!.content as Uint8Array,
+        blocks: [{ index: 1, bytes: 126, first: 1, last: 3 }],
+      },
       { bytes: 251 },
       { blocks: [], messages: 0 },
       { version: 5 },
     ];
-    for (const change of stale)
-      assert.deepEqual(await readCounts(await twoBlocks(change)), rebuilt, JSON.stringify(change));
-    assert.deepEqual(await readCounts([one!, two!]), rebuilt);
+    for (const change of staleIndexChanges)
+      assert.deepEqual(await readCounts(await buildTwoBlocksWithIndex(change)), rebuilt, JSON.stringify(change));
+    assert.deepEqual(await readCounts([firstBlock!, secondBlock!]), rebuilt);
     // A stale index can still record a last sequence that is in no block.
-    const later = await twoBlocks({ last: 9, lastContent: one!.content as Uint8Array });
+    const later = await buildTwoBlocksWithIndex({ last: 9, lastContent: firstBlock!.content as Uint8Array });
     assert.equal((await readCounts(later)).lastSeq, 9n);
     // Without a valid index, removals by limits are unknown, so the result is inexact.
     for (const config of [{ max_msgs: 5 }, { max_bytes: 9 }, { max_age: 1 }, { max_msgs_per_subject: 1 }]) {
-      assert.equal((await readCounts([one!, two!], config)).exact, false);
-      assert.equal((await readCounts(await twoBlocks(), config)).exact, true);
+      assert.equal((await readCounts([firstBlock!, secondBlock!], config)).exact, false);
+      assert.equal((await readCounts(await buildTwoBlocksWithIndex(), config)).exact, true);
     }
-    assert.equal((await readCounts([one!, two!], { max_msgs: -1, max_age: 0 })).exact, true);
+    assert.equal((await readCounts([firstBlock!, secondBlock!], { max_msgs: -1, max_age: 0 })).exact, true);
   });
 
   it('rejects an up-to-date index.db that claims missing messages', async () => {
-    const missing = await blocks(messages(1, 2), messages(4, 3));
-    const index = (await twoBlocks({ lastContent: missing[1]!.content as Uint8Array }))[2]!;
-    assert.equal(await failureOf(await archive([...missing, index])), 'archiveDamaged');
+    const missing = await buildBlockFiles(createMessages(1, 2), createMessages(4, 3));
+    const index = (await buildTwoBlocksWithIndex({ lastContent: missing[1]!.content as Uint8Array }))[2]!;
+    assert.equal(await getVerificationErrorCode(await buildArchive([...missing, index])), 'archiveDamaged');
     const huge = { index: 2, bytes: 252, first: 1, last: 2 ** 52 };
-    const claims = await twoBlocks({ messages: 2 ** 52, last: 2 ** 52, blocks: [huge] });
-    assert.equal(await failureOf(await archive(claims)), 'archiveDamaged');
+    const overclaiming = await buildTwoBlocksWithIndex({ messages: 2 ** 52, last: 2 ** 52, blocks: [huge] });
+    assert.equal(await getVerificationErrorCode(await buildArchive(overclaiming)), 'archiveDamaged');
   });
 
   it('rejects an index.db that has a flipped bit or is truncated', async () => {
-    const files = await twoBlocks({
+    const files = await buildTwoBlocksWithIndex({
       ...{ messages: 5, bytes: 210 },
       blocks: [
         { index: 1, bytes: 84, first: 1, last: 3, deleted: [2] },
@@ -176,19 +184,24 @@ describe('tarArchive', () => {
       ],
     });
     const content = Buffer.from(files[2]!.content);
-    const withIndex = (changed: Buffer) => archive([...files.slice(0, 2), { path: 'msgs/index.db', content: changed }]);
+    const buildWithIndex = (changed: Buffer) =>
+      buildArchive([...files.slice(0, 2), { path: 'msgs/index.db', content: changed }]);
     for (let at = 0; at < content.length; at += 3) {
       const changed = Buffer.from(content);
       changed[at]! ^= 1 << (at & 7);
-      assert.equal(await failureOf(await withIndex(changed)), 'archiveDamaged', `byte ${at}`);
-      assert.equal(await failureOf(await withIndex(content.subarray(0, at))), 'archiveDamaged', `${at} bytes`);
+      assert.equal(await getVerificationErrorCode(await buildWithIndex(changed)), 'archiveDamaged', `byte ${at}`);
+      assert.equal(
+        await getVerificationErrorCode(await buildWithIndex(content.subarray(0, at))),
+        'archiveDamaged',
+        `${at} bytes`,
+      );
     }
   });
 
   it('applies tombstones to earlier blocks', async () => {
-    const later: TestRecord[] = [...messages(4, 1), { seq: 1, kind: 'tombstone' }, { seq: 4, kind: 'tombstone' }];
-    const files = await blocks(messages(1, 3), [...later, { seq: 1, kind: 'tombstone' }]);
-    const summary = await verify(await archive(files));
+    const later: TestRecord[] = [...createMessages(4, 1), { seq: 1, kind: 'tombstone' }, { seq: 4, kind: 'tombstone' }];
+    const files = await buildBlockFiles(createMessages(1, 3), [...later, { seq: 1, kind: 'tombstone' }]);
+    const summary = await verify(await buildArchive(files));
     assert.equal(summary.messages, 2);
     assert.deepEqual([summary.firstSeq, summary.lastSeq, summary.hasTombstones], [2n, 4n, true]);
     // The sizes of the deleted records are not tracked.
@@ -196,7 +209,7 @@ describe('tarArchive', () => {
   });
 
   it('distinguishes a purged stream from one that was never used', async () => {
-    assert.deepEqual(await readCounts(await blocks([])), {
+    assert.deepEqual(await readCounts(await buildBlockFiles([])), {
       messages: 0,
       bytes: 0,
       firstSeq: 0n,
@@ -204,54 +217,67 @@ describe('tarArchive', () => {
       exact: true,
     });
     assert.deepEqual(await readCounts([]), { messages: 0, bytes: 0, firstSeq: 0n, lastSeq: 0n, exact: true });
-    const purged = await readCounts(await blocks([{ seq: 50, kind: 'tombstone' }]));
+    const purged = await readCounts(await buildBlockFiles([{ seq: 50, kind: 'tombstone' }]));
     assert.deepEqual(purged, { messages: 0, bytes: 0, firstSeq: 51n, lastSeq: 50n, exact: true });
-    const withFirstSeq = await readCounts(await blocks([]), { first_seq: 1000 });
+    const withFirstSeq = await readCounts(await buildBlockFiles([]), { first_seq: 1000 });
     assert.deepEqual(withFirstSeq, { messages: 0, bytes: 0, firstSeq: 1000n, lastSeq: 999n, exact: true });
   });
 
   it('reads the block indexes of server 2.9, which are its only record of deletes', async () => {
-    const content = await block('S', 1, messages(1, 5));
-    const trusted = blockIndexFile(1, content, { bytes: 126, first: 2, last: 5, deleted: [4] });
+    const content = await block('S', 1, createMessages(1, 5));
+    const trusted = buildBlockIndexFile(1, content, { bytes: 126, first: 2, last: 5, deleted: [4] });
     const expected = { messages: 3, bytes: 126, firstSeq: 2n, lastSeq: 5n, exact: true };
-    assert.deepEqual(await readCounts([trusted, blockFile(1, content)], { max_msgs: 3 }), expected);
+    assert.deepEqual(await readCounts([trusted, toBlockFile(1, content)], { max_msgs: 3 }), expected);
     const fss = { path: 'msgs/1.fss', content: 'anything' };
-    assert.deepEqual(await readCounts([trusted, fss, blockFile(1, content)], { max_msgs: 3 }), expected);
+    assert.deepEqual(await readCounts([trusted, fss, toBlockFile(1, content)], { max_msgs: 3 }), expected);
 
     // The block is newer than its index. The deletes still apply, and later messages are added.
-    const older = blockIndexFile(1, content.subarray(0, 168), { bytes: 84, first: 2, last: 4, deleted: [3] });
+    const older = buildBlockIndexFile(1, content.subarray(0, 168), { bytes: 84, first: 2, last: 4, deleted: [3] });
     const rebuilt = { messages: 3, bytes: 126, firstSeq: 2n, lastSeq: 5n };
-    assert.deepEqual(await readCounts([older, blockFile(1, content)]), { ...rebuilt, exact: true });
-    assert.deepEqual(await readCounts([older, blockFile(1, content)], { max_msgs: 3 }), { ...rebuilt, exact: false });
+    assert.deepEqual(await readCounts([older, toBlockFile(1, content)]), { ...rebuilt, exact: true });
+    assert.deepEqual(await readCounts([older, toBlockFile(1, content)], { max_msgs: 3 }), { ...rebuilt, exact: false });
 
     // The index counts a delete before its first message that it does not list. The server trusts the count.
-    const short = blockIndexFile(1, content, { bytes: 126, first: 2, last: 5, deleted: [2] });
+    const inconsistentIndex = buildBlockIndexFile(1, content, { bytes: 126, first: 2, last: 5, deleted: [2] });
     const counted = { messages: 3, bytes: 126, firstSeq: 2n, lastSeq: 5n, exact: false };
-    assert.deepEqual(await readCounts([short, blockFile(1, content)]), counted);
+    assert.deepEqual(await readCounts([inconsistentIndex, toBlockFile(1, content)]), counted);
 
-    const empty = blockIndexFile(1, new Uint8Array(0), { bytes: 0, first: 51, last: 50 });
-    assert.deepEqual(await readCounts([empty, blockFile(1, new Uint8Array(0))]), {
+    const empty = buildBlockIndexFile(1, new Uint8Array(0), { bytes: 0, first: 51, last: 50 });
+    assert.deepEqual(await readCounts([empty, toBlockFile(1, new Uint8Array(0))]), {
       ...{ messages: 0, bytes: 0, firstSeq: 51n, lastSeq: 50n },
       exact: true,
     });
   });
 
   it('rejects a 2.9 block index that claims too many messages, follows its block or is truncated', async () => {
-    const content = await block('S', 1, messages(1, 3));
-    const claims = blockIndexFile(1, content, { bytes: 168, first: 1, last: 4 });
-    assert.equal(await failureOf(await archive([claims, blockFile(1, content)])), 'archiveDamaged');
-    const good = blockIndexFile(1, content, { bytes: 126, first: 1, last: 3 });
-    assert.equal(await failureOf(await archive([good, blockFile(1, content)])), undefined);
-    assert.equal(await failureOf(await archive([blockFile(1, content), good])), 'archiveDamaged');
-    for (let size = 0; size < good.content.length; size++) {
-      const cut = { path: good.path, content: good.content.slice(0, size) };
-      assert.equal(await failureOf(await archive([cut, blockFile(1, content)])), 'archiveDamaged', `${size} bytes`);
+    const content = await block('S', 1, createMessages(1, 3));
+    const overclaiming = buildBlockIndexFile(1, content, { bytes: 168, first: 1, last: 4 });
+    assert.equal(
+      await getVerificationErrorCode(await buildArchive([overclaiming, toBlockFile(1, content)])),
+      'archiveDamaged',
+    );
+    const validIndex = buildBlockIndexFile(1, content, { bytes: 126, first: 1, last: 3 });
+    assert.equal(await getVerificationErrorCode(await buildArchive([validIndex, toBlockFile(1, content)])), undefined);
+    assert.equal(
+      await getVerificationErrorCode(await buildArchive([toBlockFile(1, content), validIndex])),
+      'archiveDamaged',
+    );
+    for (let size = 0; size < validIndex.content.length; size++) {
+      const truncatedIndex = { path: validIndex.path, content: validIndex.content.slice(0, size) };
+      assert.equal(
+        await getVerificationErrorCode(await buildArchive([truncatedIndex, toBlockFile(1, content)])),
+        'archiveDamaged',
+        `${size} bytes`,
+      );
     }
   });
 
   it("reports the server's error text if the snapshot was aborted", async () => {
     const text = 'Could not read message block [3]: input/output error';
-    const bytes = await archive([...(await blocks(messages(1, 3))), { path: 'errors.txt', content: text }]);
+    const bytes = await buildArchive([
+      ...(await buildBlockFiles(createMessages(1, 3))),
+      { path: 'errors.txt', content: text },
+    ]);
     await assert.rejects(verify(bytes, { stream: 'S' }), (error: { code: string; message: string }) => {
       assert.equal(error.code, 'archiveTruncated');
       assert.match(error.message, /stream "S"/);
@@ -261,41 +287,45 @@ describe('tarArchive', () => {
   });
 
   it('rejects the archive of another stream', async () => {
-    const bytes = await archive(await blocks(messages(1, 3)));
+    const bytes = await buildArchive(await buildBlockFiles(createMessages(1, 3)));
     await assert.rejects(verify(bytes, { stream: 'T' }), { code: 'archiveMismatch' });
   });
 
   it('reads consumers written by a Windows server', async () => {
-    const files = await consumerFiles('S', 'NEW', noPending);
+    const files = await buildConsumerFiles('S', 'NEW', idleConsumerState);
     const windows = files.map(({ path, content }) => ({ path: path.replaceAll('/', '\\'), content }));
     assert.deepEqual(
-      (await verify(await archive(windows))).consumers.map(({ name }) => name),
+      (await verify(await buildArchive(windows))).consumers.map(({ name }) => name),
       ['NEW'],
     );
   });
 
   it('uses the folder name as the consumer name', async () => {
-    const meta = await metaFiles('S', { Created: '2022-03-08T00:00:00Z', Name: '', durable_name: 'old' }, 'old');
-    const files = [...meta, { path: 'obs/old/o.dat', content: Uint8Array.from(noPending) }];
-    assert.deepEqual((await verify(await archive(files))).consumers[0]?.config, { durable_name: 'old' });
+    const meta = await buildMetaFiles('S', { Created: '2022-03-08T00:00:00Z', Name: '', durable_name: 'old' }, 'old');
+    const files = [...meta, { path: 'obs/old/o.dat', content: Uint8Array.from(idleConsumerState) }];
+    assert.deepEqual((await verify(await buildArchive(files))).consumers[0]?.config, { durable_name: 'old' });
   });
 
   it('rejects missing, duplicate, misplaced, unknown and mismatched files', async () => {
-    const [meta, sum] = (await streamMeta('S')) as [TestFile, TestFile];
-    const [one] = (await blocks(messages(1, 3))) as [TestFile];
-    const [cMeta, cSum, cState] = (await consumerFiles('S', 'c', noPending)) as [TestFile, TestFile, TestFile];
-    const [otherMeta] = (await consumerFiles('S', 'd', noPending)) as [TestFile];
+    const [meta, sum] = (await buildStreamMetaFiles('S')) as [TestFile, TestFile];
+    const [firstBlock] = (await buildBlockFiles(createMessages(1, 3))) as [TestFile];
+    const [cMeta, cSum, cState] = (await buildConsumerFiles('S', 'c', idleConsumerState)) as [
+      TestFile,
+      TestFile,
+      TestFile,
+    ];
+    const [otherMeta] = (await buildConsumerFiles('S', 'd', idleConsumerState)) as [TestFile];
     const path = (name: string): TestFile => ({ path: name, content: 'x' });
-    const bad: Record<string, TestFile[]> = {
+    const invalidCases: Record<string, TestFile[]> = {
       'no files': [],
-      'no meta.inf': [sum, one],
-      'no meta.sum': [meta, one],
-      'a block first': [one, meta, sum],
+      'no meta.inf': [sum, firstBlock],
+      'no meta.sum': [meta, firstBlock],
+      'a block first': [firstBlock, meta, sum],
       'a consumer first': [cMeta, meta, sum, cSum, cState],
-      'a mismatched meta.sum': [meta, cSum, one],
+      'a mismatched meta.sum': [meta, cSum, firstBlock],
       'a long meta.sum': [meta, { path: 'meta.sum', content: `${String(sum.content)}\n` }],
       'meta.inf twice': [meta, sum, meta],
-      'a block twice': [meta, sum, one, one],
+      'a block twice': [meta, sum, firstBlock, firstBlock],
       'a consumer without meta.inf': [meta, sum, cSum, cState],
       'a consumer without meta.sum': [meta, sum, cMeta, cState],
       'a consumer without o.dat': [meta, sum, cMeta, cSum],
@@ -305,7 +335,7 @@ describe('tarArchive', () => {
         sum,
         ...[cMeta, cSum, cState].map((file) => ({ ...file, path: file.path.replace('/c/', '/e/') })),
       ],
-      'a block with a mismatched number': [meta, sum, { ...one, path: 'msgs/2.blk' }],
+      'a block with a mismatched number': [meta, sum, { ...firstBlock, path: 'msgs/2.blk' }],
       'a bad o.dat': [meta, sum, cMeta, cSum, { path: cState.path, content: 'x' }],
       'a file outside the archive': [meta, sum, path('../etc/passwd')],
       'an absolute path': [meta, sum, path('/meta.inf')],
@@ -316,16 +346,16 @@ describe('tarArchive', () => {
       'meta.inf that is an array': [{ path: 'meta.inf', content: '[]' }, sum],
       'meta.inf without a name': [{ path: 'meta.inf', content: '{"name":7}' }, sum],
     };
-    for (const [what, files] of Object.entries(bad)) {
-      const code = await failureOf(s2(tar(files)));
-      assert.equal(code, 'archiveDamaged', what);
+    for (const [description, files] of Object.entries(invalidCases)) {
+      const code = await getVerificationErrorCode(encodeS2(buildTar(files)));
+      assert.equal(code, 'archiveDamaged', description);
     }
   });
 
   it('includes the file, record and offset in the error message', async () => {
-    const content = await block('S', 1, messages(1, 3));
+    const content = await block('S', 1, createMessages(1, 3));
     content[42 + 30]! ^= 1;
-    const bytes = await archive([blockFile(1, content)]);
+    const bytes = await buildArchive([toBlockFile(1, content)]);
     await assert.rejects(verify(bytes, { stream: 'S' }), (error: Error) => {
       assert.match(error.message, /^The archive of stream "S" is damaged: msgs\/1\.blk: .*byte 42, sequence 2,/);
       assert.match(error.message, /chunk 2, byte \d+ of the archive/);

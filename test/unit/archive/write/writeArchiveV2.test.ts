@@ -5,9 +5,9 @@ import { buffer } from 'node:stream/consumers';
 import { S2Decoder } from '../../../../src/engine/archive/s2/s2Stream';
 import { readEntries, type ArchiveEntry } from '../../../../src/engine/archive/v2/readEntries';
 import { writeArchiveV2 } from '../../../../src/engine/archive/write/writeArchiveV2';
-import { natsArchivePlainSha256, natsArchiveWire } from '../vectors';
+import { natsArchivePlainSha256, realV2Archive } from '../vectors';
 
-async function entriesOf(archive: Buffer): Promise<ArchiveEntry[]> {
+async function readAllEntries(archive: Buffer): Promise<ArchiveEntry[]> {
   const entries: ArchiveEntry[] = [];
   for await (const batch of readEntries(Readable.from([archive]))) entries.push(...batch);
   return entries;
@@ -15,7 +15,7 @@ async function entriesOf(archive: Buffer): Promise<ArchiveEntry[]> {
 
 describe('writeArchiveV2', () => {
   it('reproduces the content of an archive that a server wrote, byte for byte', async () => {
-    const written = await buffer(writeArchiveV2(readEntries(Readable.from([natsArchiveWire]))));
+    const written = await buffer(writeArchiveV2(readEntries(Readable.from([realV2Archive]))));
     const hash = createHash('sha256');
     new S2Decoder((plain) => hash.update(plain)).write(written);
     assert.equal(hash.digest('hex'), natsArchivePlainSha256);
@@ -29,12 +29,12 @@ describe('writeArchiveV2', () => {
       headers: randomBytes(index),
       body: randomBytes(size),
     }));
-    assert.deepEqual(await entriesOf(await buffer(writeArchiveV2(Readable.from([entries])))), entries);
+    assert.deepEqual(await readAllEntries(await buffer(writeArchiveV2(Readable.from([entries])))), entries);
   });
 
   it('writes an archive that the reader rejects if its last chunk is missing', async () => {
     const entry = { name: 'a', time: 1n, seq: 1n, headers: Buffer.alloc(0), body: randomBytes(2_000_000) };
     const chunks = (await Readable.from(writeArchiveV2(Readable.from([[entry]]))).toArray()) as Uint8Array[];
-    await assert.rejects(entriesOf(Buffer.concat(chunks.slice(0, -1))), { code: 'archiveTruncated' });
+    await assert.rejects(readAllEntries(Buffer.concat(chunks.slice(0, -1))), { code: 'archiveTruncated' });
   });
 });

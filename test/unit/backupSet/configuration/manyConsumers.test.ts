@@ -12,13 +12,14 @@ describe('the files of 4,000 consumers of one stream', () => {
   const temp = useTempDir();
   const names = Array.from({ length: 4000 }, (_, index) => `Consumer_${index}`);
   const consumer = (name: string) => ({ durable_name: name, ack_policy: 'explicit', metadata: { owner: name } });
-  const files = (consumerNames = names) => new ConfigurationFiles(['S']).of({ name: 'S' }, consumerNames.map(consumer));
+  const generateFiles = (consumerNames = names) =>
+    new ConfigurationFiles(['S']).generateFiles({ name: 'S' }, consumerNames.map(consumer));
 
   it('are generated without blocking the event loop', async () => {
     const generated = await assertNonBlocking('generating the files', async () => {
       const yielder = new EventLoopYielder();
       let count = 0;
-      for (const { text } of files()) {
+      for (const { text } of generateFiles()) {
         count += text === '' ? 0 : 1;
         await yielder.yieldIfDue();
       }
@@ -29,7 +30,7 @@ describe('the files of 4,000 consumers of one stream', () => {
 
   it('are checked for deleted consumers without blocking the event loop', async () => {
     mkdirSync(temp('config'));
-    for (const { name, text } of files()) writeFileSync(join(temp('config'), name), text);
+    for (const { name, text } of generateFiles()) writeFileSync(join(temp('config'), name), text);
     const half = names.length / 2;
     const live = { streams: new Set(['S']), consumers: new Map([['S', new Set(names.slice(0, half))]]) };
     const orphaned = await assertNonBlocking('looking', () => findOrphanedConfigurations(temp('config'), live));
@@ -39,8 +40,8 @@ describe('the files of 4,000 consumers of one stream', () => {
   it('are read without blocking the event loop', async () => {
     mkdirSync(temp('config'));
     // These names are too long for a file name, so they are truncated and given a hash suffix.
-    const long = names.map((name) => name.padStart(150, 'Long'));
-    for (const { name, text } of files(long)) writeFileSync(join(temp('config'), name), text);
+    const longNames = names.map((name) => name.padStart(150, 'Long'));
+    for (const { name, text } of generateFiles(longNames)) writeFileSync(join(temp('config'), name), text);
     const { configurations } = await assertNonBlocking('reading', () => readConfigurations(temp('config')));
     assert.equal(configurations.length, names.length + 1);
   });

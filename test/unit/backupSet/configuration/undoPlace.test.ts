@@ -5,11 +5,11 @@ import { useTempDir } from '../../../support/disk/tempDir';
 
 describe('findUndoFolder', () => {
   const temp = useTempDir();
-  const root = (name: string) => ({ path: temp(name), backupFolder: temp(name, 'backups') });
+  const createRoot = (name: string) => ({ path: temp(name), backupFolder: temp(name, 'backups') });
 
   it('uses the folder next to the source files, whether or not they are in a workspace folder', async () => {
-    const roots = [root('first'), root('second')];
-    const undo = temp('second', 'backups', 'prod', 'undo');
+    const roots = [createRoot('first'), createRoot('second')];
+    const undoFolder = temp('second', 'backups', 'prod', 'undo');
     for (const subpath of [
       'config',
       'config/stream_A.json',
@@ -17,13 +17,13 @@ describe('findUndoFolder', () => {
       'undo/2026-11-23T12-00-00Z',
     ]) {
       const source = temp('second', 'backups', 'prod', subpath);
-      assert.equal(await findUndoFolder('prod', [source], roots), undo);
-      assert.equal(await findUndoFolder('prod', [source], []), undo);
+      assert.equal(await findUndoFolder('prod', [source], roots), undoFolder);
+      assert.equal(await findUndoFolder('prod', [source], []), undoFolder);
     }
   });
 
   it('falls back to the workspace folder of the source files, then to one that has a folder for the context', async () => {
-    const roots = [root('first'), root('second')];
+    const roots = [createRoot('first'), createRoot('second')];
     const staging = temp('second', 'backups', 'staging', 'config');
     assert.equal(await findUndoFolder('prod', [staging], roots), temp('second', 'backups', 'prod', 'undo'));
     assert.equal(await findUndoFolder('prod', [], roots), temp('first', 'backups', 'prod', 'undo'));
@@ -34,7 +34,10 @@ describe('findUndoFolder', () => {
   it('skips unwritable locations and returns undefined if none is left', async () => {
     writeFileSync(temp('file'), '');
     const source = temp('file', 'prod', 'config');
-    assert.equal(await findUndoFolder('prod', [source], [root('first')]), temp('first', 'backups', 'prod', 'undo'));
+    assert.equal(
+      await findUndoFolder('prod', [source], [createRoot('first')]),
+      temp('first', 'backups', 'prod', 'undo'),
+    );
     assert.equal(await findUndoFolder('prod', [source], []), undefined);
   });
 });

@@ -7,12 +7,12 @@ import {
   streamFileName,
 } from '../../../../src/engine/backupSet/layout/names';
 
-const streamName = (name: string) => assignStreamNames([name]).get(name);
+const encodeStreamName = (name: string) => assignStreamNames([name]).get(name);
 
 describe('file and folder naming', () => {
   it('leaves ordinary names unchanged', () => {
     for (const name of ['ORDERS', 'KV_settings', 'a-b_c', 'größe', '注文', 'CONSOLE', 'consumer_B']) {
-      assert.equal(streamName(name), name);
+      assert.equal(encodeStreamName(name), name);
     }
   });
 
@@ -37,7 +37,7 @@ describe('file and folder naming', () => {
       '\ud800': '%uD800',
       '': '%',
     };
-    for (const [name, part] of Object.entries(expected)) assert.equal(streamName(name), part);
+    for (const [name, part] of Object.entries(expected)) assert.equal(encodeStreamName(name), part);
   });
 
   it('adds a hash to names that differ only in case or Unicode form, independent of other names', () => {
@@ -65,9 +65,9 @@ describe('file and folder naming', () => {
   });
 
   it('shortens long names to distinct names without splitting a character or an escape', () => {
-    const long = [...'ab:é注😀'].map((character) => character.repeat(255));
-    const long2 = long.map((name) => `${name}x`);
-    const names = assignStreamNames([...long, ...long2]);
+    const longNames = [...'ab:é注😀'].map((character) => character.repeat(255));
+    const longerNames = longNames.map((name) => `${name}x`);
+    const names = assignStreamNames([...longNames, ...longerNames]);
     for (const part of names.values()) {
       assert.match(part, /^(?:[^%]|%[0-9A-F]{2})*~[0-9a-f]{8}$/u);
       assert.equal(Buffer.from(part).toString(), part);

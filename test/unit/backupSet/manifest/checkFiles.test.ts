@@ -4,18 +4,18 @@ import { join } from 'node:path';
 import { checkFiles } from '../../../../src/engine/backupSet/manifest/checkFiles';
 import { readManifest } from '../../../../src/engine/backupSet/manifest/manifestFile';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { content, newSet, writeData } from '../sampleSet';
+import { buildManifestContent, startSampleSet, writeStreamData } from '../sampleSet';
 
 describe('checkFiles', () => {
   const temp = useTempDir();
 
   async function createTestSet(): Promise<string> {
-    const set = await newSet(temp(), ['A', 'B']);
+    const set = await startSampleSet(temp(), ['A', 'B']);
     await set.writeConfiguration('A', { name: 'A' }, []);
     await set.writeConfiguration('B', { name: 'B' }, []);
-    await writeData(set, 'A');
-    await writeData(set, 'B');
-    return await set.finish(content(['A', 'B']));
+    await writeStreamData(set, 'A');
+    await writeStreamData(set, 'B');
+    return await set.finish(buildManifestContent(['A', 'B']));
   }
 
   it('finds no problems in an unmodified set', async () => {
@@ -41,8 +41,8 @@ describe('checkFiles', () => {
         ['data/A/stream.tar.s2', 'archiveMismatch'],
       ],
     );
-    const only = await checkFiles(path, manifest, { only: (file) => file.path.startsWith('data/B/') });
-    assert.deepEqual(only, []);
+    const filteredProblems = await checkFiles(path, manifest, { only: (file) => file.path.startsWith('data/B/') });
+    assert.deepEqual(filteredProblems, []);
   });
 
   it('stops when it is canceled', async () => {

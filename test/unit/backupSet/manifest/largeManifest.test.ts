@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { unlistedFiles } from '../../../../src/engine/backupSet/manifest/checkListing';
+import { findUnlistedFiles } from '../../../../src/engine/backupSet/manifest/checkListing';
 import { findBackups } from '../../../../src/engine/backupSet/read/findBackups';
 import type { Manifest } from '../../../../src/engine/backupSet/manifest/manifest';
 import { readManifest, writeManifest } from '../../../../src/engine/backupSet/manifest/manifestFile';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { assertNonBlocking } from '../../../support/vscode/threadLoad';
-import { content } from '../sampleSet';
+import { buildManifestContent } from '../sampleSet';
 
 const names = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}_of_a_large_account`);
 
@@ -17,8 +17,8 @@ const sha256 = (text: string) => createHash('sha256').update(text).digest('hex')
 /**
  * Builds a manifest of 10,000 streams with two consumers each. A few streams have a consumer that the server omitted.
  */
-function largeManifest(): Manifest {
-  const { streams, ...rest } = content(names);
+function buildLargeManifest(): Manifest {
+  const { streams, ...rest } = buildManifestContent(names);
   const filesOf = (name: string) => [
     `config/stream_${name}.json`,
     `config/stream_${name}_consumer_NEW.json`,
@@ -50,7 +50,7 @@ const missingConsumer: Manifest['streams'][number]['missingConsumers'][number] =
 
 describe('the manifest of 10,000 streams', () => {
   const temp = useTempDir();
-  const manifest = largeManifest();
+  const manifest = buildLargeManifest();
 
   it('round-trips without blocking the event loop for more than 50 ms', async () => {
     let round = 0;
@@ -64,12 +64,12 @@ describe('the manifest of 10,000 streams', () => {
 
   it('is found and summarized without blocking the event loop', async () => {
     await writeManifest(temp(), manifest);
-    const found = await assertNonBlocking('finding', () => firstOf(findBackups(temp())));
+    const found = await assertNonBlocking('finding', () => takeFirst(findBackups(temp())));
     assert.equal(found?.kind === 'set' && found.summary.verified, names.length);
   });
 
   it('is checked for unlisted files without blocking the event loop', async () => {
-    assert.deepEqual(await assertNonBlocking('finding unlisted files', () => unlistedFiles(manifest)), []);
+    assert.deepEqual(await assertNonBlocking('finding unlisted files', () => findUnlistedFiles(manifest)), []);
   });
 });
 
@@ -77,22 +77,22 @@ describe('an artificially large manifest', () => {
   const temp = useTempDir();
 
   it('is inspected without blocking the event loop, whether it is valid or not', async () => {
-    const { streams, ...rest } = content(['S']);
+    const { streams, ...rest } = buildManifestContent(['S']);
     const head = { kind: 'jetstream-backup-set', version: 1, ...rest, streams: [{ ...streams[0], folder: 'S' }] };
-    const fileAt = (id: number) => `{"path":"config/${id}","size":1,"sha256":"${'0'.repeat(64)}"}`;
-    const files = Array.from({ length: 300_000 }, (_, id) => fileAt(id)).join();
+    const formatFileEntry = (id: number) => `{"path":"config/${id}","size":1,"sha256":"${'0'.repeat(64)}"}`;
+    const files = Array.from({ length: 300_000 }, (_, id) => formatFileEntry(id)).join();
     writeFileSync(temp('manifest.json'), `${JSON.stringify(head).slice(0, -1)},"files":[${files}]}`);
-    assert.equal((await assertNonBlocking('finding 300,000 files', () => firstOf(findBackups(temp()))))?.kind, 'set');
+    assert.equal((await assertNonBlocking('finding 300,000 files', () => takeFirst(findBackups(temp()))))?.kind, 'set');
     writeFileSync(temp('manifest.json'), '['.repeat(95_000_000));
     assert.equal(
-      (await assertNonBlocking('finding a manifest that contains only brackets', () => firstOf(findBackups(temp()))))
+      (await assertNonBlocking('finding a manifest that contains only brackets', () => takeFirst(findBackups(temp()))))
         ?.kind,
       'damaged',
     );
   });
 });
 
-async function firstOf<T>(values: AsyncIterable<T>): Promise<T | undefined> {
+async function takeFirst<T>(values: AsyncIterable<T>): Promise<T | undefined> {
   for await (const value of values) return value;
   return undefined;
 }

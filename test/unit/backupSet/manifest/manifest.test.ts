@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { readManifest, writeManifest } from '../../../../src/engine/backupSet/manifest/manifestFile';
 import type { Manifest } from '../../../../src/engine/backupSet/manifest/manifest';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { content } from '../sampleSet';
+import { buildManifestContent } from '../sampleSet';
 
 const manifest: Manifest = {
-  ...content(['ORDERS']),
+  ...buildManifestContent(['ORDERS']),
   server: { name: 'n1', version: '2.14.9', cluster: 'east' },
   streams: [
     {
-      ...content(['ORDERS']).streams[0]!,
+      ...buildManifestContent(['ORDERS']).streams[0]!,
       folder: 'ORDERS',
       missingConsumers: [
         {
@@ -27,7 +27,7 @@ const manifest: Manifest = {
         },
       ],
     },
-    { ...content(['B'], { B: 'failed' }).streams[0]! },
+    { ...buildManifestContent(['B'], { B: 'failed' }).streams[0]! },
   ],
   files: [{ path: 'data/ORDERS/backup.json', size: 12, sha256: 'ab'.repeat(32) }],
 };
@@ -113,13 +113,13 @@ describe('manifest', () => {
       'a\0b',
     ];
     for (const path of paths) {
-      writeFileSync(file(), JSON.stringify(asJson({ files: [{ ...manifest.files[0]!, path }] })));
+      writeFileSync(file(), JSON.stringify(buildManifestJson({ files: [{ ...manifest.files[0]!, path }] })));
       await assert.rejects(readManifest(temp()), { code: 'archiveDamaged' });
     }
     for (const folder of ['..', '.', 'a/b', '../data', '']) {
       writeFileSync(
         file(),
-        JSON.stringify(asJson({ streams: [{ ...manifest.streams[1]!, outcome: 'backedUp', folder }] })),
+        JSON.stringify(buildManifestJson({ streams: [{ ...manifest.streams[1]!, outcome: 'backedUp', folder }] })),
       );
       await assert.rejects(readManifest(temp()), { code: 'archiveDamaged' });
     }
@@ -131,6 +131,6 @@ describe('manifest', () => {
   });
 });
 
-function asJson(change: object): object {
+function buildManifestJson(change: object): object {
   return { kind: 'jetstream-backup-set', version: 1, ...manifest, streams: [], ...change };
 }

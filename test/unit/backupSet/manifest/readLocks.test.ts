@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { writeManifest } from '../../../../src/engine/backupSet/manifest/manifestFile';
-import { assertNotRead, withReadLock } from '../../../../src/engine/backupSet/manifest/readLocks';
+import { assertNotReadLocked, withReadLock } from '../../../../src/engine/backupSet/manifest/readLocks';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { content } from '../sampleSet';
+import { buildManifestContent } from '../sampleSet';
 
 describe('the read lock of a set', () => {
   const temp = useTempDir();
@@ -11,7 +11,7 @@ describe('the read lock of a set', () => {
 
   beforeEach(async () => {
     mkdirSync(temp('set'));
-    await writeManifest(temp('set'), { ...content([]), files: [] });
+    await writeManifest(temp('set'), { ...buildManifestContent([]), files: [] });
   });
 
   function createStaleLockWith(file: string): void {
@@ -28,13 +28,13 @@ describe('the read lock of a set', () => {
         locks.map((lock) => readFileSync(temp(lock, '.gitignore'), 'utf8')),
         ['*\n'],
       );
-      await assert.rejects(assertNotRead(temp('set')), /is being read/);
+      await assert.rejects(assertNotReadLocked(temp('set')), /is being read/);
     });
   });
 
   it('keeps unrelated files in a folder that is named like a stale read lock', async () => {
     createStaleLockWith('notes.json');
-    await assertNotRead(temp('set'));
+    await assertNotReadLocked(temp('set'));
     assert.ok(existsSync(temp(staleLock, 'notes.json')));
   });
 });

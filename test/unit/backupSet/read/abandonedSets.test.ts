@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { findAbandonedSets, removeAbandoned } from '../../../../src/engine/backupSet/read/abandonedSets';
+import { findAbandonedSets, removeAbandonedSet } from '../../../../src/engine/backupSet/read/abandonedSets';
 import { claimFolder, isAbandoned } from '../../../../src/engine/disk/owner';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { newSet, writeData } from '../sampleSet';
+import { startSampleSet, writeStreamData } from '../sampleSet';
 
 const elevenMinutesAgo = () => new Date(Date.now() - 11 * 60_000);
 
@@ -14,30 +14,30 @@ describe('abandonedSets', () => {
   const temp = useTempDir();
 
   it('keeps a set while its process is running', async () => {
-    const set = await newSet(temp(), ['A']);
-    await writeData(set, 'A');
+    const set = await startSampleSet(temp(), ['A']);
+    await writeStreamData(set, 'A');
     assert.deepEqual(await findAbandonedSets(temp()), []);
-    await assert.rejects(removeAbandoned(set.path), { code: 'invalidOption' });
+    await assert.rejects(removeAbandonedSet(set.path), { code: 'invalidOption' });
     assert.ok(existsSync(join(set.path, 'data', 'A', 'backup.json')));
     await set.discard();
   });
 
   it('finds the folder of a process that has exited and removes it completely', async () => {
-    const set = await newSet(temp(), ['A']);
-    await writeData(set, 'A');
-    const ended = spawn(process.execPath, ['-e', ''], { stdio: 'ignore' });
-    await once(ended, 'exit');
+    const set = await startSampleSet(temp(), ['A']);
+    await writeStreamData(set, 'A');
+    const exitedProcess = spawn(process.execPath, ['-e', ''], { stdio: 'ignore' });
+    await once(exitedProcess, 'exit');
     const owner = JSON.parse(readFileSync(join(set.path, 'owner.json'), 'utf8')) as { pid: number };
     assert.equal(owner.pid, process.pid);
-    writeFileSync(join(set.path, 'owner.json'), JSON.stringify({ ...owner, pid: ended.pid }));
+    writeFileSync(join(set.path, 'owner.json'), JSON.stringify({ ...owner, pid: exitedProcess.pid }));
     assert.deepEqual(await findAbandonedSets(temp()), [set.path]);
-    await removeAbandoned(set.path);
+    await removeAbandonedSet(set.path);
     assert.ok(!existsSync(set.path));
     await set.discard();
   });
 
   it('treats a remote or unknown process as running while its heartbeat is recent', async () => {
-    const set = await newSet(temp(), ['A']);
+    const set = await startSampleSet(temp(), ['A']);
     const ownerFile = join(set.path, 'owner.json');
     writeFileSync(ownerFile, JSON.stringify({ host: 'elsewhere', pid: 1 }));
     assert.equal(await isAbandoned(set.path), false);
@@ -64,11 +64,11 @@ describe('abandonedSets', () => {
   it('does not remove anything that is not a partial set', async () => {
     mkdirSync(temp('mine'));
     utimesSync(temp('mine'), elevenMinutesAgo(), elevenMinutesAgo());
-    await assert.rejects(removeAbandoned(temp('mine')), { code: 'invalidOption' });
-    await assert.rejects(removeAbandoned(temp('gone')), { code: 'fileAccess' });
+    await assert.rejects(removeAbandonedSet(temp('mine')), { code: 'invalidOption' });
+    await assert.rejects(removeAbandonedSet(temp('gone')), { code: 'fileAccess' });
     const file = temp('2026-11-23T12-00-00Z.partial-01234567');
     writeFileSync(file, '');
-    await assert.rejects(removeAbandoned(file), { code: 'invalidOption' });
+    await assert.rejects(removeAbandonedSet(file), { code: 'invalidOption' });
     assert.ok(existsSync(file) && existsSync(temp('mine')));
   });
 });

@@ -1,14 +1,18 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { findBackups, type FindOptions, type FoundBackup } from '../../../../src/engine/backupSet/read/findBackups';
+import {
+  findBackups,
+  type FindBackupsOptions,
+  type FoundBackup,
+} from '../../../../src/engine/backupSet/read/findBackups';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { archiveBytes, content, newSet, writeData } from '../sampleSet';
+import { archiveBytes, buildManifestContent, startSampleSet, writeStreamData } from '../sampleSet';
 
 describe('findBackups', () => {
   const temp = useTempDir();
 
-  async function find(options: FindOptions = {}): Promise<FoundBackup[]> {
+  async function find(options: FindBackupsOptions = {}): Promise<FoundBackup[]> {
     const found: FoundBackup[] = [];
     for await (const backup of findBackups(temp(), options)) found.push(backup);
     return found;
@@ -38,11 +42,11 @@ describe('findBackups', () => {
   });
 
   it('finds sets with their statistics and recognizes a set that is being written', async () => {
-    const set = await newSet(temp(), ['A', 'B', 'C']);
-    await writeData(set, 'A');
-    await writeData(set, 'B');
-    const path = await set.finish(content(['A', 'B', 'C'], { C: 'failed' }));
-    const running = await newSet(temp(), ['A']);
+    const set = await startSampleSet(temp(), ['A', 'B', 'C']);
+    await writeStreamData(set, 'A');
+    await writeStreamData(set, 'B');
+    const path = await set.finish(buildManifestContent(['A', 'B', 'C'], { C: 'failed' }));
+    const running = await startSampleSet(temp(), ['A']);
     const found = await find();
     assert.deepEqual(found, [
       { kind: 'partial', path: running.path, abandoned: false },
@@ -79,9 +83,9 @@ describe('findBackups', () => {
     }
     write('old', 'stream_B.json');
     mkdirSync(temp('other', 'undo'), { recursive: true });
-    const set = await newSet(temp(), ['A']);
-    await writeData(set, 'A');
-    const path = await set.finish(content(['A']));
+    const set = await startSampleSet(temp(), ['A']);
+    await writeStreamData(set, 'A');
+    const path = await set.finish(buildManifestContent(['A']));
     const found = (await find()).filter((each) => each.path !== path);
     assert.deepEqual(found, [
       { kind: 'configurationFolder', path: temp('old'), streams: 1, consumers: 0 },
@@ -123,9 +127,9 @@ describe('findBackups', () => {
   });
 
   it('reports a damaged manifest and continues', async () => {
-    const set = await newSet(temp('z'), ['A']);
-    await writeData(set, 'A');
-    await set.finish(content(['A']));
+    const set = await startSampleSet(temp('z'), ['A']);
+    await writeStreamData(set, 'A');
+    await set.finish(buildManifestContent(['A']));
     mkdirSync(temp('a'));
     writeFileSync(temp('a', 'manifest.json'), '{"kind":"jetstream-backup-set","version":1}');
     mkdirSync(temp('b'));

@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { inspectSource } from '../../../../src/engine/backupSet/read/inspectSource';
 import type { SourceStream } from '../../../../src/engine/backupSet/read/source';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { archiveBytes, content, newSet, writeData } from '../sampleSet';
+import { archiveBytes, buildManifestContent, startSampleSet, writeStreamData } from '../sampleSet';
 
 describe('inspectSource', () => {
   const temp = useTempDir();
 
   /** Creates a finished set of the given streams. The last stream uses archive format V2. */
   async function createTestSet(...streams: string[]): Promise<string> {
-    const set = await newSet(temp('backups'), streams);
+    const set = await startSampleSet(temp('backups'), streams);
     for (const stream of streams) {
       await set.writeConfiguration(stream, { name: stream }, []);
-      await writeData(set, stream, stream === streams.at(-1) ? 'v2' : 'v1');
+      await writeStreamData(set, stream, stream === streams.at(-1) ? 'v2' : 'v1');
     }
-    return await set.finish(content(streams));
+    return await set.finish(buildManifestContent(streams));
   }
 
   /** Creates a stream folder as the NATS CLI writes it. */
@@ -26,7 +26,7 @@ describe('inspectSource', () => {
     writeFileSync(join(path, archive), archiveBytes);
   }
 
-  const problems = (streams: SourceStream[]) => streams.map(({ name, problem }) => [name, problem?.code]);
+  const namesAndProblemCodes = (streams: SourceStream[]) => streams.map(({ name, problem }) => [name, problem?.code]);
 
   it('reads a set together with the details in its manifest', async () => {
     const path = await createTestSet('ORDERS', 'a:b');
@@ -34,7 +34,7 @@ describe('inspectSource', () => {
     assert.equal(source.kind, 'set');
     assert.equal(source.path, path);
     assert.equal(source.manifest?.context, 'local');
-    assert.deepEqual(problems(source.streams), [
+    assert.deepEqual(namesAndProblemCodes(source.streams), [
       ['ORDERS', undefined],
       ['a:b', undefined],
     ]);
@@ -60,7 +60,7 @@ describe('inspectSource', () => {
     const { kind, manifest, streams } = await inspectSource(temp('anything'));
     assert.equal(kind, 'streamFolder');
     assert.equal(manifest, undefined);
-    assert.deepEqual(problems(streams), [['ORDERS', undefined]]);
+    assert.deepEqual(namesAndProblemCodes(streams), [['ORDERS', undefined]]);
     assert.equal(streams[0]?.archivePath, temp('anything', 'stream.arc.s2'));
   });
 
@@ -81,7 +81,7 @@ describe('inspectSource', () => {
     writeFileSync(temp('account', 'readme.md'), '');
     const { kind, streams } = await inspectSource(temp('account'));
     assert.equal(kind, 'accountFolder');
-    assert.deepEqual(problems(streams), [
+    assert.deepEqual(namesAndProblemCodes(streams), [
       ['ORDERS', 'notABackup'],
       ['B', 'notABackup'],
       ['BARE', 'notABackup'],
@@ -112,7 +112,7 @@ describe('inspectSource', () => {
     assert.equal(source.kind, 'set');
     assert.equal(source.problem?.code, 'archiveDamaged');
     assert.ok(source.problem.message.includes(join(path, 'manifest.json')));
-    assert.deepEqual(problems(source.streams), [
+    assert.deepEqual(namesAndProblemCodes(source.streams), [
       ['A', undefined],
       ['B', undefined],
     ]);
@@ -127,16 +127,16 @@ describe('inspectSource', () => {
 
   it('reports data that does not match the manifest', async () => {
     const path = await createTestSet('CUT', 'LONG', 'SWAPPED', 'LOST', 'RENAMED', 'EDITED', 'LAST');
-    const data = (...parts: string[]) => join(path, 'data', ...parts);
-    writeFileSync(data('CUT', 'stream.tar.s2'), archiveBytes.subarray(1));
-    appendFileSync(data('LONG', 'stream.tar.s2'), 'x');
-    cpSync(data('LONG', 'backup.json'), data('SWAPPED', 'backup.json'));
-    rmSync(data('LOST'), { recursive: true });
-    renameSync(data('RENAMED', 'stream.tar.s2'), data('RENAMED', 'stream.arc.s2'));
+    const dataPath = (...parts: string[]) => join(path, 'data', ...parts);
+    writeFileSync(dataPath('CUT', 'stream.tar.s2'), archiveBytes.subarray(1));
+    appendFileSync(dataPath('LONG', 'stream.tar.s2'), 'x');
+    cpSync(dataPath('LONG', 'backup.json'), dataPath('SWAPPED', 'backup.json'));
+    rmSync(dataPath('LOST'), { recursive: true });
+    renameSync(dataPath('RENAMED', 'stream.tar.s2'), dataPath('RENAMED', 'stream.arc.s2'));
     const edited = { config: { name: 'EDITED', max_age: 1 }, state: {} };
-    writeFileSync(data('EDITED', 'backup.json'), JSON.stringify(edited));
-    createStreamFolder(data('EXTRA'), 'EXTRA');
-    assert.deepEqual(problems((await inspectSource(path)).streams), [
+    writeFileSync(dataPath('EDITED', 'backup.json'), JSON.stringify(edited));
+    createStreamFolder(dataPath('EXTRA'), 'EXTRA');
+    assert.deepEqual(namesAndProblemCodes((await inspectSource(path)).streams), [
       ['CUT', 'archiveTruncated'],
       ['LONG', 'archiveMismatch'],
       ['SWAPPED', 'archiveMismatch'],
@@ -196,7 +196,7 @@ describe('inspectSource', () => {
     writeFileSync(temp('old', 'module-1.0.tgz'), Buffer.from('1f8b0800', 'hex'));
     const { kind, streams, configurationOnly } = await inspectSource(temp('old'));
     assert.equal(kind, 'flatFolder');
-    assert.deepEqual(problems(streams), [
+    assert.deepEqual(namesAndProblemCodes(streams), [
       ['BAD', 'notABackup'],
       ['GZIP', undefined],
       ['S2', undefined],
@@ -209,14 +209,17 @@ describe('inspectSource', () => {
       [undefined, undefined, 'S2', undefined, 'LAST'],
     );
     assert.deepEqual(streams[0]?.problemPath, temp('old', 'stream_BAD.json'));
-    const one = await inspectSource(temp('old', 'stream_S2.tgz'));
-    assert.deepEqual([one.kind, one.path, one.streams], ['flatFolder', temp('old', 'stream_S2.tgz'), [streams[2]]]);
-    const any = await inspectSource(temp('old', 'module-1.0.tgz'));
-    assert.deepEqual(problems(any.streams), [['module-1.0.tgz', undefined]]);
+    const singleArchive = await inspectSource(temp('old', 'stream_S2.tgz'));
+    assert.deepEqual(
+      [singleArchive.kind, singleArchive.path, singleArchive.streams],
+      ['flatFolder', temp('old', 'stream_S2.tgz'), [streams[2]]],
+    );
+    const unrelatedArchive = await inspectSource(temp('old', 'module-1.0.tgz'));
+    assert.deepEqual(namesAndProblemCodes(unrelatedArchive.streams), [['module-1.0.tgz', undefined]]);
   });
 
   it('describes what it found if the path is not a backup', async () => {
-    const rejects = async (path: string, text: RegExp) =>
+    const assertNotABackup = async (path: string, text: RegExp) =>
       await assert.rejects(inspectSource(path), (error: Error & { code: string }) => {
         assert.equal(error.code, 'notABackup');
         assert.match(error.message, text);
@@ -224,15 +227,15 @@ describe('inspectSource', () => {
         return true;
       });
     mkdirSync(temp('empty'));
-    await rejects(temp('empty'), /it is empty/);
+    await assertNotABackup(temp('empty'), /it is empty/);
     mkdirSync(temp('folders', 'a'), { recursive: true });
-    await rejects(temp('folders'), /it contains 0 files and 1 folder \(a\/\)/);
+    await assertNotABackup(temp('folders'), /it contains 0 files and 1 folder \(a\/\)/);
     mkdirSync(temp('config'));
     writeFileSync(temp('config', 'stream_ORDERS.json'), '{}');
-    await rejects(temp('config'), /is a configuration backup \(1 stream_\*\.json file\)/);
+    await assertNotABackup(temp('config'), /is a configuration backup \(1 stream_\*\.json file\)/);
     createStreamFolder(temp('one'), 'ONE');
-    await rejects(temp('one', 'stream.tar.s2'), /is an archive file, not a backup folder\. Choose its folder/);
-    await rejects(temp('one', 'backup.json'), /is a JSON file/);
+    await assertNotABackup(temp('one', 'stream.tar.s2'), /is an archive file, not a backup folder\. Choose its folder/);
+    await assertNotABackup(temp('one', 'backup.json'), /is a JSON file/);
     await assert.rejects(inspectSource(temp('gone')), { code: 'fileAccess' });
   });
 });

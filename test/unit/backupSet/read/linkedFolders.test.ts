@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, lstatSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
-import { findBackups, type FindOptions } from '../../../../src/engine/backupSet/read/findBackups';
-import { setsOfContext } from '../../../../src/engine/backupSet/read/setsOfContext';
+import { findBackups, type FindBackupsOptions } from '../../../../src/engine/backupSet/read/findBackups';
+import { listContextSets } from '../../../../src/engine/backupSet/read/listContextSets';
 import { removeSet } from '../../../../src/engine/backupSet/write/removeSet';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
 import { CatalogReader } from '../../../../src/engine/catalog/catalogReader';
@@ -10,13 +10,13 @@ import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
 import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
 import { backdateSet } from '../../../support/disk/backupSetFixtures';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { content, writeData } from '../sampleSet';
+import { buildManifestContent, writeStreamData } from '../sampleSet';
 
 describe('symbolic links in a backup location', () => {
   const temp = useTempDir();
-  const name = '2020-01-01T00-00-00Z';
+  const setName = '2020-01-01T00-00-00Z';
 
-  function link(target: string, ...path: string[]): string {
+  function createLink(target: string, ...path: string[]): string {
     const from = temp('location', ...path);
     mkdirSync(dirname(from), { recursive: true });
     symlinkSync(target, from, 'junction');
@@ -26,17 +26,17 @@ describe('symbolic links in a backup location', () => {
   async function writeSet(location: string): Promise<string> {
     const startedAt = new Date('2020-01-01T00:00:00Z');
     const set = await createSet({ backupFolder: temp(location), context: 'local', startedAt, streams: ['A'] });
-    await writeData(set, 'A');
-    return await set.finish(content(['A']));
+    await writeStreamData(set, 'A');
+    return await set.finish(buildManifestContent(['A']));
   }
 
   async function writeLinkedContext(): Promise<string> {
     mkdirSync(temp('disk'));
-    link(temp('disk'), 'local');
+    createLink(temp('disk'), 'local');
     return await writeSet('location');
   }
 
-  async function list(options?: FindOptions): Promise<string[]> {
+  async function listBackups(options?: FindBackupsOptions): Promise<string[]> {
     const found: string[] = [];
     for await (const each of findBackups(temp('location'), options)) {
       const mark = each.kind === 'set' && each.isLink === true ? ' (link)' : '';
@@ -47,55 +47,55 @@ describe('symbolic links in a backup location', () => {
 
   it('lists the sets of a linked context folder under the path of the link', async () => {
     const set = await writeLinkedContext();
-    assert.deepEqual(await list(), [`set local/${name}`]);
-    assert.deepEqual(await setsOfContext(temp('location'), 'local'), [set]);
+    assert.deepEqual(await listBackups(), [`set local/${setName}`]);
+    assert.deepEqual(await listContextSets(temp('location'), 'local'), [set]);
   });
 
   it('reports a link to the watcher before listing it', async () => {
     await writeLinkedContext();
     const links: string[] = [];
-    await list({ visitLink: (path) => links.push(path) });
+    await listBackups({ visitLink: (path) => links.push(path) });
     assert.deepEqual(links, [temp('location', 'local')]);
   });
 
   it('lists a linked set and marks it as a link', async () => {
-    const linked = link(await writeSet('archive'), 'local', name);
-    assert.deepEqual(await list(), [`set local/${name} (link)`]);
-    assert.deepEqual(await setsOfContext(temp('location'), 'local'), [linked]);
+    const linked = createLink(await writeSet('archive'), 'local', setName);
+    assert.deepEqual(await listBackups(), [`set local/${setName} (link)`]);
+    assert.deepEqual(await listContextSets(temp('location'), 'local'), [linked]);
   });
 
   it('lists a set once, under its real path, if links also lead to it', async () => {
     const set = await writeSet('location');
-    link(dirname(set), 'alias');
-    link(set, 'local', 'latest');
-    link(set, 'local', '2020-01-02T00-00-00Z');
-    assert.deepEqual(await list(), [`set local/${name}`]);
-    assert.deepEqual(await setsOfContext(temp('location'), 'local'), [set]);
+    createLink(dirname(set), 'alias');
+    createLink(set, 'local', 'latest');
+    createLink(set, 'local', '2020-01-02T00-00-00Z');
+    assert.deepEqual(await listBackups(), [`set local/${setName}`]);
+    assert.deepEqual(await listContextSets(temp('location'), 'local'), [set]);
   });
 
   it('lists a set once if two links lead to its context folder', async () => {
     await writeLinkedContext();
-    link(temp('disk'), 'second');
-    link(temp('disk', name), 'latest');
-    assert.deepEqual(await list(), [`set local/${name}`]);
+    createLink(temp('disk'), 'second');
+    createLink(temp('disk', setName), 'latest');
+    assert.deepEqual(await listBackups(), [`set local/${setName}`]);
   });
 
   it('ignores dangling links, link loops and links to a parent folder', async () => {
     const set = await writeSet('location');
     writeFileSync(temp('stream_A.json'), '{}');
-    link(temp('missing'), 'dangling');
-    link(temp('location', 'local', 'self'), 'local', 'self');
-    link(temp('location'), 'local', 'up');
-    link(temp(), 'outside');
-    assert.deepEqual(await list(), [`set local/${name}`]);
-    assert.deepEqual(await setsOfContext(temp('location'), 'local'), [set]);
-    assert.deepEqual(await setsOfContext(temp('location'), 'dangling'), []);
+    createLink(temp('missing'), 'dangling');
+    createLink(temp('location', 'local', 'self'), 'local', 'self');
+    createLink(temp('location'), 'local', 'up');
+    createLink(temp(), 'outside');
+    assert.deepEqual(await listBackups(), [`set local/${setName}`]);
+    assert.deepEqual(await listContextSets(temp('location'), 'local'), [set]);
+    assert.deepEqual(await listContextSets(temp('location'), 'dangling'), []);
   });
 
   it('does not search another location through a link', async () => {
     await writeSet('copies');
-    link(temp('copies'), 'copies');
-    assert.deepEqual(await list(), []);
+    createLink(temp('copies'), 'copies');
+    assert.deepEqual(await listBackups(), []);
   });
 
   async function planPrune(): Promise<string[]> {
@@ -107,14 +107,14 @@ describe('symbolic links in a backup location', () => {
     backdateSet(await writeLinkedContext(), '2020-02-01');
     const latest = backdateSet(await writeSet('location'), '2020-02-02');
     const catalog = await new CatalogReader().read([temp('location')], 'local');
-    assert.equal((await catalog.backups()).get('A')?.directory, latest);
+    assert.equal((await catalog.selectRecoveryBackups()).get('A')?.directory, latest);
     assert.deepEqual(await planPrune(), ['keep 2020-02-02', 'remove 2020-02-01']);
   });
 
   it('does not prune a set because a newer linked set exists', async () => {
     backdateSet(await writeSet('location'), '2020-02-01');
     const newer = backdateSet(await writeSet('archive'), '2020-02-02');
-    link(newer, 'local', basename(newer));
+    createLink(newer, 'local', basename(newer));
     assert.deepEqual(await planPrune(), ['keep 2020-02-01']);
   });
 
@@ -134,7 +134,7 @@ describe('symbolic links in a backup location', () => {
   }
 
   it('deleteSet rejects a linked set and explains why', async () => {
-    const linked = link(await writeSet('archive'), 'local', name);
+    const linked = createLink(await writeSet('archive'), 'local', setName);
     await assert.rejects(deleteSet(linked), /is a symbolic link/);
     assert.ok(existsSync(join(linked, 'manifest.json')));
   });

@@ -5,7 +5,7 @@ import { dirname, join, relative } from 'node:path';
 import type { ConfigurationSource } from '../../../../src/engine/backupSet/configuration/configurationSource';
 import { readConfigurations } from '../../../../src/engine/backupSet/sources/readConfigurations';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { archiveBytes, content, newSet, writeData } from '../sampleSet';
+import { archiveBytes, buildManifestContent, startSampleSet, writeStreamData } from '../sampleSet';
 
 describe('readConfigurations', () => {
   const temp = useTempDir();
@@ -17,9 +17,9 @@ describe('readConfigurations', () => {
   }
 
   const stream = (name: string, overrides: object = {}) => ({ name, subjects: [`${name}.>`], ...overrides });
-  const consumer = (name: string) => ({ durable_name: name, ack_policy: 'explicit' });
+  const consumerConfig = (name: string) => ({ durable_name: name, ack_policy: 'explicit' });
 
-  function envelope(type: string, inner: object): object {
+  function buildEnvelope(type: string, inner: object): object {
     const bytes = Buffer.from(JSON.stringify(inner, null, 2));
     const checksum = createHash('sha256').update(bytes).digest('hex');
     return { type, time: '2022-01-01T00:00:00Z', configuration: bytes.toString('base64'), checksum };
@@ -32,38 +32,39 @@ describe('readConfigurations', () => {
       return `${each.form} ${name}`;
     });
   /** Returns the file, line and code of each problem, and asserts that its message names the file. */
-  const problems = (source: ConfigurationSource) =>
+  const listProblems = (source: ConfigurationSource) =>
     source.problems.map(({ file, line, error }) => {
       assert.ok(error.message.includes(file), error.message);
       return [relativePathOf(file), line, error.code];
     });
-  const archives = (source: ConfigurationSource) =>
+  const listArchives = (source: ConfigurationSource) =>
     source.archives.map(({ path, stream: name, configurationKnown }) => [
       relativePathOf(path),
       name,
       configurationKnown,
     ]);
-  const warnings = ({ configurations }: ConfigurationSource) => configurations.flatMap((each) => each.warnings ?? []);
+  const listWarnings = ({ configurations }: ConfigurationSource) =>
+    configurations.flatMap((each) => each.warnings ?? []);
 
   /** Creates a set in which each stream has a configuration, one consumer and data. */
   async function createTestSet(...streams: string[]): Promise<string> {
-    const set = await newSet(temp('backups'), streams);
+    const set = await startSampleSet(temp('backups'), streams);
     for (const name of streams) {
       await set.writeConfiguration(name, { name, subjects: [`${name}.>`] }, [
         { durable_name: 'NEW', ack_policy: 'none' },
       ]);
-      await writeData(set, name);
+      await writeStreamData(set, name);
     }
-    return await set.finish(content(streams));
+    return await set.finish(buildManifestContent(streams));
   }
 
   it('reads a flat folder with ambiguous or escaped stream and consumer names', async () => {
     write('f/stream_A.json', stream('A'));
     write('f/stream_A_consumer_B.json', stream('A_consumer_B'));
-    write('f/stream_A_consumer_C.json', consumer('C'));
-    write('f/stream_A_consumer_B_consumer_D.json', consumer('D'));
+    write('f/stream_A_consumer_C.json', consumerConfig('C'));
+    write('f/stream_A_consumer_B_consumer_D.json', consumerConfig('D'));
     write('f/stream_a%3Ab.json', stream('a:b'));
-    write('f/stream_a%3Ab_consumer_x%3Fy.json', consumer('x?y'));
+    write('f/stream_a%3Ab_consumer_x%3Fy.json', consumerConfig('x?y'));
     write('f/notes.md', 'ours');
     write('f/tsconfig.json', '{ // comments\n }');
     write('f/plain.json', stream('PLAIN'));
@@ -78,19 +79,19 @@ describe('readConfigurations', () => {
       'plain a:b',
       'plain a:b/x?y',
     ]);
-    assert.deepEqual([problems(source), warnings(source), archives(source)], [[], [], []]);
+    assert.deepEqual([listProblems(source), listWarnings(source), listArchives(source)], [[], [], []]);
   });
 
   it('reads a single file, and takes the stream of a consumer from the adjacent stream file', async () => {
     write('f/stream_A.json', stream('A'));
-    write('f/stream_A_consumer_C.json', consumer('C'));
-    const one = await readConfigurations(temp('f/stream_A.json'));
-    assert.deepEqual([one.kind, ...listConfigurations(one)], ['file', 'plain A']);
+    write('f/stream_A_consumer_C.json', consumerConfig('C'));
+    const singleSource = await readConfigurations(temp('f/stream_A.json'));
+    assert.deepEqual([singleSource.kind, ...listConfigurations(singleSource)], ['file', 'plain A']);
     assert.deepEqual(listConfigurations(await readConfigurations(temp('f/stream_A_consumer_C.json'))), ['plain A/C']);
     write('g/backup.json', { config: stream('G'), state: {} });
     assert.deepEqual(listConfigurations(await readConfigurations(temp('g/backup.json'))), ['backupJson G']);
     write('stream_T.tgz', archiveBytes);
-    assert.deepEqual(archives(await readConfigurations(temp('stream_T.tgz'))), [['stream_T.tgz', 'T', false]]);
+    assert.deepEqual(listArchives(await readConfigurations(temp('stream_T.tgz'))), [['stream_T.tgz', 'T', false]]);
   });
 
   it('treats JSON with no stream field except a name as a stream only in a stream_*.json file', async () => {
@@ -99,9 +100,12 @@ describe('readConfigurations', () => {
     write('p/stream_site.json', { ...other, name: 'S' });
     write('p/stream_T.json', { name: 'T' });
     assert.deepEqual(listConfigurations(await readConfigurations(temp('p'))), ['plain S', 'plain T']);
-    const alone = await readConfigurations(temp('p/site.json'));
-    assert.deepEqual([listConfigurations(alone), problems(alone)], [[], [['p/site.json', 1, 'notABackup']]]);
-    assert.match(alone.problems[0]?.error.message ?? '', /stream_site\.json/);
+    const singleFileSource = await readConfigurations(temp('p/site.json'));
+    assert.deepEqual(
+      [listConfigurations(singleFileSource), listProblems(singleFileSource)],
+      [[], [['p/site.json', 1, 'notABackup']]],
+    );
+    assert.match(singleFileSource.problems[0]?.error.message ?? '', /stream_site\.json/);
   });
 
   it('treats a null in backup.json as an absent field', async () => {
@@ -116,20 +120,20 @@ describe('readConfigurations', () => {
   });
 
   it('reads a folder written by the old `nats backup`, including its subfolders', async () => {
-    write('old/stream_A.json', envelope('stream', stream('A')));
-    write('old/stream_B.json', envelope('stream', stream('B')));
-    const inner = { name: 'C', stream: 'A', config: consumer('C') };
-    write('old/stream_A_consumer_C.json', envelope('consumer', inner));
-    write('old/stream_template_T.json', envelope('stream_template', { name: 'T' }));
+    write('old/stream_A.json', buildEnvelope('stream', stream('A')));
+    write('old/stream_B.json', buildEnvelope('stream', stream('B')));
+    const inner = { name: 'C', stream: 'A', config: consumerConfig('C') };
+    write('old/stream_A_consumer_C.json', buildEnvelope('consumer', inner));
+    write('old/stream_template_T.json', buildEnvelope('stream_template', { name: 'T' }));
     write('old/backup.json', { config: stream('B', { max_age: 0 }), state: {} });
     write('old/stream.tar.s2', archiveBytes);
     write('old/stream_A.tgz', Buffer.from('1f8b0800', 'hex'));
-    write('old/below/stream_D.json', envelope('stream', stream('D')));
+    write('old/below/stream_D.json', buildEnvelope('stream', stream('D')));
     const source = await readConfigurations(temp('old'));
     assert.equal(source.kind, 'configurationFolder');
     assert.deepEqual(listConfigurations(source), ['envelope A', 'envelope A/C', 'envelope B', 'envelope D']);
-    assert.deepEqual(problems(source), [['old/stream_template_T.json', 1, 'notSupported']]);
-    assert.deepEqual([archives(source), warnings(source)], [[], []]);
+    assert.deepEqual(listProblems(source), [['old/stream_template_T.json', 1, 'notSupported']]);
+    assert.deepEqual([listArchives(source), listWarnings(source)], [[], []]);
   });
 
   it('reads a stream folder, an account folder, and a folder that contains them', async () => {
@@ -140,16 +144,16 @@ describe('readConfigurations', () => {
     mkdirSync(temp('x/acc/EMPTY'));
     write('x/lone/stream_L.tgz', archiveBytes);
     write('x/lone/stream_not.tgz', 'text');
-    const one = await readConfigurations(temp('x/acc/A'));
-    assert.deepEqual([one.kind, ...listConfigurations(one)], ['streamFolder', 'backupJson A']);
-    assert.deepEqual(archives(one), [['x/acc/A/stream.tar.s2', 'A', true]]);
+    const singleSource = await readConfigurations(temp('x/acc/A'));
+    assert.deepEqual([singleSource.kind, ...listConfigurations(singleSource)], ['streamFolder', 'backupJson A']);
+    assert.deepEqual(listArchives(singleSource), [['x/acc/A/stream.tar.s2', 'A', true]]);
     const account = await readConfigurations(temp('x/acc'));
     assert.deepEqual([account.kind, ...listConfigurations(account)], ['accountFolder', 'backupJson A']);
-    assert.deepEqual(problems(account), [['x/acc/B/backup.json', undefined, 'archiveDamaged']]);
+    assert.deepEqual(listProblems(account), [['x/acc/B/backup.json', undefined, 'archiveDamaged']]);
     write('x/config/stream_C.json', stream('C'));
     const all = await readConfigurations(temp('x'));
     assert.deepEqual([all.kind, ...listConfigurations(all)], ['configurationFolder', 'backupJson A', 'plain C']);
-    assert.deepEqual(archives(all), [
+    assert.deepEqual(listArchives(all), [
       ['x/acc/A/stream.tar.s2', 'A', true],
       ['x/acc/B/stream.tar.s2', 'B', false],
       ['x/lone/stream_L.tgz', 'L', false],
@@ -162,28 +166,34 @@ describe('readConfigurations', () => {
     for (const at of [path, join(path, 'config'), join(path, 'data')]) {
       const source = await readConfigurations(at);
       assert.deepEqual([source.kind, source.path, source.context], ['set', path, 'local']);
-      assert.deepEqual([listConfigurations(source), problems(source), warnings(source)], [all, [], []]);
+      assert.deepEqual([listConfigurations(source), listProblems(source), listWarnings(source)], [all, [], []]);
     }
-    const one = await readConfigurations(join(path, 'data', 'A'));
-    assert.deepEqual([one.kind, ...listConfigurations(one)], ['streamFolder', 'plain A', 'plain A/NEW']);
+    const singleSource = await readConfigurations(join(path, 'data', 'A'));
+    assert.deepEqual(
+      [singleSource.kind, ...listConfigurations(singleSource)],
+      ['streamFolder', 'plain A', 'plain A/NEW'],
+    );
     const file = await readConfigurations(join(path, 'config', 'stream_B_consumer_NEW.json'));
     assert.deepEqual(listConfigurations(file), ['plain B/NEW']);
   });
 
   it('falls back to the data folder of a set, and adds consumers that only the manifest lists', async () => {
-    const set = await newSet(temp('backups'), ['A']);
-    await writeData(set, 'A');
-    const [entry] = content(['A']).streams;
+    const set = await startSampleSet(temp('backups'), ['A']);
+    await writeStreamData(set, 'A');
+    const [entry] = buildManifestContent(['A']).streams;
     assert.ok(entry);
-    const pair = { consumer: 1n, stream: 1n };
-    const position = { delivered: pair, ackFloor: pair, ackPending: 0, redelivered: 0 };
+    const sequencePair = { consumer: 1n, stream: 1n };
+    const position = { delivered: sequencePair, ackFloor: sequencePair, ackPending: 0, redelivered: 0 };
     // A consumer without a durable name is ephemeral, so its configuration is not kept.
     const missing = ['LEFT', ''].map((durable) => ({
       name: durable || 'EPHEMERAL',
-      config: { ...consumer(durable), durable_name: durable },
+      config: { ...consumerConfig(durable), durable_name: durable },
       position,
     }));
-    const path = await set.finish({ ...content(['A']), streams: [{ ...entry, missingConsumers: missing }] });
+    const path = await set.finish({
+      ...buildManifestContent(['A']),
+      streams: [{ ...entry, missingConsumers: missing }],
+    });
     const source = await readConfigurations(path);
     assert.deepEqual(listConfigurations(source), ['backupJson A', 'manifest A/LEFT']);
     assert.equal(source.archives.length, 1);
@@ -197,16 +207,18 @@ describe('readConfigurations', () => {
     rmSync(join(path, 'config', 'stream_B_consumer_NEW.json'));
     const source = await readConfigurations(path);
     assert.deepEqual(listConfigurations(source), ['plain A', 'plain A/NEW', 'plain B', 'plain C']);
-    assert.deepEqual(problems(source), [
+    assert.deepEqual(listProblems(source), [
       [relativePathOf(join(path, 'config', 'stream_B_consumer_NEW.json')), undefined, 'fileAccess'],
     ]);
-    const [changed, added] = warnings(source);
+    const [changed, added] = listWarnings(source);
     assert.match(changed ?? '', /stream_A\.json has changed since the backup/);
     assert.match(added ?? '', /stream_C\.json is not listed in the manifest/);
     writeFileSync(join(path, 'manifest.json'), '{"kind":"jetstream-backup-set"');
     const damaged = await readConfigurations(path);
     assert.deepEqual(listConfigurations(damaged), listConfigurations(source));
-    assert.deepEqual(problems(damaged), [[relativePathOf(join(path, 'manifest.json')), undefined, 'archiveDamaged']]);
+    assert.deepEqual(listProblems(damaged), [
+      [relativePathOf(join(path, 'manifest.json')), undefined, 'archiveDamaged'],
+    ]);
   });
 
   if (process.platform !== 'win32') {
@@ -215,11 +227,11 @@ describe('readConfigurations', () => {
       write('elsewhere/stream_A.json', stream('A'));
       rmSync(join(path, 'config', 'stream_A.json'));
       symlinkSync(temp('elsewhere', 'stream_A.json'), join(path, 'config', 'stream_A.json'));
-      const link = [relativePathOf(join(path, 'config', 'stream_A.json')), undefined, 'archiveMismatch'];
+      const linkProblem = [relativePathOf(join(path, 'config', 'stream_A.json')), undefined, 'archiveMismatch'];
       const source = await readConfigurations(path);
       assert.ok(listConfigurations(source).includes('plain B'));
-      assert.deepEqual(problems(source)[0], link);
-      assert.deepEqual(problems(await readConfigurations(join(path, 'config', 'stream_A.json'))), [link]);
+      assert.deepEqual(listProblems(source)[0], linkProblem);
+      assert.deepEqual(listProblems(await readConfigurations(join(path, 'config', 'stream_A.json'))), [linkProblem]);
       renameSync(join(path, 'config'), temp('away'));
       symlinkSync(temp('away'), join(path, 'config'));
       const codes = (await readConfigurations(path)).problems.map(({ error }) => error.code);
@@ -238,13 +250,13 @@ describe('readConfigurations', () => {
     write('f/stream_APP.json', { name: 'app', version: '1.0.0' });
     write('f/stream_DOTS.json', stream('../DOTS'));
     write('f/stream_LARGE.json', stream('LARGE', { description: 'x'.repeat(1024 * 1024) }));
-    write('f/stream_LOST_consumer_X.json', consumer('X'));
-    write('f/stream_TEXT_consumer_Y.json', consumer('Y'));
+    write('f/stream_LOST_consumer_X.json', consumerConfig('X'));
+    write('f/stream_TEXT_consumer_Y.json', consumerConfig('Y'));
     write('f/stream_EMPTY.json', '');
     mkdirSync(temp('f/stream_FOLDER.json'));
     const source = await readConfigurations(temp('f'));
     assert.deepEqual(listConfigurations(source), ['plain A', 'plain BOM']);
-    assert.deepEqual(problems(source), [
+    assert.deepEqual(listProblems(source), [
       ['f/stream_APP.json', 1, 'notABackup'],
       ['f/stream_BYTES.json', undefined, 'notABackup'],
       ['f/stream_DOTS.json', 1, 'notABackup'],
@@ -271,11 +283,11 @@ describe('readConfigurations', () => {
     write('f/stream_A.json', '{\n"name": "A"}');
     write('f/stream_B.json', '{\n"name": "A"}');
     write('f/stream_C.json', stream('C'));
-    write('f/stream_C_consumer_D.json', consumer('D'));
+    write('f/stream_C_consumer_D.json', consumerConfig('D'));
     write('f/stream_C_consumer_E.json', '{"ack_policy":"none",\n"durable_name":"D"}');
     const source = await readConfigurations(temp('f'));
     assert.deepEqual(listConfigurations(source), ['plain C']);
-    assert.deepEqual(problems(source), [
+    assert.deepEqual(listProblems(source), [
       ['f/stream_B.json', 2, 'notABackup'],
       ['f/stream_C_consumer_E.json', 2, 'notABackup'],
     ]);
@@ -289,7 +301,7 @@ describe('readConfigurations', () => {
     write('x/2/stream_B.json', stream('B', { max_msgs: 1 }));
     const source = await readConfigurations(temp('x'));
     assert.deepEqual(listConfigurations(source), ['plain A']);
-    assert.deepEqual(problems(source), [['x/2/stream_B.json', 1, 'notABackup']]);
+    assert.deepEqual(listProblems(source), [['x/2/stream_B.json', 1, 'notABackup']]);
   });
 
   it('rejects a folder with several sets, or with a set and configuration files, and names the sets', async () => {
@@ -308,10 +320,10 @@ describe('readConfigurations', () => {
 
   it('warns if a file name does not match the stream or consumer in the file', async () => {
     write('f/stream_A.json', '{\n"name": "B"}');
-    write('f/stream_A_consumer_C.json', consumer('D'));
+    write('f/stream_A_consumer_C.json', consumerConfig('D'));
     const source = await readConfigurations(temp('f'));
     assert.deepEqual(listConfigurations(source), ['plain B', 'plain B/D']);
-    const [first, second] = warnings(source);
+    const [first, second] = listWarnings(source);
     assert.match(first ?? '', /stream_A\.json, line 2, defines stream B, which does not match the file name/);
     assert.match(
       second ?? '',

@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { ConfigurationReader, type FolderContent } from '../../../../src/engine/backupSet/sources/configurationReader';
+import {
+  ConfigurationReader,
+  type FolderConfigurations,
+} from '../../../../src/engine/backupSet/sources/configurationReader';
 import { useTempDir } from '../../../support/disk/tempDir';
 
 describe('ConfigurationReader', () => {
   const temp = useTempDir();
   const write = (name: string, value: object) => writeFileSync(temp('config', name), JSON.stringify(value));
-  const names = (content?: FolderContent) => content?.configurations.map(({ file }) => basename(file));
+  const fileNamesOf = (content?: FolderConfigurations) => content?.configurations.map(({ file }) => basename(file));
 
   it('parses a file again only if it changed', async () => {
     const reader = new ConfigurationReader(temp('config'));
@@ -18,11 +21,13 @@ describe('ConfigurationReader', () => {
     write('mine.json', { name: 'B', subjects: ['b'] });
     writeFileSync(temp('config', 'below', 'stream_X.json'), '{"name":"X"}');
     const before = await reader.read();
-    assert.deepEqual(names(before), ['stream_A.json', 'stream_A_consumer_C.json', 'mine.json']);
+    assert.deepEqual(fileNamesOf(before), ['stream_A.json', 'stream_A_consumer_C.json', 'mine.json']);
     write('stream_A.json', { name: 'A', max_msgs: 5 });
     const after = await reader.read();
-    const same = before?.configurations.map(({ config }, index) => config === after?.configurations[index]?.config);
-    assert.deepEqual(same, [false, true, true]);
+    const isReusedByFile = before?.configurations.map(
+      ({ config }, index) => config === after?.configurations[index]?.config,
+    );
+    assert.deepEqual(isReusedByFile, [false, true, true]);
     assert.equal(after?.configurations[0]?.config['max_msgs'], 5);
     rmSync(temp('config'), { recursive: true });
     assert.equal(await reader.read(), undefined);
@@ -35,7 +40,7 @@ describe('ConfigurationReader', () => {
     writeFileSync(temp('config', 'stream_B.json'), '{');
     writeFileSync(temp('config', 'package.json'), '{"dependencies":{}}');
     const content = await new ConfigurationReader(temp('config')).read();
-    assert.deepEqual(names(content), []);
+    assert.deepEqual(fileNamesOf(content), []);
     assert.equal(content?.problems.length, 2);
     assert.deepEqual([...(content?.files ?? [])].sort(), ['copy.json', 'stream_A.json', 'stream_B.json']);
   });

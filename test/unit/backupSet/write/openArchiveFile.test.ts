@@ -24,13 +24,13 @@ describe('openArchiveFile', () => {
   });
 
   it('is not blocked by an earlier attempt whose thread is still running', async () => {
-    const late = openArchiveFile(temp());
-    late.write(Buffer.from('late'));
+    const earlierAttempt = openArchiveFile(temp());
+    earlierAttempt.write(Buffer.from('late'));
     const archive = openArchiveFile(temp());
     archive.write(Buffer.from('x'));
     await archive.finish('v1');
     assert.deepEqual(readdirSync(temp()), ['stream.tar.s2']);
-    late.abort();
+    earlierAttempt.abort();
     assert.deepEqual(readdirSync(temp()), ['stream.tar.s2']);
   });
 

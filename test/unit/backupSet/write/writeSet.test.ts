@@ -7,26 +7,26 @@ import { readManifest } from '../../../../src/engine/backupSet/manifest/manifest
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
 import { canMount, withFullDisk } from '../../../support/disk/fullDisk';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { content, newSet, startedAt, writeData } from '../sampleSet';
+import { buildManifestContent, startSampleSet, startedAt, writeStreamData } from '../sampleSet';
 
 const finalName = '2026-11-23T12-00-00Z';
 
 describe('createSet', () => {
   const temp = useTempDir();
-  const final = () => temp('backups', 'local', finalName);
+  const finalPath = () => temp('backups', 'local', finalName);
 
   it('writes to a partial folder that finish renames to the final name', async () => {
-    const set = await newSet(temp('backups'), ['ORDERS', 'a:b']);
+    const set = await startSampleSet(temp('backups'), ['ORDERS', 'a:b']);
     await set.writeConfiguration('ORDERS', { name: 'ORDERS' }, [{ durable_name: 'NEW' }, { name: 'x|y' }]);
     await set.writeConfiguration('a:b', { name: 'a:b' }, []);
-    await writeData(set, 'ORDERS');
-    await writeData(set, 'a:b', 'v2');
+    await writeStreamData(set, 'ORDERS');
+    await writeStreamData(set, 'a:b', 'v2');
     assert.deepEqual(readdirSync(temp('backups', 'local')), [relative(temp('backups', 'local'), set.path)]);
     assert.match(basename(set.path), /^2026-11-23T12-00-00Z\.partial-[0-9a-f]{8}$/);
 
-    assert.equal(await set.finish(content(['ORDERS', 'a:b'])), final());
+    assert.equal(await set.finish(buildManifestContent(['ORDERS', 'a:b'])), finalPath());
     assert.deepEqual(readdirSync(temp('backups', 'local')), [finalName]);
-    assert.deepEqual(filesOf(final()), [
+    assert.deepEqual(listFiles(finalPath()), [
       '.gitignore',
       'config/stream_ORDERS.json',
       'config/stream_ORDERS_consumer_NEW.json',
@@ -38,29 +38,29 @@ describe('createSet', () => {
       'data/a%3Ab/stream.arc.s2',
       'manifest.json',
     ]);
-    assert.equal(readFileSync(join(final(), '.gitignore'), 'utf8'), '*\n');
+    assert.equal(readFileSync(join(finalPath(), '.gitignore'), 'utf8'), '*\n');
   });
 
   it('lists every file in the manifest with its size and SHA-256', async () => {
-    const set = await newSet(temp('backups'), ['ORDERS']);
+    const set = await startSampleSet(temp('backups'), ['ORDERS']);
     await set.writeConfiguration('ORDERS', { name: 'ORDERS' }, [{ durable_name: 'NEW' }]);
-    await writeData(set, 'ORDERS');
-    const { files, streams } = await readManifest(await set.finish(content(['ORDERS'])));
+    await writeStreamData(set, 'ORDERS');
+    const { files, streams } = await readManifest(await set.finish(buildManifestContent(['ORDERS'])));
     assert.equal(streams[0]?.folder, 'ORDERS');
-    const expected = filesOf(final()).filter((path) => path !== 'manifest.json' && path !== '.gitignore');
+    const expected = listFiles(finalPath()).filter((path) => path !== 'manifest.json' && path !== '.gitignore');
     assert.deepEqual(files.map(({ path }) => path).sort(), expected);
     for (const { path, size, sha256 } of files) {
-      const bytes = readFileSync(join(final(), path));
+      const bytes = readFileSync(join(finalPath(), path));
       assert.deepEqual({ size, sha256 }, { size: bytes.length, sha256: sha256Of(bytes) });
     }
   });
 
   if (process.platform !== 'win32') {
     it('makes files and folders accessible only to the user', async () => {
-      const set = await newSet(temp('backups'), ['ORDERS']);
+      const set = await startSampleSet(temp('backups'), ['ORDERS']);
       await set.writeConfiguration('ORDERS', { name: 'ORDERS' }, []);
-      await writeData(set, 'ORDERS');
-      await set.finish(content(['ORDERS']));
+      await writeStreamData(set, 'ORDERS');
+      await set.finish(buildManifestContent(['ORDERS']));
       for (const path of readdirSync(temp('backups'), { recursive: true, encoding: 'utf8' })) {
         const stats = statSync(temp('backups', path));
         assert.equal((stats.mode & 0o777).toString(8), stats.isDirectory() ? '700' : '600', path);
@@ -70,38 +70,38 @@ describe('createSet', () => {
   }
 
   it('does not overwrite an existing set, empty folder or file with the same name', async () => {
-    mkdirSync(final(), { recursive: true });
-    writeFileSync(`${final()}-2`, 'mine');
-    mkdirSync(`${final()}-3`);
-    writeFileSync(join(`${final()}-3`, 'mine'), 'mine');
-    const set = await newSet(temp('backups'), ['ORDERS']);
-    await writeData(set, 'ORDERS');
-    assert.equal(await set.finish(content(['ORDERS'])), `${final()}-4`);
-    assert.deepEqual(readdirSync(final()), []);
-    assert.equal(readFileSync(`${final()}-2`, 'utf8'), 'mine');
-    assert.deepEqual(readdirSync(`${final()}-3`), ['mine']);
+    mkdirSync(finalPath(), { recursive: true });
+    writeFileSync(`${finalPath()}-2`, 'mine');
+    mkdirSync(`${finalPath()}-3`);
+    writeFileSync(join(`${finalPath()}-3`, 'mine'), 'mine');
+    const set = await startSampleSet(temp('backups'), ['ORDERS']);
+    await writeStreamData(set, 'ORDERS');
+    assert.equal(await set.finish(buildManifestContent(['ORDERS'])), `${finalPath()}-4`);
+    assert.deepEqual(readdirSync(finalPath()), []);
+    assert.equal(readFileSync(`${finalPath()}-2`, 'utf8'), 'mine');
+    assert.deepEqual(readdirSync(`${finalPath()}-3`), ['mine']);
   });
 
   it('gives distinct names to two sets started in the same second', async () => {
-    const sets = await Promise.all([newSet(temp('backups'), ['A']), newSet(temp('backups'), ['A'])]);
+    const sets = await Promise.all([startSampleSet(temp('backups'), ['A']), startSampleSet(temp('backups'), ['A'])]);
     const paths = await Promise.all(
       sets.map(async (set) => {
-        await writeData(set, 'A');
-        return await set.finish(content(['A']));
+        await writeStreamData(set, 'A');
+        return await set.finish(buildManifestContent(['A']));
       }),
     );
-    assert.deepEqual(paths.sort(), [final(), `${final()}-2`]);
+    assert.deepEqual(paths.sort(), [finalPath(), `${finalPath()}-2`]);
     for (const path of paths) assert.equal((await readManifest(path)).files.length, 2);
   });
 
   it('removes only the folders that it created on discard', async () => {
-    const created = await newSet(temp('new', 'backups'), ['A']);
-    await writeData(created, 'A');
+    const created = await startSampleSet(temp('new', 'backups'), ['A']);
+    await writeStreamData(created, 'A');
     await created.discard();
     assert.deepEqual(readdirSync(temp()), []);
 
     mkdirSync(temp('backups', 'local'), { recursive: true });
-    const other = await newSet(temp('backups'), ['A']);
+    const other = await startSampleSet(temp('backups'), ['A']);
     await other.discard();
     await other.discard();
     assert.deepEqual(readdirSync(temp('backups')), ['local']);
@@ -109,10 +109,10 @@ describe('createSet', () => {
   });
 
   it('removes the folder of a discarded or failed stream', async () => {
-    const set = await newSet(temp('backups'), ['A', 'B', 'C']);
-    for (const stream of ['A', 'B', 'C']) await writeData(set, stream);
+    const set = await startSampleSet(temp('backups'), ['A', 'B', 'C']);
+    for (const stream of ['A', 'B', 'C']) await writeStreamData(set, stream);
     await set.discardStream('B');
-    const path = await set.finish(content(['A', 'B', 'C'], { B: 'failed', C: 'failed' }));
+    const path = await set.finish(buildManifestContent(['A', 'B', 'C'], { B: 'failed', C: 'failed' }));
     assert.deepEqual(readdirSync(join(path, 'data')), ['A']);
     const manifest = await readManifest(path);
     assert.deepEqual(
@@ -131,14 +131,14 @@ describe('createSet', () => {
 
   if (canMount()) {
     it('finishes an intact set even if a folder cannot be removed', async () => {
-      const set = await newSet(temp('backups'), ['A', 'B', 'C']);
+      const set = await startSampleSet(temp('backups'), ['A', 'B', 'C']);
       await set.writeConfiguration('A', { name: 'A' }, []);
-      for (const stream of ['A', 'B', 'C']) await writeData(set, stream);
+      for (const stream of ['A', 'B', 'C']) await writeStreamData(set, stream);
       const partialPath = set.path;
       await withFullDisk(join(partialPath, 'data', 'B', 'held'), 1, async () => {
         await set.discardStream('B');
-        const path = await set.finish(content(['A', 'B', 'C'], { B: 'failed' }));
-        assert.equal(path, final());
+        const path = await set.finish(buildManifestContent(['A', 'B', 'C'], { B: 'failed' }));
+        assert.equal(path, finalPath());
         assert.deepEqual(readdirSync(join(path, 'data')).sort(), ['A', 'C']);
         assert.deepEqual(await checkFiles(path, await readManifest(path)), []);
         assert.ok(
@@ -154,18 +154,18 @@ describe('createSet', () => {
   }
 
   it('has no data folder when no stream has data', async () => {
-    const set = await newSet(temp('backups'), ['A']);
+    const set = await startSampleSet(temp('backups'), ['A']);
     await set.writeConfiguration('A', { name: 'A' }, []);
     await set.createStreamFolder('A');
-    const path = await set.finish(content(['A'], { A: 'configurationOnly' }));
+    const path = await set.finish(buildManifestContent(['A'], { A: 'configurationOnly' }));
     assert.deepEqual(readdirSync(path).sort(), ['.gitignore', 'config', 'manifest.json']);
   });
 
   it('rejects a stream marked as backed up if its files were not added', async () => {
-    const set = await newSet(temp('backups'), ['A']);
+    const set = await startSampleSet(temp('backups'), ['A']);
     await set.createStreamFolder('A');
-    await assert.rejects(set.finish(content(['A'])), { code: 'internal' });
-    assert.ok(!existsSync(final()));
+    await assert.rejects(set.finish(buildManifestContent(['A'])), { code: 'internal' });
+    assert.ok(!existsSync(finalPath()));
     await set.discard();
     assert.ok(!existsSync(temp('backups')));
   });
@@ -181,7 +181,7 @@ describe('createSet', () => {
   });
 });
 
-function filesOf(folder: string): string[] {
+function listFiles(folder: string): string[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)).replaceAll('\\', '/'))

@@ -3,22 +3,23 @@ import { sortOriginsFirst } from '../../../../src/engine/config/names/feeds';
 import type { StreamConfig } from '../../../../src/engine/model';
 
 describe('sortOriginsFirst', () => {
-  const names = (streams: StreamConfig[]) => sortOriginsFirst(streams, (stream) => stream).map((stream) => stream.name);
+  const sortedNames = (streams: StreamConfig[]) =>
+    sortOriginsFirst(streams, (stream) => stream).map((stream) => stream.name);
 
   it('sorts mirrors and streams with sources after their direct and indirect origins', () => {
     const copy: StreamConfig = { name: 'COPY', mirror: { name: 'ALL' } };
     const all: StreamConfig = { name: 'ALL', sources: [{ name: 'A' }, { name: 'B' }] };
-    assert.deepEqual(names([copy, all, { name: 'B' }, { name: 'A' }]), ['A', 'B', 'ALL', 'COPY']);
+    assert.deepEqual(sortedNames([copy, all, { name: 'B' }, { name: 'A' }]), ['A', 'B', 'ALL', 'COPY']);
   });
 
   it('keeps unrelated streams in order, ignores external origins, and terminates on a cycle', () => {
-    assert.deepEqual(names([{ name: 'Z' }, { name: 'A' }]), ['Z', 'A']);
-    const foreign: StreamConfig = { name: 'M', mirror: { name: 'N', external: { api: '$JS.x.API' } } };
-    assert.deepEqual(names([foreign, { name: 'N' }]), ['M', 'N']);
+    assert.deepEqual(sortedNames([{ name: 'Z' }, { name: 'A' }]), ['Z', 'A']);
+    const externalMirror: StreamConfig = { name: 'M', mirror: { name: 'N', external: { api: '$JS.x.API' } } };
+    assert.deepEqual(sortedNames([externalMirror, { name: 'N' }]), ['M', 'N']);
     const cycle: StreamConfig[] = [
       { name: 'X', sources: [{ name: 'Y' }] },
       { name: 'Y', sources: [{ name: 'X' }] },
     ];
-    assert.deepEqual(names(cycle).sort(), ['X', 'Y']);
+    assert.deepEqual(sortedNames(cycle).sort(), ['X', 'Y']);
   });
 });

@@ -14,10 +14,10 @@ describe('inferSubjects', () => {
     [['shop.orders.1', 'shop.orders.2'], ['shop.returns.*'], ['shop.orders.>']],
     [['shop.1', 'shop.2'], ['shop.3'], ['shop.1', 'shop.2']],
   ];
-  for (const [messages, taken, expected] of table) {
-    it(`infers subjects from ${messages.join(', ') || 'no messages'}${taken.map((each) => ` when ${each} is taken`).join()}`, async () => {
-      const isTaken = (subject: string) => taken.some((other) => subjectsOverlap(subject, other));
-      assert.deepEqual(await inferSubjects(messages, isTaken), expected);
+  for (const [messageSubjects, takenSubjects, expected] of table) {
+    it(`infers subjects from ${messageSubjects.join(', ') || 'no messages'}${takenSubjects.map((each) => ` when ${each} is taken`).join()}`, async () => {
+      const isTaken = (subject: string) => takenSubjects.some((other) => subjectsOverlap(subject, other));
+      assert.deepEqual(await inferSubjects(messageSubjects, isTaken), expected);
     });
   }
 

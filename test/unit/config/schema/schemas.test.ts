@@ -3,18 +3,18 @@ import type { SchemaObject } from 'ajv';
 import { draftSchemaText, schemaText } from '../../../../src/engine/config/schema/schemaText';
 import {
   readSchema,
-  schemaFields,
-  schemaProblems,
+  listSchemaFields,
+  findSchemaProblems,
   type ConfigurationKind,
 } from '../../../support/verdicts/configurationSchemas';
 
 for (const kind of ['stream', 'consumer'] as const) {
   describe(`${kind} file schema`, () => {
-    const fields = schemaFields(kind);
+    const fields = listSchemaFields(kind);
 
     it('matches the schema generated from the field table (npm run fields -- --schemas)', () => {
-      const inLines = (value: unknown) => JSON.stringify(value, null, 1);
-      assert.equal(inLines(readSchema(kind)), inLines(JSON.parse(schemaText(kind))));
+      const formatJson = (value: unknown) => JSON.stringify(value, null, 1);
+      assert.equal(formatJson(readSchema(kind)), formatJson(JSON.parse(schemaText(kind))));
     });
 
     it('documents each field with a description and the server versions that support it', () => {
@@ -31,10 +31,12 @@ for (const kind of ['stream', 'consumer'] as const) {
     });
 
     it('states the unit of each integer field', () => {
-      const integers = [...fields].filter(([, field]) => field.type === 'integer' || isIntegers(field));
-      const without = integers.filter(([, field]) => !/Unit: [^.]+\./.test(String(field.markdownDescription)));
+      const integers = [...fields].filter(([, field]) => field.type === 'integer' || isIntegerArray(field));
+      const fieldsWithoutUnit = integers.filter(
+        ([, field]) => !/Unit: [^.]+\./.test(String(field.markdownDescription)),
+      );
       assert.deepEqual(
-        without.map(([path]) => path),
+        fieldsWithoutUnit.map(([path]) => path),
         [],
       );
     });
@@ -50,7 +52,7 @@ describe('draft schema', () => {
 const stream = (fields: object) => ({ name: 'S', storage: 'file', ...fields });
 const consumer = (fields: object) => ({ durable_name: 'C', ack_policy: 'explicit', ...fields });
 
-const valid: [what: string, kind: ConfigurationKind, config: unknown][] = [
+const validCases: [what: string, kind: ConfigurationKind, config: unknown][] = [
   ['a typical handwritten stream', 'stream', stream({ subjects: ['a.>'], max_age: 3_600_000_000_000 })],
   ['limits beyond 2^53', 'stream', stream({ max_bytes: 9007199254740994, first_seq: Number('18446744073709551615') })],
   ['unknown fields', 'stream', stream({ tomorrow: { a: 1 }, mirror: { name: 'M', later: true } })],
@@ -64,7 +66,7 @@ const valid: [what: string, kind: ConfigurationKind, config: unknown][] = [
   ["a stream's configuration under a consumer's name", 'consumer', stream({ max_bytes: -1, num_replicas: 1 })],
 ];
 
-const invalid: [what: string, kind: ConfigurationKind, config: unknown, problem: string][] = [
+const invalidCases: [what: string, kind: ConfigurationKind, config: unknown, problem: string][] = [
   ['an unknown retention', 'stream', stream({ retention: 'forever' }), '/retention must be equal to one of'],
   ['an unknown storage', 'stream', stream({ storage: 'disk' }), '/storage must be equal to one of'],
   ['an unknown discard', 'stream', stream({ discard: 'none' }), '/discard must be equal to one of'],
@@ -94,12 +96,12 @@ const invalid: [what: string, kind: ConfigurationKind, config: unknown, problem:
 ];
 
 describe('configuration schemas', () => {
-  for (const [what, kind, config] of valid) {
-    it(`accept ${what}`, () => assert.deepEqual(schemaProblems(kind, config), []));
+  for (const [description, kind, config] of validCases) {
+    it(`accept ${description}`, () => assert.deepEqual(findSchemaProblems(kind, config), []));
   }
-  for (const [what, kind, config, problem] of invalid) {
-    it(`reject ${what}`, () => {
-      const found = schemaProblems(kind, config);
+  for (const [description, kind, config, problem] of invalidCases) {
+    it(`reject ${description}`, () => {
+      const found = findSchemaProblems(kind, config);
       assert.ok(
         found.some((each) => each.startsWith(problem)),
         found.join('\n'),
@@ -108,6 +110,6 @@ describe('configuration schemas', () => {
   }
 });
 
-function isIntegers(field: SchemaObject): boolean {
+function isIntegerArray(field: SchemaObject): boolean {
   return field.type === 'array' && (field.items as SchemaObject).type === 'integer';
 }

@@ -3,11 +3,11 @@ import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../../src/
 import type { ConsumerConfig, StreamConfig } from '../../../../src/engine/model';
 import { parseJson } from '../../../../src/engine/util/json/losslessJson';
 
-const stream = (text: string) => canonicalStreamConfig(parseJson(text) as StreamConfig);
+const canonicalizeStream = (text: string) => canonicalStreamConfig(parseJson(text) as StreamConfig);
 
 describe('canonicalJson', () => {
   it("writes stream fields in the server's order, then unknown fields sorted by name, with a final newline", () => {
-    const text = stream(
+    const text = canonicalizeStream(
       `{"zeta":1,"storage":"file","alpha":{"y":2,"x":[{"b":1,"a":2}]},"subjects":["b","a"],"name":"ORDERS",
         "sources":[{"external":{"deliver":"","api":"$JS.A.API"},"name":"O","mystery":1,"opt_start_seq":7}]}`,
     );
@@ -48,23 +48,28 @@ describe('canonicalJson', () => {
 
   it("produces the same bytes regardless of the input's property order", () => {
     assert.equal(
-      stream('{"name":"A","metadata":{"b":"1","a":"2"},"max_age":0}'),
-      stream('{"max_age":0,"metadata":{"a":"2","b":"1"},"name":"A"}'),
+      canonicalizeStream('{"name":"A","metadata":{"b":"1","a":"2"},"max_age":0}'),
+      canonicalizeStream('{"max_age":0,"metadata":{"a":"2","b":"1"},"name":"A"}'),
     );
   });
 
   it("omits only the server's three metadata keys", () => {
     const kept = parseJson(
-      stream('{"name":"A","metadata":{"_nats.ver":"2.14.9","_nats.level":"4","_nats.req.level":"0","_nats.x":"y"}}'),
+      canonicalizeStream(
+        '{"name":"A","metadata":{"_nats.ver":"2.14.9","_nats.level":"4","_nats.req.level":"0","_nats.x":"y"}}',
+      ),
     );
     assert.deepEqual(kept, { name: 'A', metadata: { '_nats.x': 'y' } });
-    assert.equal(stream('{"name":"A","metadata":{"_nats.req.level":"0"}}'), stream('{"name":"A"}'));
+    assert.equal(
+      canonicalizeStream('{"name":"A","metadata":{"_nats.req.level":"0"}}'),
+      canonicalizeStream('{"name":"A"}'),
+    );
   });
 
   it('preserves integers beyond 2^53, empty and false values, null, and a property named __proto__', () => {
     const text =
       '{"name":"A","max_bytes":9223372036854775807,"sealed":false,"consumer_limits":{},"metadata":{"__proto__":"x"},"n":null}';
-    assert.equal(stream(text).replace(/\s+/g, ''), text);
+    assert.equal(canonicalizeStream(text).replace(/\s+/g, ''), text);
   });
 
   it("writes a consumer's fields in the server's order", () => {

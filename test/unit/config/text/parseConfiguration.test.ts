@@ -7,7 +7,7 @@ const file = '/backup/stream_ORDERS.json';
 
 describe('parseConfiguration', () => {
   /** Parses invalid text and returns the error's code, line and message. */
-  function parseError(text: string): { code: string; line: number | undefined; message: string } {
+  function captureParseError(text: string): { code: string; line: number | undefined; message: string } {
     try {
       parseConfiguration(text, file);
     } catch (error) {
@@ -21,12 +21,12 @@ describe('parseConfiguration', () => {
   }
 
   function assertParseError(text: string, code: string, line: number | undefined, message: RegExp): void {
-    const found = parseError(text);
+    const found = captureParseError(text);
     assert.deepEqual([found.code, found.line], [code, line], found.message);
     assert.match(found.message, message);
   }
 
-  const envelope = (type: string, configuration: object | string, checksum?: string) => {
+  const buildEnvelope = (type: string, configuration: object | string, checksum?: string) => {
     const bytes = typeof configuration === 'string' ? configuration : JSON.stringify(configuration, null, 2);
     const sum = checksum ?? createHash('sha256').update(bytes).digest('hex');
     const fields = { type, time: '2022-01-01T00:00:00Z', configuration: Buffer.from(bytes).toString('base64') };
@@ -34,22 +34,27 @@ describe('parseConfiguration', () => {
   };
 
   it('distinguishes streams from consumers by their contents', () => {
-    const parsed = (text: string) => {
+    const parseSummary = (text: string) => {
       const { kind, name, form, line } = parseConfiguration(text, file);
       return [kind, name, form, line];
     };
-    assert.deepEqual(parsed('{\n  "name": "ORDERS",\n  "subjects": ["orders.>"]\n}'), ['stream', 'ORDERS', 'plain', 2]);
-    assert.deepEqual(parsed('{"name": "ORDERS"}'), ['stream', 'ORDERS', 'plain', 1]);
-    assert.deepEqual(parsed('{"durable_name":"NEW",\n"ack_policy":"explicit"}'), ['consumer', 'NEW', 'plain', 1]);
-    assert.deepEqual(parsed('{"name":"NEW","durable_name":"NEW","deliver_policy":"all"}'), [
+    assert.deepEqual(parseSummary('{\n  "name": "ORDERS",\n  "subjects": ["orders.>"]\n}'), [
+      'stream',
+      'ORDERS',
+      'plain',
+      2,
+    ]);
+    assert.deepEqual(parseSummary('{"name": "ORDERS"}'), ['stream', 'ORDERS', 'plain', 1]);
+    assert.deepEqual(parseSummary('{"durable_name":"NEW",\n"ack_policy":"explicit"}'), ['consumer', 'NEW', 'plain', 1]);
+    assert.deepEqual(parseSummary('{"name":"NEW","durable_name":"NEW","deliver_policy":"all"}'), [
       'consumer',
       'NEW',
       'plain',
       1,
     ]);
     const backupJson = '{"config":{"name":"A","unknown":1},"state":{"messages":3}}';
-    assert.deepEqual(parsed(backupJson), ['stream', 'A', 'backupJson', 1]);
-    assert.deepEqual(parsed('{"name":"A","subjects":null,"max_age":null}'), ['stream', 'A', 'plain', 1]);
+    assert.deepEqual(parseSummary(backupJson), ['stream', 'A', 'backupJson', 1]);
+    assert.deepEqual(parseSummary('{"name":"A","subjects":null,"max_age":null}'), ['stream', 'A', 'plain', 1]);
   });
 
   it('keeps unknown fields and integers beyond 2^53', () => {
@@ -73,7 +78,7 @@ describe('parseConfiguration', () => {
   });
 
   it('reads envelopes written by the legacy NATS CLI', () => {
-    const stream = parseConfiguration(envelope('stream', { name: 'ORDERS', max_age: 1 }), file);
+    const stream = parseConfiguration(buildEnvelope('stream', { name: 'ORDERS', max_age: 1 }), file);
     assert.deepEqual(stream, {
       kind: 'stream',
       name: 'ORDERS',
@@ -81,7 +86,7 @@ describe('parseConfiguration', () => {
       config: { name: 'ORDERS', max_age: 1 },
     });
     const inner = { name: 'NEW', stream: 'ORDERS', config: { durable_name: 'NEW', ack_policy: 'none' } };
-    const consumer = parseConfiguration(envelope('consumer', inner), file);
+    const consumer = parseConfiguration(buildEnvelope('consumer', inner), file);
     assert.deepEqual(consumer, {
       kind: 'consumer',
       name: 'NEW',
@@ -92,42 +97,42 @@ describe('parseConfiguration', () => {
   });
 
   it('rejects a modified or invalid envelope, a template, and a stream owned by a template', () => {
-    const wrong = envelope('stream', { name: 'A' }, 'ab'.repeat(32));
-    assertParseError(wrong, 'archiveDamaged', 5, /checksum/);
-    const text = envelope('stream', { name: 'ORDERS', max_msgs: 10 });
+    const wrongChecksum = buildEnvelope('stream', { name: 'A' }, 'ab'.repeat(32));
+    assertParseError(wrongChecksum, 'archiveDamaged', 5, /checksum/);
+    const text = buildEnvelope('stream', { name: 'ORDERS', max_msgs: 10 });
     const inside = text.replace(
       /"configuration": "(.)/,
       (_, first: string) => `"configuration": "${first === 'e' ? 'f' : 'e'}`,
     );
     assertParseError(inside, 'archiveDamaged', 5, /checksum/);
-    assertParseError(envelope('stream_template', { name: 'T' }), 'notSupported', 2, /template "T"/);
+    assertParseError(buildEnvelope('stream_template', { name: 'T' }), 'notSupported', 2, /template "T"/);
     assertParseError(
-      envelope('stream', { name: 'A', template_owner: 'T' }),
+      buildEnvelope('stream', { name: 'A', template_owner: 'T' }),
       'notSupported',
       undefined,
       /"A", which belongs to the template "T"/,
     );
-    assertParseError(envelope('account', { name: 'A' }), 'notABackup', 2, /"account"/);
-    assertParseError(envelope('stream', 'no json'), 'notABackup', 1, /is not valid JSON/);
+    assertParseError(buildEnvelope('account', { name: 'A' }), 'notABackup', 2, /"account"/);
+    assertParseError(buildEnvelope('stream', 'no json'), 'notABackup', 1, /is not valid JSON/);
     assertParseError(
-      envelope('consumer', { name: 'A', config: {} }),
+      buildEnvelope('consumer', { name: 'A', config: {} }),
       'notABackup',
       undefined,
       /stream name or configuration is missing/,
     );
-    assertParseError(envelope('stream', { name: '../../etc' }), 'notABackup', undefined, /two consecutive dots/);
+    assertParseError(buildEnvelope('stream', { name: '../../etc' }), 'notABackup', undefined, /two consecutive dots/);
   });
 
   it('reads stream info and consumer info responses', () => {
     const stream =
       '{"config":{"name":"A"},"created":"2026-01-01T00:00:00Z","state":{},"sources":[{"name":"B","lag":0}]}';
     assert.deepEqual(parseConfiguration(stream, file).config, { name: 'A' });
-    const named = (config: string) =>
+    const parseConsumerInfo = (config: string) =>
       parseConfiguration(`{"stream_name":"A","name":"C","config":${config},"num_pending":3}`, file);
     const durable = { kind: 'consumer', stream: 'A', name: 'C', form: 'backupJson', line: 1 };
-    assert.deepEqual(named('{"durable_name":"C"}'), { ...durable, config: { durable_name: 'C' } });
+    assert.deepEqual(parseConsumerInfo('{"durable_name":"C"}'), { ...durable, config: { durable_name: 'C' } });
     // Older servers report an ephemeral consumer's name only outside its configuration.
-    assert.deepEqual(named('{"ack_policy":"none"}').config, { ack_policy: 'none', name: 'C' });
+    assert.deepEqual(parseConsumerInfo('{"ack_policy":"none"}').config, { ack_policy: 'none', name: 'C' });
     assertParseError('{"stream_name":"a b","name":"C","config":{}}', 'notABackup', 1, /a space/);
   });
 
@@ -169,10 +174,16 @@ describe('parseConfiguration', () => {
       ['"sources":[{"name":"B"},{"name":"C","external":{\n"API":"$JS"}}]', /reads as "api"/],
       ['"consumer_limits":{\n"max_ac\u212a_pending":1}', /reads as "max_ack_pending"/],
     ];
-    for (const [members, why] of rejected) assertParseError(`{"name":"A",${members}}`, 'notABackup', 2, why);
+    for (const [members, expectedMessage] of rejected)
+      assertParseError(`{"name":"A",${members}}`, 'notABackup', 2, expectedMessage);
     assertParseError('{\n"NAME":"A"}', 'notABackup', 2, /reads as "name"/);
     assertParseError('{"durable_name":"A",\n"Ack_Wait":1}', 'notABackup', 2, /reads as "ack_wait"/);
-    assertParseError(envelope('stream', '{"name":"A","MAX_MSGS":1}'), 'notABackup', undefined, /reads as "max_msgs"/);
+    assertParseError(
+      buildEnvelope('stream', '{"name":"A","MAX_MSGS":1}'),
+      'notABackup',
+      undefined,
+      /reads as "max_msgs"/,
+    );
     assertParseError('{"state":{},"config":{"name":"A",\n"MAX_MSGS":1}}', 'notABackup', 2, /reads as "max_msgs"/);
   });
 
@@ -202,11 +213,16 @@ describe('parseConfiguration', () => {
       ['a\0', /a NUL byte/],
       ['x'.repeat(256), /256 bytes/],
     ];
-    for (const [name, why] of rejected) {
-      assertParseError(`{\n"name":${JSON.stringify(name)},\n"subjects":[]}`, 'notABackup', 2, why);
+    for (const [name, expectedMessage] of rejected) {
+      assertParseError(`{\n"name":${JSON.stringify(name)},\n"subjects":[]}`, 'notABackup', 2, expectedMessage);
     }
-    for (const [name, why] of rejected.slice(1)) {
-      assertParseError(`{"ack_policy":"none",\n"durable_name":${JSON.stringify(name)}}`, 'notABackup', 2, why);
+    for (const [name, expectedMessage] of rejected.slice(1)) {
+      assertParseError(
+        `{"ack_policy":"none",\n"durable_name":${JSON.stringify(name)}}`,
+        'notABackup',
+        2,
+        expectedMessage,
+      );
     }
     assertParseError('{"subjects":["a"],\n"name":7}', 'notABackup', 2, /does not specify a stream name/);
     assertParseError('{"subjects":["a"]}', 'notABackup', 1, /does not specify a stream name/);

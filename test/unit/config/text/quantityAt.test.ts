@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { quantityAt } from '../../../../src/engine/config/text/quantityAt';
+import { findQuantityAt } from '../../../../src/engine/config/text/findQuantityAt';
 
 /** Returns the quantity's meaning at the position marked with `|`, and the text range that it applies to. */
-function at(marked: string): [meaning: string, of: string] | undefined {
-  const offset = marked.indexOf('|');
-  const text = marked.replace('|', '');
-  const found = quantityAt(text, offset);
+function findQuantityAtMarker(markedText: string): [meaning: string, of: string] | undefined {
+  const offset = markedText.indexOf('|');
+  const text = markedText.replace('|', '');
+  const found = findQuantityAt(text, offset);
   return found && [found.meaning, text.slice(found.offset, found.offset + found.length)];
 }
 
-describe('quantityAt', () => {
+describe('findQuantityAt', () => {
   const cases: [what: string, marked: string, found: [string, string] | undefined][] = [
     ['a value', '{"storage":"file","max_age": 864|00000000000}', ['24 h', '86400000000000']],
     ['a name', '{"storage":"file","max_|age": 0}', ['unlimited', '"max_age"']],
@@ -48,7 +48,8 @@ describe('quantityAt', () => {
     ['an array', '[|0]', undefined],
     ['nothing', '|', undefined],
   ];
-  for (const [what, marked, found] of cases) {
-    it(`${found === undefined ? 'finds nothing in' : 'finds'} ${what}`, () => assert.deepEqual(at(marked), found));
+  for (const [description, markedText, found] of cases) {
+    it(`${found === undefined ? 'finds nothing in' : 'finds'} ${description}`, () =>
+      assert.deepEqual(findQuantityAtMarker(markedText), found));
   }
 });

@@ -5,12 +5,12 @@ import {
   evaluateConsumerUpdate,
   evaluateCreate,
   evaluateStreamUpdate,
-  withoutUnknownInCluster,
+  dropFieldsUnknownToCluster,
 } from '../../../../src/engine/config/verdict/evaluateConfiguration';
 import type { RuleContext } from '../../../../src/engine/config/verdict/server/ruleContext';
 import type { StreamConfig } from '../../../../src/engine/model';
 
-const on = (version: string, overrides: Partial<RuleContext> = {}): RuleContext => ({
+const createRuleContext = (version: string, overrides: Partial<RuleContext> = {}): RuleContext => ({
   version,
   clustered: false,
   streams: new AccountStreams(),
@@ -19,7 +19,7 @@ const on = (version: string, overrides: Partial<RuleContext> = {}): RuleContext 
 const stream = (overrides: object = {}): StreamConfig => ({ name: 'S', subjects: ['s.>'], ...overrides });
 
 /** Maps each changed field to its validation result. */
-const verdicts = (changes: { field: string; verdict: string }[]) =>
+const verdictsByField = (changes: { field: string; verdict: string }[]) =>
   Object.fromEntries(changes.map(({ field, verdict }) => [field, verdict]));
 
 /**
@@ -55,15 +55,20 @@ describe('update rules for other server versions', () => {
       { mirror: 'applies', subjects: 'applies', duplicate_window: 'applies' },
     ],
   ];
-  for (const [what, version, from, to, expected] of cases) {
-    it(`evaluates ${what} on ${version} as: ${Object.values(expected)[0] ?? 'no change'}`, () => {
-      assert.deepEqual(verdicts(evaluateStreamUpdate(stream(from), stream(to), on(version))), expected);
+  for (const [description, version, from, to, expected] of cases) {
+    it(`evaluates ${description} on ${version} as: ${Object.values(expected)[0] ?? 'no change'}`, () => {
+      assert.deepEqual(
+        verdictsByField(evaluateStreamUpdate(stream(from), stream(to), createRuleContext(version))),
+        expected,
+      );
     });
   }
 
   it("allows changing a consumer's mem_storage only up to 2.14.3, and sourcing only up to 2.14.5", () => {
     const evaluate = (field: string, version: string) =>
-      verdicts(evaluateConsumerUpdate({ durable_name: 'C' }, { durable_name: 'C', [field]: true }, on(version)))[field];
+      verdictsByField(
+        evaluateConsumerUpdate({ durable_name: 'C' }, { durable_name: 'C', [field]: true }, createRuleContext(version)),
+      )[field];
     assert.deepEqual([evaluate('mem_storage', '2.14.3'), evaluate('mem_storage', '2.14.4')], ['applies', 'refused']);
     assert.deepEqual([evaluate('sourcing', '2.14.5'), evaluate('sourcing', '2.14.6')], ['applies', 'refused']);
   });
@@ -73,7 +78,7 @@ describe('update rules for other server versions', () => {
     const [mirror, consumers] = evaluateStreamUpdate(
       live,
       { ...live, mirror: { name: 'P' }, max_consumers: 6 },
-      on('2.12.4'),
+      createRuleContext('2.12.4'),
     )
       .sort((a, b) => (a.field > b.field ? -1 : 1))
       .map(({ reason }) => reason);
@@ -89,20 +94,23 @@ describe('configuration change evaluation', () => {
   it('warns about arrays that are dropped because the new configuration omits them', () => {
     const transforms = { subject_transforms: [{ src: 'a', dest: 'b' }] };
     const live = stream({ placement: { cluster: 'C', tags: ['ssd'] }, sources: [{ name: 'A', ...transforms }] });
-    const notes = (desired: StreamConfig) =>
-      evaluateStreamUpdate(live, desired, on('2.14.9')).map(({ field, reason = '' }) => [field, reason.split(',')[0]]);
-    assert.deepEqual(notes({ name: 'S', placement: { cluster: 'C' }, sources: [{ name: 'A' }] }), [
+    const listFieldReasons = (desired: StreamConfig) =>
+      evaluateStreamUpdate(live, desired, createRuleContext('2.14.9')).map(({ field, reason = '' }) => [
+        field,
+        reason.split(',')[0],
+      ]);
+    assert.deepEqual(listFieldReasons({ name: 'S', placement: { cluster: 'C' }, sources: [{ name: 'A' }] }), [
       ['subjects', 'This update removes subjects'],
       ['placement.tags', 'This update removes placement.tags'],
       ['sources', 'This update removes sources.subject_transforms'],
     ]);
     // No warning: an empty array is deliberate, and a source with a different name is a different source.
-    assert.deepEqual(notes({ ...live, subjects: [], sources: [{ name: 'B' }] }), [
+    assert.deepEqual(listFieldReasons({ ...live, subjects: [], sources: [{ name: 'B' }] }), [
       ['subjects', ''],
       ['sources', ''],
     ]);
     const filters = { durable_name: 'C', filter_subjects: ['s.a', 's.b'] };
-    const [change] = evaluateConsumerUpdate(filters, { durable_name: 'C' }, on('2.14.9'));
+    const [change] = evaluateConsumerUpdate(filters, { durable_name: 'C' }, createRuleContext('2.14.9'));
     assert.match(change?.reason ?? '', /^This update removes filter_subjects, which the new configuration omits/);
   });
 
@@ -116,8 +124,8 @@ describe('configuration change evaluation', () => {
       duplicate_window: 120_000_000_000,
     });
     for (const version of ['2.9.10', '2.11.4', '2.15.2']) {
-      assert.deepEqual(evaluateStreamUpdate(one, two, on(version)), [], version);
-      assert.deepEqual(evaluateStreamUpdate(two, one, on(version)), [], version);
+      assert.deepEqual(evaluateStreamUpdate(one, two, createRuleContext(version)), [], version);
+      assert.deepEqual(evaluateStreamUpdate(two, one, createRuleContext(version)), [], version);
     }
   });
 
@@ -125,7 +133,7 @@ describe('configuration change evaluation', () => {
     const changes = evaluateStreamUpdate(
       stream({ max_bytes: 9007199254740992n }),
       stream({ max_bytes: 9007199254740993n }),
-      on('2.15.2'),
+      createRuleContext('2.15.2'),
     );
     assert.deepEqual(changes, [
       { field: 'max_bytes', from: '9007199254740992', to: '9007199254740993', verdict: 'applies' },
@@ -133,7 +141,7 @@ describe('configuration change evaluation', () => {
   });
 
   it('names the stream whose subjects overlap', () => {
-    const server = on('2.15.2', { streams: new AccountStreams([{ name: 'OTHER', subjects: ['o.*'] }]) });
+    const server = createRuleContext('2.15.2', { streams: new AccountStreams([{ name: 'OTHER', subjects: ['o.*'] }]) });
     const [change] = evaluateStreamUpdate(stream(), stream({ subjects: ['s.>', 'o.x'] }), server);
     assert.equal(change?.verdict, 'refused');
     assert.match(change?.reason ?? '', /o\.x overlaps o\.\* of stream OTHER/);
@@ -143,9 +151,9 @@ describe('configuration change evaluation', () => {
     const changes = evaluateStreamUpdate(
       stream({ max_age: 1e9 }),
       stream({ max_age: 1e9, sealed: true }),
-      on('2.15.2'),
+      createRuleContext('2.15.2'),
     );
-    assert.deepEqual(verdicts(changes), {
+    assert.deepEqual(verdictsByField(changes), {
       sealed: 'applies',
       max_age: 'applies',
       discard: 'applies',
@@ -156,32 +164,49 @@ describe('configuration change evaluation', () => {
   });
 
   it('rejects a field that the responding server supports but an older cluster member does not', () => {
-    const server = on('2.12.15', { clustered: true, answer: { valid: true } });
+    const server = createRuleContext('2.12.15', { clustered: true, answer: { valid: true } });
     const desired = stream({ allow_batched: true });
     for (const changes of [
       evaluateStreamUpdate(stream(), desired, server),
       evaluateCreate('stream', desired, server),
     ]) {
-      assert.deepEqual(verdicts(changes), { allow_batched: 'refused' });
+      assert.deepEqual(verdictsByField(changes), { allow_batched: 'refused' });
       assert.match(changes[0]?.reason ?? '', /a replica on nats-server 2\.12\.15 would go offline/);
     }
   });
 
   it('attributes a violation to its own field even if no requested change caused it, because the entire request is rejected', () => {
     const sealed = { sealed: true, deny_delete: true, deny_purge: true, discard: 'new' };
-    const changes = evaluateStreamUpdate(stream(sealed), stream({ sealed: true, description: 'x' }), on('2.15.2'));
-    assert.deepEqual(verdicts(changes), { description: 'applies', deny_delete: 'refused', deny_purge: 'refused' });
+    const changes = evaluateStreamUpdate(
+      stream(sealed),
+      stream({ sealed: true, description: 'x' }),
+      createRuleContext('2.15.2'),
+    );
+    assert.deepEqual(verdictsByField(changes), {
+      description: 'applies',
+      deny_delete: 'refused',
+      deny_purge: 'refused',
+    });
   });
 
   it('reports only rejected or ignored fields for a new stream', () => {
-    assert.deepEqual(evaluateCreate('stream', stream({ max_msgs: 5 }), on('2.9.10')), []);
-    assert.deepEqual(verdicts(evaluateCreate('stream', stream({ compression: 's2' }), on('2.9.10'))), {
-      compression: 'ignored',
-    });
-    assert.deepEqual(verdicts(evaluateCreate('stream', stream({ num_replicas: 3 }), on('2.15.2'))), {
-      num_replicas: 'refused',
-    });
-    assert.deepEqual(evaluateCreate('stream', stream({ num_replicas: 3 }), on('2.15.2', { clustered: true })), []);
+    assert.deepEqual(evaluateCreate('stream', stream({ max_msgs: 5 }), createRuleContext('2.9.10')), []);
+    assert.deepEqual(
+      verdictsByField(evaluateCreate('stream', stream({ compression: 's2' }), createRuleContext('2.9.10'))),
+      {
+        compression: 'ignored',
+      },
+    );
+    assert.deepEqual(
+      verdictsByField(evaluateCreate('stream', stream({ num_replicas: 3 }), createRuleContext('2.15.2'))),
+      {
+        num_replicas: 'refused',
+      },
+    );
+    assert.deepEqual(
+      evaluateCreate('stream', stream({ num_replicas: 3 }), createRuleContext('2.15.2', { clustered: true })),
+      [],
+    );
   });
 });
 
@@ -217,10 +242,11 @@ describe('configuration sent to the server', () => {
 
   it('omits fields that an old cluster member would drop and a newer one would keep', () => {
     const config = stream({ compression: 's2', mirror: { name: 'O', consumer: { name: 'C' } } });
-    const sent = (server: { version: string; clustered: boolean }) => withoutUnknownInCluster('stream', config, server);
-    assert.deepEqual(sent({ version: '2.9.10', clustered: true }), stream({ mirror: { name: 'O' } }));
-    assert.deepEqual(sent({ version: '2.9.10', clustered: false }), config);
-    assert.deepEqual(sent({ version: '2.12.0', clustered: true }), config);
+    const configToSend = (server: { version: string; clustered: boolean }) =>
+      dropFieldsUnknownToCluster('stream', config, server);
+    assert.deepEqual(configToSend({ version: '2.9.10', clustered: true }), stream({ mirror: { name: 'O' } }));
+    assert.deepEqual(configToSend({ version: '2.9.10', clustered: false }), config);
+    assert.deepEqual(configToSend({ version: '2.12.0', clustered: true }), config);
   });
 
   it('keeps unsupported fields that are set, so that they can be reported to the user', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../../src/engine/config/text/canonicalJson';
-import { changesBetween, formatToMatch } from '../../../../src/engine/config/verdict/formatToMatch';
+import { findEffectiveChanges, formatToMatch } from '../../../../src/engine/config/verdict/formatToMatch';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../../src/engine/model';
 import { parseJson } from '../../../../src/engine/util/json/losslessJson';
 
@@ -34,7 +34,7 @@ function diff(left: string, right: string): string[] {
 
 function format(config: StreamConfig, text: string): string {
   const formatted = formatToMatch('stream', config, text, server);
-  assert.deepEqual(changesBetween('stream', config, parseJson(formatted) as JsonObject, server), []);
+  assert.deepEqual(findEffectiveChanges('stream', config, parseJson(formatted) as JsonObject, server), []);
   return formatted;
 }
 
@@ -89,8 +89,8 @@ describe('formatToMatch', () => {
     assert.deepEqual(diff(canonical, format(live, canonical.replace('{\n', '{\n  "description": "x",\n'))), []);
     const last = `${canonical.slice(0, -3)},\n  "zone": "a"\n}\n`;
     assert.equal(format(live, last), canonical);
-    const only = '{ "zone": 1, "zone2": 2 }';
-    assert.equal(formatToMatch('stream', { name: 'A' }, only, server), '{ "name": "A" }');
+    const onlyUnknownFields = '{ "zone": 1, "zone2": 2 }';
+    assert.equal(formatToMatch('stream', { name: 'A' }, onlyUnknownFields, server), '{ "name": "A" }');
     assert.equal(format(rest as StreamConfig, canonical), canonical, 'a default value does not count as a difference');
     const other = canonical.replace('"limits"', '"interest"');
     assert.equal(format(rest as StreamConfig, other).includes('"retention"'), false);
@@ -130,8 +130,11 @@ describe('formatToMatch', () => {
     const text =
       '{ "name": "S",\n  "sources": [\n    { "name": "A", "filter_subject": "a" },\n    {"name":"B","opt_start_seq":5}\n  ] }\n';
     assert.equal(format({ name: 'S', sources }, text), text.replace('5}', '7}'));
-    const more = format({ name: 'S', sources: [...sources, { name: 'C' }] }, text.replace('5}', '7}'));
-    assert.match(more, /\{ "name": "A", "filter_subject": "a" \},\n {4}\{"name":"B","opt_start_seq":7\},\n {4}\{/);
+    const withAddedSource = format({ name: 'S', sources: [...sources, { name: 'C' }] }, text.replace('5}', '7}'));
+    assert.match(
+      withAddedSource,
+      /\{ "name": "A", "filter_subject": "a" \},\n {4}\{"name":"B","opt_start_seq":7\},\n {4}\{/,
+    );
   });
 
   it('returns the canonical text if the file is not a JSON object', () => {

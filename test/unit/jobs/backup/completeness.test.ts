@@ -3,7 +3,7 @@ import { isBackupError } from '../../../../src/engine/errors';
 import { checkCompleteness, describeLaggingConsumers } from '../../../../src/engine/jobs/backup/completeness';
 import type { ArchiveSummary, StreamState } from '../../../../src/engine/model';
 
-function state(messages: number, firstSeq: number, lastSeq: number): StreamState {
+function createState(messages: number, firstSeq: number, lastSeq: number): StreamState {
   return {
     messages,
     bytes: messages * 100,
@@ -16,7 +16,7 @@ function state(messages: number, firstSeq: number, lastSeq: number): StreamState
   };
 }
 
-function archive(messages: number, lastSeq: number, format: 'v1' | 'v2' = 'v1', exact = true): ArchiveSummary {
+function createSummary(messages: number, lastSeq: number, format: 'v1' | 'v2' = 'v1', exact = true): ArchiveSummary {
   return {
     format,
     messages,
@@ -42,42 +42,42 @@ function isRejected(...args: [ArchiveSummary, StreamState, StreamState | undefin
 }
 
 describe('checkCompleteness', () => {
-  const idle = state(100, 1, 100);
+  const idleState = createState(100, 1, 100);
 
   it('requires the exact message count for an idle stream', () => {
-    assert.equal(isRejected(archive(100, 100), idle, idle), false);
-    assert.equal(isRejected(archive(99, 100), idle, idle), true);
-    assert.equal(isRejected(archive(101, 100), idle, idle), true);
-    assert.equal(isRejected(archive(100, 99), idle, idle), true);
+    assert.equal(isRejected(createSummary(100, 100), idleState, idleState), false);
+    assert.equal(isRejected(createSummary(99, 100), idleState, idleState), true);
+    assert.equal(isRejected(createSummary(101, 100), idleState, idleState), true);
+    assert.equal(isRejected(createSummary(100, 99), idleState, idleState), true);
   });
 
   it('allows messages published during the backup in a V1 archive, but not in V2', () => {
-    const after = state(110, 1, 110);
-    assert.equal(isRejected(archive(107, 107), idle, after), false);
-    assert.equal(isRejected(archive(111, 111), idle, after), true);
-    assert.equal(isRejected(archive(107, 107, 'v2'), idle, after), true);
-    assert.equal(isRejected(archive(99, 100), idle, after), true);
+    const after = createState(110, 1, 110);
+    assert.equal(isRejected(createSummary(107, 107), idleState, after), false);
+    assert.equal(isRejected(createSummary(111, 111), idleState, after), true);
+    assert.equal(isRejected(createSummary(107, 107, 'v2'), idleState, after), true);
+    assert.equal(isRejected(createSummary(99, 100), idleState, after), true);
   });
 
   it('allows as many missing messages as were removed during the backup', () => {
-    const after = state(95, 16, 110);
-    assert.equal(isRejected(archive(85, 100), idle, after), false);
-    assert.equal(isRejected(archive(84, 100), idle, after), true);
+    const after = createState(95, 16, 110);
+    assert.equal(isRejected(createSummary(85, 100), idleState, after), false);
+    assert.equal(isRejected(createSummary(84, 100), idleState, after), true);
   });
 
   it('requires the announced count if the stream was deleted or recreated during the backup', () => {
-    assert.equal(isRejected(archive(100, 100), idle, undefined), false);
-    assert.equal(isRejected(archive(60, 100), idle, undefined), true);
-    assert.equal(isRejected(archive(60, 100), idle, state(3, 1, 3)), true);
+    assert.equal(isRejected(createSummary(100, 100), idleState, undefined), false);
+    assert.equal(isRejected(createSummary(60, 100), idleState, undefined), true);
+    assert.equal(isRejected(createSummary(60, 100), idleState, createState(3, 1, 3)), true);
   });
 
   it('accepts a higher count, but not a lower one, if the archive has no usable index', () => {
-    assert.equal(isRejected(archive(120, 100, 'v1', false), idle, idle), false);
-    assert.equal(isRejected(archive(90, 100, 'v1', false), idle, idle), true);
+    assert.equal(isRejected(createSummary(120, 100, 'v1', false), idleState, idleState), false);
+    assert.equal(isRejected(createSummary(90, 100, 'v1', false), idleState, idleState), true);
   });
 
   it('accepts an empty stream', () => {
-    assert.equal(isRejected(archive(0, 0), state(0, 0, 0), state(0, 0, 0)), false);
+    assert.equal(isRejected(createSummary(0, 0), createState(0, 0, 0), createState(0, 0, 0)), false);
   });
 });
 

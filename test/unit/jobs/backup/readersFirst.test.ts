@@ -1,38 +1,42 @@
 import assert from 'node:assert/strict';
-import { readersFirst } from '../../../../src/engine/jobs/backup/readersFirst';
+import { runInReplicationOrder } from '../../../../src/engine/jobs/backup/runInReplicationOrder';
 import type { StreamConfig } from '../../../../src/engine/model';
 
 /** Runs the streams and returns their start and end events in order. */
-async function run(streams: StreamConfig[]): Promise<string[]> {
-  const seen: string[] = [];
-  await readersFirst(
+async function runAndRecordEvents(streams: StreamConfig[]): Promise<string[]> {
+  const events: string[] = [];
+  await runInReplicationOrder(
     streams,
     (config) => config,
     async ({ name }) => {
-      seen.push(`${name} begins`);
+      events.push(`${name} begins`);
       await new Promise((resolve) => setImmediate(resolve));
-      seen.push(`${name} ends`);
+      events.push(`${name} ends`);
     },
   );
-  return seen;
+  return events;
 }
 
 const eventsOf = (name: string) => [`${name} begins`, `${name} ends`];
 
-describe('readersFirst', () => {
+describe('runInReplicationOrder', () => {
   it('starts an origin only after its mirrors and sourcing streams have finished', async () => {
     const streams: StreamConfig[] = [
       { name: 'ORDERS' },
       { name: 'MIRROR', mirror: { name: 'ORDERS' } },
       { name: 'CHAIN', sources: [{ name: 'MIRROR' }] },
     ];
-    assert.deepEqual(await run(streams), [...eventsOf('CHAIN'), ...eventsOf('MIRROR'), ...eventsOf('ORDERS')]);
+    assert.deepEqual(await runAndRecordEvents(streams), [
+      ...eventsOf('CHAIN'),
+      ...eventsOf('MIRROR'),
+      ...eventsOf('ORDERS'),
+    ]);
   });
 
   it('starts an origin first if it deletes messages once they are consumed', async () => {
     const jobs = { name: 'JOBS', retention: 'workqueue' };
-    const seen = await run([{ name: 'DONE', sources: [{ name: 'JOBS' }] }, jobs]);
-    assert.deepEqual(seen, [...eventsOf('JOBS'), ...eventsOf('DONE')]);
+    const events = await runAndRecordEvents([{ name: 'DONE', sources: [{ name: 'JOBS' }] }, jobs]);
+    assert.deepEqual(events, [...eventsOf('JOBS'), ...eventsOf('DONE')]);
   });
 
   it('terminates if streams source from each other', async () => {
@@ -41,13 +45,13 @@ describe('readersFirst', () => {
       { name: 'B', sources: [{ name: 'A' }] },
       { name: 'C', sources: [{ name: 'C' }, { name: 'ABSENT' }] },
     ];
-    assert.equal((await run(streams)).length, 6);
+    assert.equal((await runAndRecordEvents(streams)).length, 6);
   });
 
   it('reports a failure only after the other streams have finished', async () => {
     const ended: string[] = [];
     const streams = [{ name: 'BAD' }, { name: 'GOOD' }];
-    const all = readersFirst(
+    const all = runInReplicationOrder(
       streams,
       (config) => config,
       async ({ name }) => {

@@ -7,18 +7,18 @@ import { exportTgz } from '../../../../src/engine/jobs/extract/exportTgz';
 import { extractToStore } from '../../../../src/engine/jobs/extract/extractToStore';
 import type { ExtractToStoreRequest } from '../../../../src/engine/jobs/extract/extractRequest';
 import type { ExtractedStream } from '../../../../src/engine/results/runResults';
-import { findFolderUsers } from '../../../../src/engine/serverStore/assertStopped';
+import { findFolderUsers } from '../../../../src/engine/serverStore/assertServerStopped';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, workerFile } from '../../../support/engine/engineRun';
 import { writeStreamFolder, type SyntheticBackup } from '../../../support/streams/streamFolder';
-import { s2, streamMeta, tar } from '../../archive/makeArchive';
+import { encodeS2, buildStreamMetaFiles, buildTar } from '../../archive/makeArchive';
 
 const neverAborted = new AbortController().signal;
 
 describe('extractToStore', () => {
   const temp = useTempDir();
   const streams = () => temp('store', 'jetstream', '$G', 'streams');
-  const common = { parallel: 1, workerFile };
+  const commonOptions = { parallel: 1, workerFile };
 
   beforeEach(() => mkdirSync(temp('store', 'jetstream'), { recursive: true }));
 
@@ -27,11 +27,12 @@ describe('extractToStore', () => {
     signal = neverAborted,
   ): Promise<ExtractedStream[]> {
     const destination = { storeDirectory: temp('store'), account: '$G', confirm: 'stopped' };
-    return (await finishRun(extractToStore({ source: temp('S'), ...destination, ...common, ...overrides }, signal)))
-      .result.streams;
+    return (
+      await finishRun(extractToStore({ source: temp('S'), ...destination, ...commonOptions, ...overrides }, signal))
+    ).result.streams;
   }
 
-  const create = (backup: Partial<SyntheticBackup> = {}, folder = 'S') =>
+  const createBackup = (backup: Partial<SyntheticBackup> = {}, folder = 'S') =>
     writeStreamFolder(temp(folder), {
       format: 'v1',
       config: { name: folder, subjects: ['s'] },
@@ -51,21 +52,21 @@ describe('extractToStore', () => {
   }
 
   it('rejects a V2 archive and explains how to restore it instead', async () => {
-    await create({ format: 'v2' });
+    await createBackup({ format: 'v2' });
     const advice =
       /a format that servers cannot load from a data directory\. Start nats-server 2\.15 or later and restore/;
     await assertRejected('notSupported', advice);
     const target = temp('files');
-    const { result } = await finishRun(exportTgz({ source: temp('S'), target, ...common }, neverAborted));
+    const { result } = await finishRun(exportTgz({ source: temp('S'), target, ...commonOptions }, neverAborted));
     assert.match(result.streams[0]?.error?.message ?? '', advice);
     assert.deepEqual([result.files, readdirSync(target)], [[], []]);
   });
 
   it('writes nothing from an archive with paths that escape the target folder', async () => {
-    await create();
+    await createBackup();
     for (const path of ['../../../../evil', '/evil', 'obs/../../../evil/o.dat']) {
-      const files = [...(await streamMeta('S', { subjects: ['s'] })), { path, content: 'evil' }];
-      writeFileSync(temp('S', 'stream.tar.s2'), s2(tar(files)));
+      const files = [...(await buildStreamMetaFiles('S', { subjects: ['s'] })), { path, content: 'evil' }];
+      writeFileSync(temp('S', 'stream.tar.s2'), encodeS2(buildTar(files)));
       await assertRejected(
         'archiveDamaged',
         /NATS servers do not write a file with this name|has the invalid \w+ name/,
@@ -76,13 +77,13 @@ describe('extractToStore', () => {
   });
 
   it('rejects a stream that the server would skip or empty at startup', async () => {
-    await create({ config: { name: 'S', subjects: ['s'], max_age: 3600e9 }, times: [Date.now() - 7200e3] });
+    await createBackup({ config: { name: 'S', subjects: ['s'], max_age: 3600e9 }, times: [Date.now() - 7200e3] });
     await assertRejected('archiveMismatch', /would delete all messages immediately, because max_age is 1 h/);
-    await create({ config: { name: 'A/B', subjects: ['s'] } });
+    await createBackup({ config: { name: 'A/B', subjects: ['s'] } });
     await assertRejected('notSupported', /its name contains a slash/);
-    await create();
+    await createBackup();
     assert.equal((await extract())[0]?.outcome, 'extracted');
-    await create({ config: { name: 'T', subjects: ['*'] } }, 'T');
+    await createBackup({ config: { name: 'T', subjects: ['*'] } }, 'T');
     const [other] = await extract({ source: temp('T') });
     assert.match(other?.error?.message ?? '', /uses subject \*, which overlaps s of stream S/);
     const [changed] = await extract({ source: temp('T'), config: { subjects: ['t'] } });
@@ -93,24 +94,24 @@ describe('extractToStore', () => {
   it('uses the server version detected from the data directory, unless one is specified', async () => {
     mkdirSync(temp('store', 'jetstream', '$G', 'streams', 'OLD', 'msgs'), { recursive: true });
     writeFileSync(temp('store', 'jetstream', '$G', 'streams', 'OLD', 'msgs', '1.idx'), '');
-    await create({ config: { name: 'S', subjects: ['s'], allow_msg_ttl: true } });
+    await createBackup({ config: { name: 'S', subjects: ['s'], allow_msg_ttl: true } });
     const warning = /nats-server 2\.9\.0 does not support were removed: allow_msg_ttl/;
     assert.match((await extract())[0]?.warnings.join() ?? '', warning);
-    await create({ config: { name: 'T', subjects: ['t'], allow_msg_ttl: true } }, 'T');
+    await createBackup({ config: { name: 'T', subjects: ['t'], allow_msg_ttl: true } }, 'T');
     assert.deepEqual((await extract({ source: temp('T'), serverVersion: '2.14.9' }))[0]?.warnings, []);
   });
 
   it('leaves nothing behind when it is canceled', async () => {
-    await create();
-    const stopped = new AbortController();
-    stopped.abort();
-    assert.equal((await extract({}, stopped.signal))[0]?.outcome, 'cancelled');
+    await createBackup();
+    const abortController = new AbortController();
+    abortController.abort();
+    assert.equal((await extract({}, abortController.signal))[0]?.outcome, 'cancelled');
     assert.deepEqual(readdirSync(temp('store', 'jetstream')), []);
   });
 
   it('fails if another process has a file open in the data directory', async function () {
     if (process.platform !== 'linux') this.skip();
-    await create();
+    await createBackup();
     const file = openSync(temp('store', 'jetstream', 'x'), 'w');
     // Files opened by this process are ignored, because they belong to other streams that it is extracting.
     assert.deepEqual((await findFolderUsers(temp('store', 'jetstream'))).openBy, []);
@@ -119,9 +120,9 @@ describe('extractToStore', () => {
       await once(other, 'spawn');
       const { openBy } = await findFolderUsers(temp('store', 'jetstream'));
       assert.deepEqual(openBy, [`sleep (process ${other.pid})`]);
-      const inUse = (error: unknown) =>
+      const isInUseError = (error: unknown) =>
         isBackupError(error) && /is in use by .*Stop every process that has files open there/.test(error.message);
-      await assert.rejects(extract(), inUse);
+      await assert.rejects(extract(), isInUseError);
     } finally {
       other.kill();
       closeSync(file);

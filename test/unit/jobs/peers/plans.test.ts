@@ -4,53 +4,53 @@ import { buildRemovalPlan } from '../../../../src/engine/jobs/peers/buildRemoval
 import { planStreamRemoval } from '../../../../src/engine/jobs/peers/planStreamRemoval';
 import { assessStreams } from '../../../../src/engine/jobs/recovery/verdict';
 import type { RecoveryPicture, RecoveryReport, SeenStream } from '../../../../src/engine/results/recoveryResults';
-import { picture, stream } from '../recovery/pictures';
+import { createTopology, createStream } from '../recovery/pictures';
 
-const reportOf = async (topology: RecoveryPicture, ...streams: SeenStream[]): Promise<RecoveryReport> => ({
+const buildReport = async (topology: RecoveryPicture, ...streams: SeenStream[]): Promise<RecoveryReport> => ({
   ...topology,
   streams: await assessStreams(streams, topology),
 });
 
 describe('planStreamRemoval', () => {
   const plan = async (seen: SeenStream, topology: RecoveryPicture, more: { force?: boolean } = {}) => {
-    const [planned] = planStreamRemoval(await reportOf(topology, seen), { streams: ['S'], peer: 'n3', ...more });
+    const [planned] = planStreamRemoval(await buildReport(topology, seen), { streams: ['S'], peer: 'n3', ...more });
     assert.ok(planned);
     return planned.error?.message ?? (planned.cautions.join(' ') || 'yes');
   };
 
   it('allows the removal only if another replica has the messages and a spare server exists', async () => {
-    const four = picture('n1 n2 n3- n4');
-    assert.equal(await plan(stream('n1 n2 n3-'), four), 'yes');
+    const fourServerCluster = createTopology('n1 n2 n3- n4');
+    assert.equal(await plan(createStream('n1 n2 n3-'), fourServerCluster), 'yes');
     assert.match(
-      await plan(stream('n1 n3-'), four),
+      await plan(createStream('n1 n3-'), fourServerCluster),
       /may lose its newest messages\. It has no quorum and will continue with the data on n1/,
     );
-    assert.match(await plan(stream('n1 n2 n3-'), picture('n1 n2 n3-')), /no other server can replace it/);
+    assert.match(await plan(createStream('n1 n2 n3-'), createTopology('n1 n2 n3-')), /no other server can replace it/);
     assert.match(
-      await plan(stream('n3-'), four),
+      await plan(createStream('n3-'), fourServerCluster),
       /a replacement replica would start empty. Start that server, or restore/,
     );
-    assert.match(await plan(stream('n1 n2'), four), /its replicas are on n1 and n2/);
+    assert.match(await plan(createStream('n1 n2'), fourServerCluster), /its replicas are on n1 and n2/);
   });
 
   it('requires force if the peer is online or an older server could lose the replica', async () => {
-    const [online, gone] = [stream('n1 n2 n3'), stream('n1 n2 n3-')];
-    assert.match(await plan(online, picture('n1 n2 n3 n4')), /the peer is online. Use the option "force"/);
-    assert.equal(await plan(online, picture('n1 n2 n3 n4'), { force: true }), 'yes');
-    const partialView = picture('n1 n2 n3-', { allServers: false });
+    const [online, gone] = [createStream('n1 n2 n3'), createStream('n1 n2 n3-')];
+    assert.match(await plan(online, createTopology('n1 n2 n3 n4')), /the peer is online. Use the option "force"/);
+    assert.equal(await plan(online, createTopology('n1 n2 n3 n4'), { force: true }), 'yes');
+    const partialView = createTopology('n1 n2 n3-', { allServers: false });
     assert.equal(await plan(gone, partialView), 'yes');
-    const old = { ...partialView, serverVersion: '2.14.9' };
+    const oldServerView = { ...partialView, serverVersion: '2.14.9' };
     assert.match(
-      await plan(gone, old),
+      await plan(gone, oldServerView),
       /unknown whether .*If none is available, the stream loses this replica permanently/,
     );
-    assert.equal(await plan(gone, old, { force: true }), 'yes');
+    assert.equal(await plan(gone, oldServerView, { force: true }), 'yes');
   });
 
   it('rejects removing an online peer while no other replica is current, even with force', async () => {
-    const growing = { ...stream('n3 n1? n2?'), leader: 'n3' };
+    const catchingUpStream = { ...createStream('n3 n1? n2?'), leader: 'n3' };
     assert.match(
-      await plan(growing, picture('n1 n2 n3 n4'), { force: true }),
+      await plan(catchingUpStream, createTopology('n1 n2 n3 n4'), { force: true }),
       /n1 and n2 do not have all of the stream's messages yet/,
     );
   });
@@ -59,9 +59,9 @@ describe('planStreamRemoval', () => {
 describe('buildRemovalPlan', () => {
   const plan = (report: RecoveryReport, accounts: string[] = [], others: RecoveryReport[] = []) =>
     buildRemovalPlan(report, others, { peer: 'n3', accounts, serverIds: [] });
-  const rejection = async (topology: RecoveryPicture) => {
+  const describeRejection = async (topology: RecoveryPicture) => {
     try {
-      plan(await reportOf(topology));
+      plan(await buildReport(topology));
     } catch (error) {
       assert.ok(isBackupError(error));
       return `${error.code} ${error.message}`;
@@ -70,28 +70,36 @@ describe('buildRemovalPlan', () => {
   };
 
   it('lists the streams at risk in every visible account', async () => {
-    const topology = { ...picture('n1 n2 n3-'), account: 'APP' };
-    const named = (name: string, peers: string) => ({ ...stream(peers), name });
-    const report = await reportOf(topology, named('ONE', 'n3-'), named('PAIR', 'n1 n3-'), named('THREE', 'n1 n2 n3-'));
-    const lost: SeenStream = { ...named('LOST', ''), replicas: 1 };
-    const billing = await reportOf({ ...topology, context: 'billing', account: 'BILLING' }, lost);
+    const topology = { ...createTopology('n1 n2 n3-'), account: 'APP' };
+    const createNamedStream = (name: string, peers: string) => ({ ...createStream(peers), name });
+    const report = await buildReport(
+      topology,
+      createNamedStream('ONE', 'n3-'),
+      createNamedStream('PAIR', 'n1 n3-'),
+      createNamedStream('THREE', 'n1 n2 n3-'),
+    );
+    const lost: SeenStream = { ...createNamedStream('LOST', ''), replicas: 1 };
+    const billing = await buildReport({ ...topology, context: 'billing', account: 'BILLING' }, lost);
     const planned = plan(report, ['APP', 'BILLING', 'SHOP'], [billing]);
     assert.deepEqual(
       planned.atStake.map(({ context, name, loses }) => `${context} ${name} ${loses}`),
       ['test ONE everything', 'test PAIR newest', 'billing LOST notKnown'],
     );
     assert.deepEqual([planned.moved, planned.shrunk], [['PAIR'], ['THREE']]);
-    const both = await reportOf(picture('n1 n2- n3- n4 n5'), named('GONE', 'n2- n3-'));
+    const reportWithTwoLostServers = await buildReport(
+      createTopology('n1 n2- n3- n4 n5'),
+      createNamedStream('GONE', 'n2- n3-'),
+    );
     assert.deepEqual(
-      plan(both).atStake.map(({ loses }) => loses),
+      plan(reportWithTwoLostServers).atStake.map(({ loses }) => loses),
       ['notKnown'],
     );
     assert.match(planned.notSeen.join(), /^The streams of account SHOP cannot be seen/);
   });
 
   it('warns about other accounts if the account of a context is unknown', async () => {
-    const known = await reportOf({ ...picture('n1 n2 n3-'), account: 'APP' });
-    const unknown = await reportOf({ ...picture('n1 n2 n3-'), context: 'edge' });
+    const known = await buildReport({ ...createTopology('n1 n2 n3-'), account: 'APP' });
+    const unknown = await buildReport({ ...createTopology('n1 n2 n3-'), context: 'edge' });
     assert.match(
       plan(known, ['APP', 'BILLING'], [unknown]).notSeen.join(' '),
       /account BILLING cannot be seen.*account of context "edge" could not be determined/,
@@ -100,10 +108,10 @@ describe('buildRemovalPlan', () => {
 
   it('lists a stream once, with its newest backup, if two contexts belong to its account', async () => {
     const backup = { messages: 1, firstSeq: '1', lastSeq: '1', replicas: 1, takenAt: '2025-01-01T00:00:00Z' };
-    const saved = { ...stream('n3-'), lastVerifiedBackup: { ...backup, directory: '/second' } };
-    const topology = { ...picture('n1 n2 n3-'), account: 'APP' };
-    const second = await reportOf({ ...topology, context: 'second' }, saved);
-    const { atStake } = plan(await reportOf(topology, stream('n3-')), ['APP'], [second]);
+    const saved = { ...createStream('n3-'), lastVerifiedBackup: { ...backup, directory: '/second' } };
+    const topology = { ...createTopology('n1 n2 n3-'), account: 'APP' };
+    const second = await buildReport({ ...topology, context: 'second' }, saved);
+    const { atStake } = plan(await buildReport(topology, createStream('n3-')), ['APP'], [second]);
     assert.deepEqual(
       atStake.map(({ context, lastVerifiedBackup }) => [context, lastVerifiedBackup?.directory]),
       [['test', '/second']],
@@ -111,31 +119,34 @@ describe('buildRemovalPlan', () => {
   });
 
   it('rejects the removal if another cluster could handle it, a precondition is missing, or the server is online', async () => {
-    const gone = picture('n1 n2 n3-');
+    const gone = createTopology('n1 n2 n3-');
     const meta = gone.quorumOfMeta;
     assert.ok(meta);
     assert.match(
-      await rejection({ ...gone, quorumOfMeta: { ...meta, others: ['cluster EDGE'] } }),
+      await describeRejection({ ...gone, quorumOfMeta: { ...meta, others: ['cluster EDGE'] } }),
       /also reaches cluster EDGE/,
     );
-    assert.match(await rejection({ ...gone, quorumOfMeta: { ...meta, held: false } }), /lost its quorum.*rescue/);
     assert.match(
-      await rejection({ ...gone, quorumOfMeta: { held: true } }),
+      await describeRejection({ ...gone, quorumOfMeta: { ...meta, held: false } }),
+      /lost its quorum.*rescue/,
+    );
+    assert.match(
+      await describeRejection({ ...gone, quorumOfMeta: { held: true } }),
       /^invalidOption Only a user of the system account/,
     );
-    assert.match(await rejection(picture('n1 n2 n3')), /n3 is online, and would lose all its data/);
+    assert.match(await describeRejection(createTopology('n1 n2 n3')), /n3 is online, and would lose all its data/);
     assert.match(
-      await rejection(picture('n1 n2')),
+      await describeRejection(createTopology('n1 n2')),
       /^invalidOption The cluster has no server named n3\. Its servers are: n1, n2/,
     );
-    assert.equal(await rejection(gone), 'planned');
+    assert.equal(await describeRejection(gone), 'planned');
   });
 
   it('rejects a removal that would leave the meta group without a quorum, even with force', async () => {
-    const report = await reportOf(picture('n1 n2- n3'));
-    const forced = () => buildRemovalPlan(report, [], { peer: 'n3', force: true, accounts: [], serverIds: [] });
+    const report = await buildReport(createTopology('n1 n2- n3'));
+    const planWithForce = () => buildRemovalPlan(report, [], { peer: 'n3', force: true, accounts: [], serverIds: [] });
     assert.throws(
-      forced,
+      planWithForce,
       /Cannot remove n3: only 1 of the remaining 2 servers would be online, but a quorum requires 2/,
     );
   });

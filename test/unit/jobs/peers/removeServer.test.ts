@@ -3,7 +3,7 @@ import { isPeerOnline } from '../../../../src/engine/jobs/peers/removeServer';
 import type { ServerReport } from '../../../../src/engine/nats/api/serverReports';
 
 describe('the online check before a server removal', () => {
-  const leader = (active: number, offline = false): ServerReport => {
+  const createLeaderReport = (active: number, offline = false): ServerReport => {
     const replicas = [{ name: 'n3', current: true, offline, active, lag: 0 }];
     return {
       ...{
@@ -20,10 +20,10 @@ describe('the online check before a server removal', () => {
   };
 
   it('treats a server that did not reply as online while the meta leader is in contact with it', () => {
-    assert.ok(isPeerOnline([leader(0.5e9)], 'n3'));
-    assert.ok(!isPeerOnline([leader(6e9)], 'n3'));
-    assert.ok(!isPeerOnline([leader(0)], 'n3'), 'a new leader never heard it');
-    assert.ok(!isPeerOnline([leader(0.5e9, true)], 'n3'));
-    assert.ok(isPeerOnline([leader(6e9)], 'n1'));
+    assert.ok(isPeerOnline([createLeaderReport(0.5e9)], 'n3'));
+    assert.ok(!isPeerOnline([createLeaderReport(6e9)], 'n3'));
+    assert.ok(!isPeerOnline([createLeaderReport(0)], 'n3'), 'a new leader never heard it');
+    assert.ok(!isPeerOnline([createLeaderReport(0.5e9, true)], 'n3'));
+    assert.ok(isPeerOnline([createLeaderReport(6e9)], 'n1'));
   });
 });

@@ -3,19 +3,22 @@ import { matchesLeftover } from '../../../../src/engine/jobs/recovery/cleanUpRes
 import { toStreamInfo } from '../../../../src/engine/nats/api/replies';
 
 const created = '2026-12-01T12:00:00Z';
-const infoOf = (messages: number, last_seq: number, createdAt = created) =>
+const createStreamInfo = (messages: number, last_seq: number, createdAt = created) =>
   toStreamInfo({ config: { name: 'S' }, created: createdAt, state: { messages, last_seq } });
 
 describe('cleanup of a failed restore', () => {
   it('treats a stream as the leftover only if it is unchanged since it was found', () => {
-    const empty = { kind: 'empty' as const, created };
-    assert.ok(matchesLeftover(empty, infoOf(0, 0)));
-    assert.ok(!matchesLeftover(empty, infoOf(1, 1)));
-    assert.ok(!matchesLeftover(empty, infoOf(0, 1)), 'it took a message, which was consumed');
-    assert.ok(!matchesLeftover(empty, infoOf(0, 0, '2026-12-01T12:00:01Z')), 'the stream was recreated');
-    assert.ok(matchesLeftover({ kind: 'partial', created, messages: 7 }, infoOf(7, 9)));
-    assert.ok(!matchesLeftover({ kind: 'partial', created, messages: 7 }, infoOf(8, 10)));
+    const emptyLeftover = { kind: 'empty' as const, created };
+    assert.ok(matchesLeftover(emptyLeftover, createStreamInfo(0, 0)));
+    assert.ok(!matchesLeftover(emptyLeftover, createStreamInfo(1, 1)));
+    assert.ok(!matchesLeftover(emptyLeftover, createStreamInfo(0, 1)), 'it took a message, which was consumed');
+    assert.ok(
+      !matchesLeftover(emptyLeftover, createStreamInfo(0, 0, '2026-12-01T12:00:01Z')),
+      'the stream was recreated',
+    );
+    assert.ok(matchesLeftover({ kind: 'partial', created, messages: 7 }, createStreamInfo(7, 9)));
+    assert.ok(!matchesLeftover({ kind: 'partial', created, messages: 7 }, createStreamInfo(8, 10)));
     assert.ok(matchesLeftover({ kind: 'name' }, undefined));
-    assert.ok(!matchesLeftover({ kind: 'name' }, infoOf(0, 0)));
+    assert.ok(!matchesLeftover({ kind: 'name' }, createStreamInfo(0, 0)));
   });
 });

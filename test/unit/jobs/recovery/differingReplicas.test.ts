@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { differingReplicas } from '../../../../src/engine/jobs/recovery/differingReplicas';
+import { findDifferingReplicas } from '../../../../src/engine/jobs/recovery/findDifferingReplicas';
 import { toStreamInfo } from '../../../../src/engine/nats/api/replies';
 import type { ServerReport } from '../../../../src/engine/nats/api/serverReports';
 
 /** Builds the reports of three servers for one stream led by n1, from each server's last sequence and message count. */
-function reports(...held: [lastSeq: number, messages: number][]): ServerReport[] {
-  return held.map(([last_seq, messages], index) => {
+function buildReports(...replicaStates: [lastSeq: number, messages: number][]): ServerReport[] {
+  return replicaStates.map(([last_seq, messages], index) => {
     const others = ['n2', 'n3'].map((name) => ({ name, current: true }));
     const stream = toStreamInfo({
       config: { name: 'S' },
@@ -17,25 +17,31 @@ function reports(...held: [lastSeq: number, messages: number][]): ServerReport[]
   });
 }
 
-describe('differingReplicas', () => {
-  const found = async (first: ServerReport[], second: ServerReport[]) =>
-    Object.fromEntries(await differingReplicas(first, () => Promise.resolve(second)));
+describe('findDifferingReplicas', () => {
+  const findDiffering = async (first: ServerReport[], second: ServerReport[]) =>
+    Object.fromEntries(await findDifferingReplicas(first, () => Promise.resolve(second)));
 
   it("reports a replica that is still behind the leader's earlier position on the second check", async () => {
-    assert.deepEqual(await found(reports([9, 9], [9, 9], [7, 7]), reports([12, 12], [12, 12], [8, 8])), { S: ['n3'] });
+    assert.deepEqual(
+      await findDiffering(buildReports([9, 9], [9, 9], [7, 7]), buildReports([12, 12], [12, 12], [8, 8])),
+      { S: ['n3'] },
+    );
   });
 
   it('reports a replica with a different message count if the stream is idle', async () => {
-    const idleReports = () => reports([9, 9], [9, 8], [9, 9]);
-    assert.deepEqual(await found(idleReports(), idleReports()), { S: ['n2'] });
+    const idleReports = () => buildReports([9, 9], [9, 8], [9, 9]);
+    assert.deepEqual(await findDiffering(idleReports(), idleReports()), { S: ['n2'] });
   });
 
   it('ignores differences caused by messages that arrive while the servers respond', async () => {
-    assert.deepEqual(await found(reports([9, 9], [9, 9], [7, 7]), reports([12, 12], [11, 11], [10, 10])), {});
+    assert.deepEqual(
+      await findDiffering(buildReports([9, 9], [9, 9], [7, 7]), buildReports([12, 12], [11, 11], [10, 10])),
+      {},
+    );
   });
 
   it('does not query the servers again if all replicas match', async () => {
-    const never = () => Promise.reject(new Error('unexpected second request'));
-    assert.deepEqual([...(await differingReplicas(reports([9, 9], [9, 9], [9, 9]), never))], []);
+    const failOnSecondRequest = () => Promise.reject(new Error('unexpected second request'));
+    assert.deepEqual([...(await findDifferingReplicas(buildReports([9, 9], [9, 9], [9, 9]), failOnSecondRequest))], []);
   });
 });

@@ -6,7 +6,7 @@ import type {
 } from '../../../../src/engine/results/recoveryResults';
 
 export const noon = '2026-12-01T12:00:00.5Z';
-export const backup: VerifiedBackup = {
+export const sampleBackup: VerifiedBackup = {
   directory: '/backups/set',
   takenAt: noon,
   messages: 10,
@@ -15,13 +15,19 @@ export const backup: VerifiedBackup = {
   lastTime: noon,
   replicas: 1,
 };
-export const holds = { messages: 10, bytes: 500, firstSeq: '1', lastSeq: '10', firstTime: '2026-12-01T11:00:00Z' };
+export const sampleStreamState = {
+  messages: 10,
+  bytes: 500,
+  firstSeq: '1',
+  lastSeq: '10',
+  firstTime: '2026-12-01T11:00:00Z',
+};
 
 /**
  * Parses a peer list such as `n1 n2? n3-`, in which `?` means lagging and `-` means offline. The first current peer is
  * the leader.
  */
-export function peersOf(text: string): RecoveryPeer[] {
+export function parsePeers(text: string): RecoveryPeer[] {
   return text
     .split(' ')
     .filter(Boolean)
@@ -31,23 +37,23 @@ export function peersOf(text: string): RecoveryPeer[] {
     });
 }
 
-export function stream(peers: string, overrides: Partial<SeenStream> = {}): SeenStream {
-  const all = peersOf(peers);
-  const leader = all.find(({ state }) => state === 'current')?.server;
+export function createStream(peers: string, overrides: Partial<SeenStream> = {}): SeenStream {
+  const parsedPeers = parsePeers(peers);
+  const leader = parsedPeers.find(({ state }) => state === 'current')?.server;
   return {
     name: 'S',
-    replicas: all.length,
-    peers: all,
+    replicas: parsedPeers.length,
+    peers: parsedPeers,
     mirrors: [],
     sourcedBy: [],
-    ...(leader === undefined ? {} : { leader, holds }),
+    ...(leader === undefined ? {} : { leader, holds: sampleStreamState }),
     ...overrides,
   };
 }
 
 /** Builds the state of a cluster with these servers, as seen with a system account. */
-export function picture(servers: string, overrides: Partial<RecoveryPicture> = {}): RecoveryPicture {
-  const peers = peersOf(servers);
+export function createTopology(servers: string, overrides: Partial<RecoveryPicture> = {}): RecoveryPicture {
+  const peers = parsePeers(servers);
   return {
     context: 'test',
     at: noon,

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { reportBackup, reportDrift, reportVerification, type StreamBackupResult } from '../../../../src/engine';
-import { emptyResult } from '../../../../src/engine/jobs/backup/backupStreams';
+import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/backupStreams';
 
 describe('run reports', () => {
-  const backupOf = (overrides: Partial<StreamBackupResult> = {}) => ({
+  const createBackupResult = (overrides: Partial<StreamBackupResult> = {}) => ({
     directory: '/set',
     seconds: 1,
-    streams: [{ ...emptyResult('A'), outcome: 'backedUp' as const, ...overrides }],
+    streams: [{ ...createEmptyStreamResult('A'), outcome: 'backedUp' as const, ...overrides }],
   });
 
   it('mark a backup as incomplete if a stream was not compared, cannot be restored or may be missing', () => {
-    assert.equal(reportBackup(backupOf()).status, 'ok');
-    assert.equal(reportBackup(backupOf({ compared: 'notCompared' })).status, 'incomplete');
-    assert.equal(reportBackup(backupOf({ notRestorable: 'Why.' })).status, 'incomplete');
-    assert.equal(reportBackup({ ...backupOf(), mayLackStreams: 'Why.' }).status, 'incomplete');
+    assert.equal(reportBackup(createBackupResult()).status, 'ok');
+    assert.equal(reportBackup(createBackupResult({ compared: 'notCompared' })).status, 'incomplete');
+    assert.equal(reportBackup(createBackupResult({ notRestorable: 'Why.' })).status, 'incomplete');
+    assert.equal(reportBackup({ ...createBackupResult(), mayLackStreams: 'Why.' }).status, 'incomplete');
   });
 
   it('mark a run as failed if it had nothing to process', () => {

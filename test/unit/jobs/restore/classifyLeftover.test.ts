@@ -5,46 +5,46 @@ import { readReply } from '../../../../src/engine/nats/api/apiRequest';
 import type { RestoreStep } from '../../../../src/engine/nats/stream/restoreStream';
 
 describe('classifying the leftover of a failed restore', () => {
-  const lost: PlainError = { code: 'connectionLost', message: '' };
-  const denied: PlainError = { code: 'permissionDenied', message: '' };
-  const rejected: PlainError = { code: 'serverError', message: '', serverCode: 10062 };
+  const connectionLostError: PlainError = { code: 'connectionLost', message: '' };
+  const permissionError: PlainError = { code: 'permissionDenied', message: '' };
+  const rejectionError: PlainError = { code: 'serverError', message: '', serverCode: 10062 };
   const nameInUse: PlainError = { code: 'streamExists', message: '', serverCode: 10130 };
   const steps: (RestoreStep | undefined)[] = [undefined, 'asked', 'accepted', 'made', 'last'];
 
   /** Returns one row per step, with the results for standalone V1, standalone V2 and a cluster. */
-  const table = (failure: { error: PlainError; refusal?: PlainError }) =>
+  const classifyEachStep = (failure: { error: PlainError; refusal?: PlainError }) =>
     steps.map((step) => {
-      const at = step === undefined ? failure : { ...failure, step };
+      const failureAtStep = step === undefined ? failure : { ...failure, step };
       return [
-        classifyLeftover(at, 'v1', false),
-        classifyLeftover(at, 'v2', false),
-        classifyLeftover(at, 'v2', true),
+        classifyLeftover(failureAtStep, 'v1', false),
+        classifyLeftover(failureAtStep, 'v2', false),
+        classifyLeftover(failureAtStep, 'v2', true),
       ].join(' ');
     });
 
   it("depends on the step that was reached and on the server's reply", () => {
-    assert.deepEqual(table({ error: lost }), [
+    assert.deepEqual(classifyEachStep({ error: connectionLostError }), [
       'nothing nothing nothing',
       'nothing nothing unproved',
       'nothing nothing part',
       'unproved unproved part',
       'all all all',
     ]);
-    assert.deepEqual(table({ error: rejected }), [
+    assert.deepEqual(classifyEachStep({ error: rejectionError }), [
       'nothing nothing nothing',
       'nothing nothing nothing',
       'nothing nothing part',
       'part part part',
       'unproved part part',
     ]);
-    assert.deepEqual(table({ error: lost, refusal: rejected })[3], 'part part part');
-    assert.deepEqual(table({ error: denied })[4], 'nothing nothing part');
+    assert.deepEqual(classifyEachStep({ error: connectionLostError, refusal: rejectionError })[3], 'part part part');
+    assert.deepEqual(classifyEachStep({ error: permissionError })[4], 'nothing nothing part');
   });
 
   it('returns "nothing" at every step if another client has the name', () => {
     const nothing = steps.map(() => 'nothing nothing nothing');
-    assert.deepEqual(table({ error: nameInUse }), nothing);
-    assert.deepEqual(table({ error: lost, refusal: nameInUse }), nothing);
+    assert.deepEqual(classifyEachStep({ error: nameInUse }), nothing);
+    assert.deepEqual(classifyEachStep({ error: connectionLostError, refusal: nameInUse }), nothing);
   });
 
   it('returns "nothing" if another client claimed the name between the server\'s check and the stream\'s creation', () => {
@@ -55,8 +55,8 @@ describe('classifying the leftover of a failed restore', () => {
       () => readReply(reply, 'Restoring stream ORDERS'),
       (thrown) => {
         const nothing = steps.map(() => 'nothing nothing nothing');
-        assert.deepEqual(table({ error: toPlainError(thrown) }), nothing);
-        assert.deepEqual(table({ error: lost, refusal: toPlainError(thrown) }), nothing);
+        assert.deepEqual(classifyEachStep({ error: toPlainError(thrown) }), nothing);
+        assert.deepEqual(classifyEachStep({ error: connectionLostError, refusal: toPlainError(thrown) }), nothing);
         return true;
       },
     );

@@ -96,17 +96,17 @@ describe('explaining message differences between a restored stream and its archi
   it('reports no loss if new messages arrived or evicted older ones', () => {
     assert.equal(explain({}, 205, { lastSeq: 205n }), 'new messages have arrived');
     assert.equal(explain({}, 204, { lastSeq: 205n }), 'unexplained');
-    const five = { lastSeq: 205n };
-    assert.equal(explain({ max_msgs: 202 }, 202, five), 'new messages have arrived; max_msgs is 202');
-    assert.equal(explain({ max_msgs: 202 }, 201, five), 'unexplained');
+    const fiveNewMessages = { lastSeq: 205n };
+    assert.equal(explain({ max_msgs: 202 }, 202, fiveNewMessages), 'new messages have arrived; max_msgs is 202');
+    assert.equal(explain({ max_msgs: 202 }, 201, fiveNewMessages), 'unexplained');
     assert.equal(
-      explain({ max_msgs_per_subject: 1 }, 200, five),
+      explain({ max_msgs_per_subject: 1 }, 200, fiveNewMessages),
       'new messages have arrived; max_msgs_per_subject is 1',
     );
-    assert.equal(explain({ max_msgs_per_subject: 1 }, 199, five), 'unexplained');
-    const full = { ...five, bytes: 19_900 };
-    assert.equal(explain({ max_bytes: 20_000 }, 150, full), 'new messages have arrived; max_bytes is 20,000');
-    assert.equal(explain({ max_bytes: 20_000 }, 150, five), 'unexplained');
+    assert.equal(explain({ max_msgs_per_subject: 1 }, 199, fiveNewMessages), 'unexplained');
+    const nearByteLimit = { ...fiveNewMessages, bytes: 19_900 };
+    assert.equal(explain({ max_bytes: 20_000 }, 150, nearByteLimit), 'new messages have arrived; max_bytes is 20,000');
+    assert.equal(explain({ max_bytes: 20_000 }, 150, fiveNewMessages), 'unexplained');
   });
 
   it('explains extra messages or a lower last sequence only if the archive is inexact', () => {

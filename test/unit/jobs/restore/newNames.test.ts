@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { renameWarnings } from '../../../../src/engine/jobs/restore/plan/newNames';
+import { buildRenameWarnings } from '../../../../src/engine/jobs/restore/plan/newNames';
 
-describe('renameWarnings', () => {
+describe('buildRenameWarnings', () => {
   const names = new Map([
     ['ORDERS', 'COPY'],
     ['ALL', 'ALL_COPY'],
@@ -9,13 +9,13 @@ describe('renameWarnings', () => {
 
   it('warns once about a stream that keeps reading the old name', () => {
     const sources = [{ name: 'ORDERS', filter_subject: 'a' }, { name: 'ORDERS' }, { name: 'OTHER' }];
-    const [only, ...others] = renameWarnings({ name: 'ALL' }, { name: 'ALL_COPY', sources }, names);
+    const [warning, ...others] = buildRenameWarnings({ name: 'ALL' }, { name: 'ALL_COPY', sources }, names);
     assert.match(
-      only ?? '',
+      warning ?? '',
       /^ORDERS is restored as COPY, but ALL_COPY still reads ORDERS\. .* with a different "sources"/,
     );
     assert.deepEqual(others, []);
-    const [mirror] = renameWarnings({ name: 'MIRROR' }, { name: 'MIRROR', mirror: { name: 'ORDERS' } }, names);
+    const [mirror] = buildRenameWarnings({ name: 'MIRROR' }, { name: 'MIRROR', mirror: { name: 'ORDERS' } }, names);
     assert.match(
       mirror ?? '',
       /^ORDERS is restored as COPY, but MIRROR still reads ORDERS\. .* with a different "mirror"/,
@@ -24,16 +24,22 @@ describe('renameWarnings', () => {
 
   it('does not warn if the origin keeps its name or is in another account', () => {
     const mirror = { name: 'ORDERS', external: { api: '$JS.hub.API' } };
-    assert.deepEqual(renameWarnings({ name: 'ALL' }, { name: 'ALL_COPY', sources: [{ name: 'OTHER' }] }, names), []);
-    assert.deepEqual(renameWarnings({ name: 'MIRROR' }, { name: 'MIRROR', mirror }, names), []);
-    const itself = new Map([['ORDERS', 'COPY']]);
-    assert.deepEqual(renameWarnings({ name: 'ORDERS' }, { name: 'COPY', mirror: { name: 'ORDERS' } }, itself), []);
+    assert.deepEqual(
+      buildRenameWarnings({ name: 'ALL' }, { name: 'ALL_COPY', sources: [{ name: 'OTHER' }] }, names),
+      [],
+    );
+    assert.deepEqual(buildRenameWarnings({ name: 'MIRROR' }, { name: 'MIRROR', mirror }, names), []);
+    const selfRename = new Map([['ORDERS', 'COPY']]);
+    assert.deepEqual(
+      buildRenameWarnings({ name: 'ORDERS' }, { name: 'COPY', mirror: { name: 'ORDERS' } }, selfRename),
+      [],
+    );
   });
 
   it("warns that a renamed bucket's keys cannot be found, unless a mirror gets its origin bucket's name", () => {
     const mirror = { name: 'KV_standby', mirror: { name: 'KV_settings' } };
-    const warnings = (name: string) => renameWarnings(mirror, { name }, new Map([['KV_standby', name]]));
-    assert.deepEqual(warnings('KV_settings'), []);
-    assert.match(warnings('KV_other').join(), /keep the subjects of bucket settings/);
+    const getWarnings = (name: string) => buildRenameWarnings(mirror, { name }, new Map([['KV_standby', name]]));
+    assert.deepEqual(getWarnings('KV_settings'), []);
+    assert.match(getWarnings('KV_other').join(), /keep the subjects of bucket settings/);
   });
 });

@@ -19,31 +19,35 @@ describe('the in-flight limit for small streams', () => {
         () => size,
       ),
     );
-    const seen = { streams: 0, bytes: 0, longestMs: 0 };
+    const peaks = { streams: 0, bytes: 0, longestMs: 0 };
     for (await setImmediate(); inFlight[0] !== undefined; await setImmediate()) {
-      const { size, since, arrive } = inFlight[0];
-      now = Math.max(now + (size * 1000) / bytesPerSecond(now), since + 40);
+      const { size, since: startedAt, arrive } = inFlight[0];
+      now = Math.max(now + (size * 1000) / bytesPerSecond(now), startedAt + 40);
       const bytes = inFlight.reduce((sum, each) => sum + each.size, 0);
-      seen.streams = Math.max(seen.streams, inFlight.length);
-      seen.bytes = Math.max(seen.bytes, bytes);
-      seen.longestMs = Math.max(seen.longestMs, now - since);
+      peaks.streams = Math.max(peaks.streams, inFlight.length);
+      peaks.bytes = Math.max(peaks.bytes, bytes);
+      peaks.longestMs = Math.max(peaks.longestMs, now - startedAt);
       inFlight.shift();
       arrive();
     }
     await Promise.all(all);
-    return seen;
+    return peaks;
   }
 
-  const many = (count: number, size: number) => Array.from({ length: count }, () => size);
+  const repeatSize = (count: number, size: number) => Array.from({ length: count }, () => size);
 
   it('reaches the stream and byte limits on a fast network', async () => {
-    assert.equal((await simulate(many(300, 5000), () => 1e8)).streams, limits.streams);
-    assert.equal((await simulate(many(300, 250_000), () => 1e8)).bytes, limits.bytes);
+    assert.equal((await simulate(repeatSize(300, 5000), () => 1e8)).streams, limits.streams);
+    assert.equal((await simulate(repeatSize(300, 250_000), () => 1e8)).bytes, limits.bytes);
   });
 
   it('keeps transfers below the server timeout on a slow network, even after many tiny streams', async () => {
     for (const bytesPerSecond of [62_500, 125_000, 625_000]) {
-      for (const sizes of [many(70, 240_000), many(120, 40_000), [...many(300, 100), ...many(70, 240_000)]]) {
+      for (const sizes of [
+        repeatSize(70, 240_000),
+        repeatSize(120, 40_000),
+        [...repeatSize(300, 100), ...repeatSize(70, 240_000)],
+      ]) {
         const { longestMs } = await simulate(sizes, () => bytesPerSecond);
         assert.ok(longestMs < 5000, `one took ${longestMs} ms at ${bytesPerSecond} bytes a second`);
       }
@@ -51,7 +55,7 @@ describe('the in-flight limit for small streams', () => {
   });
 
   it('adapts when the network slows down', async () => {
-    const { longestMs } = await simulate(many(200, 100_000), (at) => Math.max(125_000, 2_000_000 - at * 100));
+    const { longestMs } = await simulate(repeatSize(200, 100_000), (at) => Math.max(125_000, 2_000_000 - at * 100));
     assert.ok(longestMs < 5000, `one took ${longestMs} ms`);
   });
 });

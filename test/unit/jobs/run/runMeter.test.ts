@@ -12,16 +12,16 @@ describe('RunMeter', () => {
       ],
       () => now,
     );
-    const at = (time: number, stream: string, bytes: number, total: number) => {
+    const reportAt = (time: number, stream: string, bytes: number, total: number) => {
       now = time;
       return meter.report({ stream, phase: 'backup', bytes, total, archiveBytes: bytes, chunks: 1 });
     };
-    at(0, 'A', 0, 1000);
-    const half = at(1000, 'A', 1000, 1000);
-    assert.equal(half.bytesPerSecond, 1000);
-    assert.equal(half.total, 4000);
-    assert.equal(half.secondsLeft, 3);
-    assert.deepEqual(half.active, ['A']);
+    reportAt(0, 'A', 0, 1000);
+    const progressAfterA = reportAt(1000, 'A', 1000, 1000);
+    assert.equal(progressAfterA.bytesPerSecond, 1000);
+    assert.equal(progressAfterA.total, 4000);
+    assert.equal(progressAfterA.secondsLeft, 3);
+    assert.deepEqual(progressAfterA.active, ['A']);
     const done = meter.end('A');
     assert.equal(done.streamsDone, 1);
     assert.equal(done.streamsTotal, 2);

@@ -1,47 +1,51 @@
 import assert from 'node:assert/strict';
-import { nextBackup } from '../../../../src/engine/jobs/schedule/nextBackup';
+import { computeNextBackup } from '../../../../src/engine/jobs/schedule/nextBackup';
 
 const hour = 3_600_000;
 const now = 1000 * hour;
 
-describe('nextBackup', () => {
+describe('computeNextBackup', () => {
   it('is due immediately after a long sleep, and then one full interval later', () => {
-    assert.ok(nextBackup({ hours: 6 }, now - 100 * hour, { ended: now - 100 * hour, failures: 0 }, now).due < now);
-    assert.equal(nextBackup({ hours: 6 }, now, { ended: now, failures: 0 }, now).due, now + 6 * hour);
+    assert.ok(
+      computeNextBackup({ hours: 6 }, now - 100 * hour, { ended: now - 100 * hour, failures: 0 }, now).due < now,
+    );
+    assert.equal(computeNextBackup({ hours: 6 }, now, { ended: now, failures: 0 }, now).due, now + 6 * hour);
   });
 
   it('retries a failed attempt after a delay that doubles up to the interval', () => {
-    const pause = (failures: number) =>
-      (nextBackup({ hours: 6 }, undefined, { ended: now, failures }, now).due - now) / hour;
-    assert.deepEqual([0, 1, 2, 3, 6, 5000].map(pause), [0.25, 0.25, 0.5, 1, 6, 6]);
+    const retryDelayHours = (failures: number) =>
+      (computeNextBackup({ hours: 6 }, undefined, { ended: now, failures }, now).due - now) / hour;
+    assert.deepEqual([0, 1, 2, 3, 6, 5000].map(retryDelayHours), [0.25, 0.25, 0.5, 1, 6, 6]);
   });
 
   it('retries an incomplete set early only once', () => {
     const due = (incomplete: number) =>
-      nextBackup({ hours: 6 }, undefined, { ended: now, failures: 0, incomplete }, now).due;
+      computeNextBackup({ hours: 6 }, undefined, { ended: now, failures: 0, incomplete }, now).due;
     assert.deepEqual([1, 2].map(due), [now + hour / 4, now + 6 * hour]);
   });
 
   it('ignores a failure once a newer set exists', () => {
-    assert.deepEqual(nextBackup({ hours: 6 }, now, { ended: now - 1, failures: 3 }, now), { due: now + 6 * hour });
+    assert.deepEqual(computeNextBackup({ hours: 6 }, now, { ended: now - 1, failures: 3 }, now), {
+      due: now + 6 * hour,
+    });
   });
 
   it('is not postponed by an attempt dated in the future', () => {
-    assert.deepEqual(nextBackup({ hours: 6 }, undefined, { ended: 2 * now, failures: 1 }, now), { due: 0 });
+    assert.deepEqual(computeNextBackup({ hours: 6 }, undefined, { ended: 2 * now, failures: 1 }, now), { due: 0 });
   });
 
   it('is overdue one hour after it was due, also while it waits for a retry', () => {
     const overdueSince = (age: number) =>
-      nextBackup({ hours: 6 }, now - age * hour, { ended: now, failures: 1 }, now).overdueSince;
+      computeNextBackup({ hours: 6 }, now - age * hour, { ended: now, failures: 1 }, now).overdueSince;
     assert.deepEqual([5, 6.5, 8].map(overdueSince), [undefined, undefined, now - 2 * hour]);
   });
 
   describe('with a time of day', () => {
-    const zone = process.env['TZ'];
+    const originalTimeZone = process.env['TZ'];
     before(() => (process.env['TZ'] = 'Europe/Berlin'));
     after(() => {
-      if (zone === undefined) delete process.env['TZ'];
-      else process.env['TZ'] = zone;
+      if (originalTimeZone === undefined) delete process.env['TZ'];
+      else process.env['TZ'] = originalTimeZone;
     });
 
     const cases: [title: string, hours: number, lastSet: string, due: string][] = [
@@ -59,13 +63,16 @@ describe('nextBackup', () => {
     for (const [title, hours, lastSet, due] of cases) {
       it(title, () => {
         const last = Date.parse(lastSet);
-        assert.deepEqual(new Date(nextBackup({ hours, timeOfDay: '02:30' }, last, undefined, last).due), new Date(due));
+        assert.deepEqual(
+          new Date(computeNextBackup({ hours, timeOfDay: '02:30' }, last, undefined, last).due),
+          new Date(due),
+        );
       });
     }
 
     it('retries no later than the next scheduled time', () => {
       const ended = Date.parse('2026-01-05T20:00+01:00');
-      const { due } = nextBackup({ hours: 24, timeOfDay: '02:30' }, undefined, { ended, failures: 20 }, ended);
+      const { due } = computeNextBackup({ hours: 24, timeOfDay: '02:30' }, undefined, { ended, failures: 20 }, ended);
       assert.equal(due, Date.parse('2026-01-06T02:30+01:00'));
     });
   });

@@ -6,80 +6,91 @@ import { readCatalog } from '../../../../src/engine/catalog/catalogReader';
 import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
 import { flipBit } from '../../../support/disk/flipBit';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { deletedBy, readBackups, runPrune } from '../../../support/engine/catalogRun';
+import { deletedSetDirectories, readRestorePoints, runPrune } from '../../../support/engine/catalogRun';
 import { writeSet, type FakeStream } from '../../catalog/catalogSets';
 
-const full = { first: 1, last: 500 };
+const fullStream = { first: 1, last: 500 };
 
 describe('pruneSets', () => {
   const temp = useTempDir();
 
   /** Writes one set of stream A for each state, on consecutive days. */
-  async function history(...states: FakeStream[]): Promise<string[]> {
+  async function writeDailySets(...states: FakeStream[]): Promise<string[]> {
     const sets = [];
     for (const [index, A] of states.entries()) sets.push(await writeSet(temp(), Date.UTC(2026, 10, 1 + index), { A }));
     return sets;
   }
 
   it('hashes the backups that it relies on, and keeps older ones instead of the damaged ones', async () => {
-    const [first = '', second = '', third = '', fourth = ''] = await history(full, full, full, full);
+    const [first = '', second = '', third = '', fourth = ''] = await writeDailySets(
+      fullStream,
+      fullStream,
+      fullStream,
+      fullStream,
+    );
     for (const set of [third, fourth]) flipBit(set, 'A');
-    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 })), [first]);
-    assert.equal((await readBackups(temp())).get('A')?.directory, second);
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), [first]);
+    assert.equal((await readRestorePoints(temp())).get('A')?.directory, second);
   });
 
   it('removes only confirmed sets, and writes nothing if none is confirmed', async () => {
-    const [first = '', second = ''] = await history(full, full, full);
-    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 }, { isConfirmed: () => false })), []);
+    const [first = '', second = ''] = await writeDailySets(fullStream, fullStream, fullStream);
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 }, { isConfirmed: () => false })), []);
     assert.equal(readdirSync(temp('test')).length, 3);
-    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 }, { isConfirmed: (set) => set === second })), [
-      second,
-    ]);
+    assert.deepEqual(
+      deletedSetDirectories(await runPrune(temp(), { keepLast: 1 }, { isConfirmed: (set) => set === second })),
+      [second],
+    );
     assert.ok(existsSync(first));
   });
 
   it('does not remove a set that is being restored', async () => {
-    const [first = '', second = ''] = await history(full, full, full);
+    const [first = '', second = ''] = await writeDailySets(fullStream, fullStream, fullStream);
     const sets = await withReadLock(first, () => runPrune(temp(), { keepLast: 1 }));
-    assert.deepEqual(deletedBy(sets), [second]);
+    assert.deepEqual(deletedSetDirectories(sets), [second]);
     assert.match(sets.at(-1)?.error?.message ?? '', /is being read/);
   });
 
   it('protects the sets that it relies on from deletion while it runs', async () => {
-    const [first = '', second = ''] = await history(full, full);
+    const [first = '', second = ''] = await writeDailySets(fullStream, fullStream);
     const remove = async (set: string) => {
       await assert.rejects(deleteSet(second), { code: 'fileAccess' });
       await deleteSet(set);
       return 'deleted' as const;
     };
-    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 }, { remove })), [first]);
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 }, { remove })), [first]);
   });
 
   it('runs concurrent prunes one after the other', async () => {
-    const sets = await history(full, full, full, full);
+    const sets = await writeDailySets(fullStream, fullStream, fullStream, fullStream);
     const results = await Promise.all([1, 1, 2].map((keepLast) => runPrune(temp(), { keepLast })));
     assert.deepEqual(
       results.flat().flatMap(({ error }) => error ?? []),
       [],
     );
-    assert.deepEqual(deletedBy(results.flat()), sets.slice(0, 3));
+    assert.deepEqual(deletedSetDirectories(results.flat()), sets.slice(0, 3));
   });
 
   it('does not report a false reset after removing an intermediate set of a stream that changed gradually', async () => {
-    const [first = '', second = ''] = await history(full, { first: 251, last: 750 }, { first: 501, last: 1000 });
-    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 }, { isConfirmed: (set) => set === second })), [
-      second,
-    ]);
-    assert.equal((await readBackups(temp())).get('A')?.reset, undefined);
+    const [first = '', second = ''] = await writeDailySets(
+      fullStream,
+      { first: 251, last: 750 },
+      { first: 501, last: 1000 },
+    );
+    assert.deepEqual(
+      deletedSetDirectories(await runPrune(temp(), { keepLast: 1 }, { isConfirmed: (set) => set === second })),
+      [second],
+    );
+    assert.equal((await readRestorePoints(temp())).get('A')?.reset, undefined);
     rmSync(temp('test', '.catalog'), { recursive: true });
-    assert.equal((await readBackups(temp())).get('A')?.directory, first);
+    assert.equal((await readRestorePoints(temp())).get('A')?.directory, first);
   });
 
   it('prunes across an accepted reset and then deletes the acceptance', async () => {
-    const [first = ''] = await history(full, { first: 0, last: 0, messages: 0 });
-    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 })), []);
+    const [first = ''] = await writeDailySets(fullStream, { first: 0, last: 0, messages: 0 });
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), []);
     await acceptResets(await readCatalog(temp(), 'test'), new Map([['A', undefined]]));
-    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 })), [first]);
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), [first]);
     assert.deepEqual(readdirSync(temp('test', '.catalog', 'history')), []);
   });
 });

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { appendFileSync, cpSync, existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { changesOfSet } from '../../../../src/engine/backupSet/manifest/changesOfSet';
+import { detectSetChanges } from '../../../../src/engine/backupSet/manifest/detectSetChanges';
 import { withReadLock } from '../../../../src/engine/backupSet/manifest/readLocks';
 import { findBackups } from '../../../../src/engine/backupSet/read/findBackups';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
 import { copySet } from '../../../../src/engine/jobs/sets/copySet';
 import { assertSetNotInUse, assessSetDeletion } from '../../../../src/engine/jobs/sets/assessSetDeletion';
-import { renamedSet } from '../../../../src/engine/jobs/sets/nameOfSet';
+import { resolveRenameTarget } from '../../../../src/engine/jobs/sets/nameOfSet';
 import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, workerFile } from '../../../support/engine/engineRun';
-import { content, newSet, writeData } from '../../backupSet/sampleSet';
+import { buildManifestContent, startSampleSet, writeStreamData } from '../../backupSet/sampleSet';
 
 const neverAborted = new AbortController().signal;
 
@@ -24,13 +24,13 @@ describe('backup set management', () => {
     const set = await createSet({ backupFolder: temp('backups'), context: 'local', startedAt, streams });
     for (const stream of streams) {
       await set.writeConfiguration(stream, { name: stream }, []);
-      await writeData(set, stream);
+      await writeStreamData(set, stream);
     }
-    return await set.finish({ ...content(streams), started: startedAt.toISOString() });
+    return await set.finish({ ...buildManifestContent(streams), started: startedAt.toISOString() });
   }
 
   /** Maps the path of every file below a folder to its content. */
-  function filesIn(folder: string): Map<string, string> {
+  function readFilesIn(folder: string): Map<string, string> {
     const paths = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
     const found = paths.map(({ parentPath, name }) => join(parentPath, name)).sort();
     return new Map(found.map((path) => [path.slice(folder.length), readFileSync(path, 'base64')]));
@@ -45,13 +45,13 @@ describe('backup set management', () => {
     const target = temp('elsewhere');
     const { directory, files } = await copy(set, target);
     assert.equal(directory, join(target, 'local', basename(set)));
-    assert.deepEqual(filesIn(directory), filesIn(set));
-    assert.equal(files, filesIn(set).size);
-    const { problems, unverified: unproved } = await changesOfSet(directory);
-    assert.deepEqual([problems, [...unproved]], [[], []]);
+    assert.deepEqual(readFilesIn(directory), readFilesIn(set));
+    assert.equal(files, readFilesIn(set).size);
+    const { problems, unverified: unverifiedFiles } = await detectSetChanges(directory);
+    assert.deepEqual([problems, [...unverifiedFiles]], [[], []]);
     assert.deepEqual(readdirSync(dirname(directory)), [basename(set)]);
     await assert.rejects(copy(set, target), { message: /already exists and was not replaced/ });
-    assert.deepEqual(filesIn(directory), filesIn(set));
+    assert.deepEqual(readFilesIn(directory), readFilesIn(set));
   });
 
   it('leaves nothing behind if a copy is canceled, the set is damaged or the target is inside a set', async () => {
@@ -84,39 +84,39 @@ describe('backup set management', () => {
     });
     await assertSetNotInUse(set);
     assert.deepEqual(readdirSync(dirname(set)), [basename(set)]);
-    const writing = await newSet(temp('backups'), ['A']);
-    for (const path of [writing.path, dirname(set), join(set, 'data')]) {
+    const partialSet = await startSampleSet(temp('backups'), ['A']);
+    for (const path of [partialSet.path, dirname(set), join(set, 'data')]) {
       await assert.rejects(assertSetNotInUse(path), { code: 'notABackup' }, path);
     }
-    await writing.discard();
+    await partialSet.discard();
   });
 
   it('rejects a new name that is not portable, is in use or is reserved', async () => {
     const set = await makeSet('2026-11-23T12:00:00Z', 'A');
     const other = await makeSet('2026-11-24T12:00:00Z', 'A');
     const rejected = ['', ' ', '..', 'a/b', 'a:b', 'con', '.hidden', 'x'.repeat(300), 'config', 'UNDO', 'data'];
-    const dated = ['2026-01-01T00-00-00Z', `${basename(set)}.partial-00000000`, 'a.read-00000000'];
-    for (const name of [...rejected, ...dated, basename(other), basename(set)]) {
-      await assert.rejects(renamedSet(set, name), { code: 'invalidOption', option: 'name' }, name);
+    const reservedPatternNames = ['2026-01-01T00-00-00Z', `${basename(set)}.partial-00000000`, 'a.read-00000000'];
+    for (const name of [...rejected, ...reservedPatternNames, basename(other), basename(set)]) {
+      await assert.rejects(resolveRenameTarget(set, name), { code: 'invalidOption', option: 'name' }, name);
     }
-    const named = await renamedSet(set, 'before migration');
-    assert.equal(named, join(dirname(set), 'before migration'));
-    renameSync(set, named);
-    assert.equal(await renamedSet(named, basename(set)), set);
+    const renamedPath = await resolveRenameTarget(set, 'before migration');
+    assert.equal(renamedPath, join(dirname(set), 'before migration'));
+    renameSync(set, renamedPath);
+    assert.equal(await resolveRenameTarget(renamedPath, basename(set)), set);
   });
 
   it('reports the streams for which a set is the last verified backup', async () => {
     const old = await makeSet('2026-11-22T12:00:00Z', 'A', 'OLD');
     const middle = await makeSet('2026-11-23T12:00:00Z', 'A', 'B');
     const last = await makeSet('2026-11-24T12:00:00Z', 'A', 'B');
-    const lastOf = async (...sets: string[]) =>
+    const findStreamsLosingBackup = async (...sets: string[]) =>
       (await assessSetDeletion(sets, [temp('backups')])).map((set) => set.lastOf);
-    assert.deepEqual(await lastOf(old), [['OLD']]);
-    assert.deepEqual(await lastOf(middle), [[]]);
-    assert.deepEqual(await lastOf(middle, last), [[], ['B']]);
+    assert.deepEqual(await findStreamsLosingBackup(old), [['OLD']]);
+    assert.deepEqual(await findStreamsLosingBackup(middle), [[]]);
+    assert.deepEqual(await findStreamsLosingBackup(middle, last), [[], ['B']]);
     // The damaged set no longer counts as a backup of B.
     appendFileSync(join(last, 'data', 'B', 'stream.tar.s2'), 'x');
-    assert.deepEqual(await lastOf(middle), [['B']]);
+    assert.deepEqual(await findStreamsLosingBackup(middle), [['B']]);
   });
 
   it('plans pruning from the current state of the files, separately for each folder', async () => {
@@ -124,7 +124,7 @@ describe('backup set management', () => {
     const sets = [];
     for (const day of days) sets.push(await makeSet(`2026-11-${day}T12:00:00Z`, 'A'));
     const [first = '', second = '', third = ''] = sets;
-    await newSet(temp('backups'), ['A']);
+    await startSampleSet(temp('backups'), ['A']);
     // Neither a partial set nor a backup from the NATS CLI counts as a set.
     cpSync(join(third, 'data', 'A'), temp('backups', 'by-cli'), { recursive: true });
     const copied = temp('elsewhere', 'local', basename(first));

@@ -9,10 +9,13 @@ describe('serverRules', () => {
     assert.equal(serverRules('2.12.6').restoreWindow.chunks > 2, true);
     assert.equal(serverRules('2.14.9').archiveFormat, 'v1');
     assert.equal(serverRules('2.15.0').archiveFormat, 'v2');
-    assert.equal(serverRules('2.14.9').memorySnapshots, false);
+    assert.equal(serverRules('2.14.9').supportsMemorySnapshots, false);
     assert.equal(serverRules('2.9.10').readsTombstones, false);
     assert.equal(serverRules('2.10.0').readsTombstones, true);
-    assert.deepEqual([serverRules('2.9.20').readsGaps, serverRules('2.9.21').readsGaps], [false, true]);
+    assert.deepEqual(
+      [serverRules('2.9.20').readsPastSequenceGaps, serverRules('2.9.21').readsPastSequenceGaps],
+      [false, true],
+    );
     const servers = ['2.9.10', '2.10.0', '2.11.0', '2.12.0', '2.14.0', '2.15.2'];
     assert.deepEqual(
       servers.map((version) => serverRules(version).streamIndexVersion),
@@ -21,11 +24,11 @@ describe('serverRules', () => {
     assert.deepEqual(
       servers.map((version) => {
         const {
-          identifiesSourcesByFilter: sourcesAreKnownByFilter,
-          mirrorsKeepTheirPlace,
-          identifiesSourcesByCreationTime: sourcesAreKnownByAge,
+          identifiesSourcesByFilter: usesSourceFilter,
+          mirrorsKeepPositionAfterRollback: mirrorsKeepTheirPlace,
+          identifiesSourcesByCreationTime: usesSourceCreationTime,
         } = serverRules(version);
-        return [sourcesAreKnownByFilter, mirrorsKeepTheirPlace, sourcesAreKnownByAge].filter(Boolean).length;
+        return [usesSourceFilter, mirrorsKeepTheirPlace, usesSourceCreationTime].filter(Boolean).length;
       }),
       [0, 1, 1, 1, 2, 3],
     );

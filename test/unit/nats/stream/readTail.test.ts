@@ -4,7 +4,7 @@ import { readTail, type TailRequest } from '../../../../src/engine/nats/stream/r
 const neverAborted = new AbortController().signal;
 
 /** A fake key-value bucket that keeps only the latest message of each subject. */
-class Bucket {
+class FakeBucket {
   private readonly sequences = new Map<string, bigint>();
   private last = 0n;
 
@@ -20,12 +20,12 @@ class Bucket {
 }
 
 /**
- * Reads the tail and returns the subjects that were read. `answer` replies to all requests of a round and controls
+ * Reads the tail and returns the subjects that were read. `replyToRound` replies to all requests of a round and controls
  * their order.
  */
-async function subjectsRead(
-  answer: (round: number, requests: (() => void)[]) => void,
-  bucket: Bucket,
+async function readTailSubjects(
+  replyToRound: (round: number, requests: (() => void)[]) => void,
+  bucket: FakeBucket,
   timeLimitMs = 60_000,
 ): Promise<string[]> {
   let requests: (() => void)[] = [];
@@ -36,7 +36,7 @@ async function subjectsRead(
       setImmediate(() => {
         const all = requests;
         requests = [];
-        answer(round++, all);
+        replyToRound(round++, all);
       });
     });
   const subjects = new Set<string>();
@@ -48,33 +48,33 @@ async function subjectsRead(
 
 describe('readTail', () => {
   it('finds every key although all of them are overwritten many times in each round trip', async () => {
-    const bucket = new Bucket();
+    const bucket = new FakeBucket();
     const keys = ['a', 'b', 'c', 'd', 'e'];
-    const answer = (_: number, requests: (() => void)[]) => {
+    const replyToRound = (_: number, requests: (() => void)[]) => {
       for (let id = 0; id < 400; id += 1) bucket.put(keys[id % keys.length] ?? '');
       for (const reply of requests) reply();
     };
-    assert.deepEqual(await subjectsRead(answer, bucket), keys);
+    assert.deepEqual(await readTailSubjects(replyToRound, bucket), keys);
   });
 
   it('finds a key that is overwritten between two replies that are out of order', async () => {
-    const bucket = new Bucket();
+    const bucket = new FakeBucket();
     bucket.put('raced');
     bucket.put('other');
-    const answer = (round: number, [first, ...later]: (() => void)[]) => {
+    const replyToRound = (round: number, [first, ...later]: (() => void)[]) => {
       for (const reply of later) reply();
       if (round === 0) bucket.put('raced');
       first?.();
     };
-    assert.deepEqual(await subjectsRead(answer, bucket), ['other', 'raced']);
+    assert.deepEqual(await readTailSubjects(replyToRound, bucket), ['other', 'raced']);
   });
 
   it('times out if the stream is written faster than it can be read', async () => {
-    const bucket = new Bucket();
-    const answer = (_: number, requests: (() => void)[]) => {
+    const bucket = new FakeBucket();
+    const replyToRound = (_: number, requests: (() => void)[]) => {
       for (let id = 0; id < 2000; id += 1) bucket.put('hot');
       for (const reply of requests) reply();
     };
-    await assert.rejects(subjectsRead(answer, bucket, 20), { code: 'timeout', message: /written faster/ });
+    await assert.rejects(readTailSubjects(replyToRound, bucket, 20), { code: 'timeout', message: /written faster/ });
   });
 });

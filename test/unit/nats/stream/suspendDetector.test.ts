@@ -6,13 +6,13 @@ describe('suspension detection', () => {
     let now = 0;
     const detector = new SuspendDetector(() => now);
     now += 500;
-    assert.deepEqual([detector.check(), detector.seconds], [false, 0]);
+    assert.deepEqual([detector.check(), detector.longestSuspensionSeconds], [false, 0]);
     now += 30_000;
     detector.skipElapsed();
-    assert.deepEqual([detector.check(), detector.seconds], [false, 0]);
+    assert.deepEqual([detector.check(), detector.longestSuspensionSeconds], [false, 0]);
     now += 45_000;
-    assert.deepEqual([detector.check(), detector.seconds], [true, 45]);
+    assert.deepEqual([detector.check(), detector.longestSuspensionSeconds], [true, 45]);
     now += 500;
-    assert.deepEqual([detector.check(), detector.seconds], [false, 45]);
+    assert.deepEqual([detector.check(), detector.longestSuspensionSeconds], [false, 45]);
   });
 });

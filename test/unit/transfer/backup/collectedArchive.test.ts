@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { CollectedArchive } from '../../../../src/engine/transfer/backup/collectedArchive';
+import { InMemoryArchiveSink } from '../../../../src/engine/transfer/backup/inMemoryArchiveSink';
 
-describe('CollectedArchive', () => {
+describe('InMemoryArchiveSink', () => {
   it('copies chunks, so that their buffer can be reused', () => {
-    const archive = new CollectedArchive('S', () => undefined);
+    const archive = new InMemoryArchiveSink('S', () => undefined);
     const chunk = Buffer.alloc(3);
     for (const text of ['one', 'two']) {
       chunk.write(text);

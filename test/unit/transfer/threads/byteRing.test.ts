@@ -5,7 +5,7 @@ import { ByteRing } from '../../../../src/engine/transfer/threads/byteRing';
 import { repositoryRoot } from '../../../support/servers/tools';
 
 /** Worker script that reads the whole ring and posts the concatenated bytes. */
-const reader = `
+const readerScript = `
   const { parentPort, workerData } = require('node:worker_threads');
   const { ByteRing } = require(workerData.file);
   const ring = new ByteRing(workerData.memory);
@@ -19,7 +19,7 @@ describe('ByteRing', () => {
   it('delivers every byte to another thread in order, including writes larger than its capacity', async () => {
     const memory = ByteRing.memory(1000);
     const ring = new ByteRing(memory);
-    const worker = new Worker(reader, { eval: true, workerData: { file, memory } });
+    const worker = new Worker(readerScript, { eval: true, workerData: { file, memory } });
     const received = new Promise<Uint8Array>((resolve, reject) => worker.on('message', resolve).on('error', reject));
     const sent: Uint8Array[] = [];
     for (const length of [1, 999, 1000, 2500, 7, 0, 1001]) {

@@ -8,7 +8,7 @@ import { WorkerPool } from '../../../../src/engine/transfer/threads/workerPool';
 import type { TransferProgress } from '../../../../src/engine/progress';
 import { plainSettings, workerFile } from '../../../support/engine/engineRun';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { natsArchive, s2, stateEntry } from '../../archive/makeArchive';
+import { buildV2Archive, encodeS2, createStateEntry } from '../../archive/makeArchive';
 
 const noop = () => undefined;
 const mib = 1024 * 1024;
@@ -33,20 +33,22 @@ describe('WorkerPool', () => {
 
   const task = (file: string): VerifyTask => ({ kind: 'verify', archivePath: temp(file), stream: 'S' });
 
-  function small(file: string, messages: number): VerifyTask {
+  function createSmallTask(file: string, messages: number): VerifyTask {
     const entries = Array.from({ length: messages }, (_, index) => ({ name: 'a.b', seq: index + 1, body: 'body' }));
-    const state = stateEntry({ messages, first_seq: 1, last_seq: messages });
-    writeFileSync(temp(file), s2(natsArchive([state, ...entries])));
+    const state = createStateEntry({ messages, first_seq: 1, last_seq: messages });
+    writeFileSync(temp(file), encodeS2(buildV2Archive([state, ...entries])));
     return task(file);
   }
 
   /** Creates an archive so large that the first progress event occurs in the middle of the task. */
-  function large(): VerifyTask {
+  function createLargeTask(): VerifyTask {
     const count = 40;
     const body = 'x'.repeat(mib);
     const entries = Array.from({ length: count }, (_, index) => ({ name: 'a.b', seq: index + 1, body }));
     writeFileSync(temp('large'), '');
-    const archive = s2(natsArchive([stateEntry({ messages: count, first_seq: 1, last_seq: count }), ...entries]));
+    const archive = encodeS2(
+      buildV2Archive([createStateEntry({ messages: count, first_seq: 1, last_seq: count }), ...entries]),
+    );
     for (let at = 0; at < archive.length; at += 16 * mib)
       appendFileSync(temp('large'), archive.subarray(at, at + 16 * mib));
     return task('large');
@@ -55,7 +57,7 @@ describe('WorkerPool', () => {
   it('runs consecutive tasks on one worker and reports their progress and results', async () => {
     for (const messages of [3, 5, 7]) {
       const progress: TransferProgress[] = [];
-      const { summary, identity } = await pool.run(small('a', messages), (each) => progress.push(each));
+      const { summary, identity } = await pool.run(createSmallTask('a', messages), (each) => progress.push(each));
       assert.equal(summary.messages, messages);
       assert.equal(progress.at(-1)?.archiveBytes, identity.size);
     }
@@ -63,7 +65,7 @@ describe('WorkerPool', () => {
   });
 
   it('starts no more workers than there are concurrent tasks', async () => {
-    const tasks = Array.from({ length: 3 }, (_, index) => small(`file-${index}`, index + 1));
+    const tasks = Array.from({ length: 3 }, (_, index) => createSmallTask(`file-${index}`, index + 1));
     for (let round = 0; round < 2; round += 1) {
       const results = await Promise.all(tasks.map((each) => pool.run(each, noop)));
       assert.deepEqual(
@@ -78,62 +80,62 @@ describe('WorkerPool', () => {
     writeFileSync(temp('empty'), '');
     await assert.rejects(pool.run(task('missing'), noop), { name: 'BackupError', code: 'fileAccess' });
     await assert.rejects(pool.run(task('empty'), noop), { name: 'BackupError', code: 'archiveTruncated' });
-    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
+    assert.equal((await pool.run(createSmallTask('a', 2), noop)).summary.messages, 2);
     assert.equal(workers.length, 1);
   });
 
   it('cancels a running task and remains usable', async () => {
     const abort = new AbortController();
-    const run = pool.run(large(), () => abort.abort(), abort.signal);
+    const run = pool.run(createLargeTask(), () => abort.abort(), abort.signal);
     await assert.rejects(run, { code: 'cancelled', message: 'The verification of stream S was canceled.' });
-    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
+    assert.equal((await pool.run(createSmallTask('a', 2), noop)).summary.messages, 2);
   });
 
   it('does not start a task that is already canceled', async () => {
     const abort = new AbortController();
     abort.abort();
-    let seen = 0;
-    const count = () => (seen += 1);
-    await assert.rejects(pool.run(small('a', 1), count, abort.signal), { code: 'cancelled' });
-    assert.equal((await pool.run(small('b', 2), noop)).summary.messages, 2);
-    assert.equal(seen, 0);
+    let progressEvents = 0;
+    const count = () => (progressEvents += 1);
+    await assert.rejects(pool.run(createSmallTask('a', 1), count, abort.signal), { code: 'cancelled' });
+    assert.equal((await pool.run(createSmallTask('b', 2), noop)).summary.messages, 2);
+    assert.equal(progressEvents, 0);
   });
 
   it('fails the task of a worker that dies and continues with a new worker', async () => {
-    const run = pool.run(large(), () => void workers[0]?.terminate());
+    const run = pool.run(createLargeTask(), () => void workers[0]?.terminate());
     await assert.rejects(run, { code: 'internal', message: /worker exited before it finished/ });
-    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
+    assert.equal((await pool.run(createSmallTask('a', 2), noop)).summary.messages, 2);
     assert.equal(workers.length, 2);
   });
 
   it('assigns no task to a worker that died while idle', async () => {
-    await pool.run(small('a', 1), noop);
+    await pool.run(createSmallTask('a', 1), noop);
     await workers[0]?.terminate();
-    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
+    assert.equal((await pool.run(createSmallTask('a', 2), noop)).summary.messages, 2);
     assert.equal(workers.length, 2);
   });
 
   it('uses the spare thread only once', async () => {
     prepareThread(workerFile, 'verify');
     prepareThread(workerFile, 'verify');
-    await pool.run(small('a', 1), noop);
+    await pool.run(createSmallTask('a', 1), noop);
     assert.equal(workers.length, 1);
-    await Promise.all([pool.run(small('a', 1), noop), pool.run(small('b', 1), noop)]);
+    await Promise.all([pool.run(createSmallTask('a', 1), noop), pool.run(createSmallTask('b', 1), noop)]);
     assert.equal(workers.length, 2);
   });
 
   it('keeps the spare thread for the next run if it has only run verifications', async () => {
     prepareThread(workerFile, 'restore');
-    await pool.run(small('a', 1), noop);
+    await pool.run(createSmallTask('a', 1), noop);
     await pool.dispose();
     pool = new WorkerPool(workerFile);
-    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
+    assert.equal((await pool.run(createSmallTask('a', 2), noop)).summary.messages, 2);
     assert.equal(workers.length, 1);
   });
 
   it('does not keep a thread that has received credentials', async () => {
     prepareThread(workerFile, 'restore');
-    await pool.run(small('a', 1), noop);
+    await pool.run(createSmallTask('a', 1), noop);
     pool.connect(plainSettings('nats://127.0.0.1:1'));
     await pool.dispose();
     assert.equal(takeSpareThread(workerFile), undefined);
@@ -143,25 +145,25 @@ describe('WorkerPool', () => {
     prepareThread(workerFile, 'verify');
     const [spare] = (await once(process, 'worker')) as [Worker];
     await spare.terminate();
-    assert.equal((await pool.run(small('a', 2), noop)).summary.messages, 2);
+    assert.equal((await pool.run(createSmallTask('a', 2), noop)).summary.messages, 2);
   });
 
   it('reports why a worker cannot start', async () => {
     const broken = new WorkerPool(temp('no-worker.js'));
-    await assert.rejects(broken.run(small('a', 1), noop), { code: 'internal', message: /no-worker\.js/ });
+    await assert.rejects(broken.run(createSmallTask('a', 1), noop), { code: 'internal', message: /no-worker\.js/ });
     await broken.dispose();
   });
 
   it('terminates all workers and fails running tasks when it is disposed of', async () => {
-    await pool.run(small('a', 1), noop);
+    await pool.run(createSmallTask('a', 1), noop);
     let onStarted: () => void = () => undefined;
     const first = new Promise<void>((resolve) => (onStarted = resolve));
-    const run = pool.run(large(), onStarted);
+    const run = pool.run(createLargeTask(), onStarted);
     run.catch(noop);
     await first;
-    const ends = workers.map((worker) => once(worker, 'exit'));
+    const workerExits = workers.map((worker) => once(worker, 'exit'));
     await pool.dispose();
-    await Promise.all(ends);
+    await Promise.all(workerExits);
     await assert.rejects(run, { code: 'internal' });
   });
 });

@@ -4,15 +4,15 @@ import { parseJson } from '../../../../src/engine/util/json/losslessJson';
 
 const megabyte = 1024 * 1024;
 
-describe('JsonWeight', () => {
-  const heavy: [name: string, text: string][] = [
+describe('JsonComplexityGuard', () => {
+  const pathologicalTexts: [name: string, text: string][] = [
     ['opening brackets alone', '['.repeat(8 * megabyte)],
     ['arrays nested too deeply', `${'['.repeat(101)}${']'.repeat(101)}`],
     ['empty arrays', `[${'[],'.repeat(2 * megabyte)}[]]`],
     ['empty objects', `{"a":[${'{},'.repeat(2 * megabyte)}{}]}`],
     ['nothing but digits', `[${'1,'.repeat(4 * megabyte)}1]`],
   ];
-  for (const [name, text] of heavy) {
+  for (const [name, text] of pathologicalTexts) {
     it(`rejects before parsing: ${name}`, async () => {
       const expectedError = {
         name: 'SyntaxError',

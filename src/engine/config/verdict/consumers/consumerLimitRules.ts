@@ -1,27 +1,27 @@
-import { isAtLeast } from '../../../util/serverVersion';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { countConsumersInTier, limitsOfConsumer } from '../server/accountRules';
-import { violation, type RuleInput, type RuleContext, type Violation } from '../server/ruleContext';
-import { integer, object } from '../server/normalForm';
+import { createViolation, type RuleInput, type RuleContext, type RuleViolation } from '../server/ruleContext';
+import { integerField, objectField } from '../server/normalForm';
 import { countOf } from '../../../util/countOf';
 
 /** Checks the consumer's replica count against the server and the stream. */
-export function checkConsumerReplicas({ desired, server }: RuleInput): Violation | undefined {
-  const desiredReplicas = integer(desired, 'num_replicas');
+export function checkConsumerReplicas({ desired, server }: RuleInput): RuleViolation | undefined {
+  const desiredReplicas = integerField(desired, 'num_replicas');
   if (desiredReplicas < 0n)
-    return violation(
+    return createViolation(
       'num_replicas',
       "num_replicas must not be negative (10133). Set it to 0 to use the stream's replica count.",
     );
   if (desiredReplicas > 1n && !server.clustered) {
-    return violation(
+    return createViolation(
       'num_replicas',
       'A standalone server does not support multiple replicas (10074). Set num_replicas to 0 or 1.',
     );
   }
   if (server.stream === undefined || desiredReplicas === 0n) return undefined;
-  const own = integer(server.stream, 'num_replicas') || 1n;
+  const own = integerField(server.stream, 'num_replicas') || 1n;
   if (desiredReplicas <= own) return undefined;
-  return violation(
+  return createViolation(
     'num_replicas',
     `A consumer cannot have more replicas than its stream (10126). Set num_replicas to ${own} or less.`,
   );
@@ -31,50 +31,53 @@ export function checkConsumerReplicas({ desired, server }: RuleInput): Violation
  * Checks that a consumer of an interest or work queue stream has the stream's replica count, as servers 2.9.12 and
  * later require.
  */
-export function checkReplicasMatchStream({ desired, server: { stream, version } }: RuleInput): Violation | undefined {
-  if (stream === undefined || !isAtLeast(version, 9, 12)) return undefined;
+export function checkReplicasMatchStream({
+  desired,
+  server: { stream, version },
+}: RuleInput): RuleViolation | undefined {
+  if (stream === undefined || !isServerVersionAtLeast(version, 9, 12)) return undefined;
   if (stream.retention !== 'interest' && stream.retention !== 'workqueue') return undefined;
-  const [own, needed] = [integer(desired, 'num_replicas'), integer(stream, 'num_replicas') || 1n];
-  if (own === 0n || own === needed) return undefined;
+  const [own, streamReplicas] = [integerField(desired, 'num_replicas'), integerField(stream, 'num_replicas') || 1n];
+  if (own === 0n || own === streamReplicas) return undefined;
   const reason =
-    `With retention "${stream.retention}", a consumer must match the stream's replica count of ${needed} (10134). ` +
+    `With retention "${stream.retention}", a consumer must match the stream's replica count of ${streamReplicas} (10134). ` +
     `Set num_replicas to 0.`;
-  return violation('num_replicas', reason);
+  return createViolation('num_replicas', reason);
 }
 
 /** Checks the consumer against the stream's `consumer_limits` (servers 2.10 and later). */
-export function checkStreamConsumerLimits({ desired, server: { stream, version } }: RuleInput): Violation[] {
-  const limits = stream === undefined ? undefined : object(stream, 'consumer_limits');
-  if (limits === undefined || !isAtLeast(version, 10)) return [];
+export function checkStreamConsumerLimits({ desired, server: { stream, version } }: RuleInput): RuleViolation[] {
+  const limits = stream === undefined ? undefined : objectField(stream, 'consumer_limits');
+  if (limits === undefined || !isServerVersionAtLeast(version, 10)) return [];
   return ['max_ack_pending', 'inactive_threshold'].flatMap((field) => {
-    const max = integer(limits, field);
-    if (max <= 0n || integer(desired, field) <= max) return [];
-    return violation(field, `The stream's consumer_limits restrict ${field} to at most ${max}. Lower it.`);
+    const max = integerField(limits, field);
+    if (max <= 0n || integerField(desired, field) <= max) return [];
+    return createViolation(field, `The stream's consumer_limits restrict ${field} to at most ${max}. Lower it.`);
   });
 }
 
 /** Checks `max_ack_pending` against the account's limit. */
-export function checkAccountMaxAckPending({ desired, server }: RuleInput): Violation | undefined {
+export function checkAccountMaxAckPending({ desired, server }: RuleInput): RuleViolation | undefined {
   const max = BigInt(limitsOfConsumer(server, desired)?.maxAckPending ?? 0);
-  if (max <= 0n || integer(desired, 'max_ack_pending') <= max) return undefined;
-  return violation('max_ack_pending', `The account limits max_ack_pending to ${max} (10121). Lower it.`);
+  if (max <= 0n || integerField(desired, 'max_ack_pending') <= max) return undefined;
+  return createViolation('max_ack_pending', `The account limits max_ack_pending to ${max} (10121). Lower it.`);
 }
 
 /** Checks the stream's consumer count against both the stream's limit and the account's limit. */
-export function checkConsumerCount({ desired, server }: RuleInput): Violation | undefined {
+export function checkConsumerCount({ desired, server }: RuleInput): RuleViolation | undefined {
   const { stream, consumers = [], restores, clustered, version } = server;
   if (stream === undefined) return undefined;
   // Since 2.12.8, a cluster enforces this limit only on consumer create requests, not on restores.
-  if (restores === true && clustered && isAtLeast(version, 12, 8)) return undefined;
+  if (restores === true && clustered && isServerVersionAtLeast(version, 12, 8)) return undefined;
   const limits = [
-    [integer(stream, 'max_consumers'), consumers.length],
+    [integerField(stream, 'max_consumers'), consumers.length],
     [BigInt(limitsOfConsumer(server, desired)?.maxConsumers ?? 0), countConsumersInTier(server, desired, consumers)],
   ] as const;
-  const [reached] = limits.find(([limit, present]) => limit > 0n && BigInt(present) >= limit) ?? [];
-  if (reached === undefined) return undefined;
-  return violation(
+  const [reachedLimit] = limits.find(([limit, currentCount]) => limit > 0n && BigInt(currentCount) >= limit) ?? [];
+  if (reachedLimit === undefined) return undefined;
+  return createViolation(
     'durable_name',
-    `The stream has reached its limit of ${countOf(reached, 'consumer')} (10026). ` +
+    `The stream has reached its limit of ${countOf(reachedLimit, 'consumer')} (10026). ` +
       `Increase max_consumers or the account's limit.`,
   );
 }
@@ -86,14 +89,23 @@ const defaultMaxConsumers = 1000;
  * Returns a warning if one more consumer would exceed the default limit. This is not a rule, because clients cannot
  * read the server's `default_max_consumers`.
  *
- * @param present Number of consumers that the stream currently has on the server.
- * @param before Number of consumers that the stream will have just before this one is created.
+ * @param currentCount Number of consumers that the stream currently has on the server.
+ * @param countBeforeCreate Number of consumers that the stream will have just before this one is created.
  */
-export function defaultConsumerLimitWarning(server: RuleContext, present: number, before: number): string | undefined {
+export function defaultConsumerLimitWarning(
+  server: RuleContext,
+  currentCount: number,
+  countBeforeCreate: number,
+): string | undefined {
   const { stream, version } = server;
-  if (stream === undefined || !isAtLeast(version, 15) || before < defaultMaxConsumers || present > defaultMaxConsumers)
+  if (
+    stream === undefined ||
+    !isServerVersionAtLeast(version, 15) ||
+    countBeforeCreate < defaultMaxConsumers ||
+    currentCount > defaultMaxConsumers
+  )
     return undefined;
-  if (integer(stream, 'max_consumers') > 0n || BigInt(limitsOfConsumer(server, {})?.maxConsumers ?? 0) > 0n)
+  if (integerField(stream, 'max_consumers') > 0n || BigInt(limitsOfConsumer(server, {})?.maxConsumers ?? 0) > 0n)
     return undefined;
   return (
     `Servers 2.15 and later allow 1,000 consumers per stream by default and would reject this consumer (10026). ` +

@@ -1,8 +1,8 @@
 import { effectiveSubjects } from '../../names/subjects';
-import { violation, type RuleInput, type Rule, type Violation } from '../server/ruleContext';
+import { createViolation, type RuleInput, type ConfigurationRule, type RuleViolation } from '../server/ruleContext';
 import { checkMaxWaitingCrash } from '../server/serverCrashRules';
-import { integer, text } from '../server/normalForm';
-import { isLiteral, isSubset, isValidSubject } from '../server/subjectChecks';
+import { integerField, stringField } from '../server/normalForm';
+import { isLiteralSubject, isSubjectSubset, isValidSubject } from '../server/subjectChecks';
 import { rulesFromUpdateTable } from '../server/updateRows';
 import { checkLegacyBackoff, checkLegacyFilter } from './legacyConsumerRules';
 import {
@@ -12,33 +12,34 @@ import {
   checkConsumerReplicas,
   checkReplicasMatchStream,
 } from './consumerLimitRules';
-import { checkWorkQueueConsumerUpdate, filtersOf, checkWorkQueueConsumer } from './consumerWorkQueue';
+import { checkWorkQueueConsumerUpdate, filterSubjectsOf, checkWorkQueueConsumer } from './consumerWorkQueue';
 
 /**
  * Rules for creating or updating any consumer, applied if the server did not validate the configuration itself. The
  * list is complete for servers before 2.10. Later versions have additional rules.
  */
-export const consumerRules: readonly Rule[] = [
+export const consumerRules: readonly ConfigurationRule[] = [
   checkConsumerReplicas,
   checkReplicasMatchStream,
   checkLegacyBackoff,
   ({ desired }) =>
-    Buffer.byteLength(text(desired, 'description')) > 4096
-      ? violation('description', 'description is longer than 4,096 bytes (10107). Shorten it.')
+    Buffer.byteLength(stringField(desired, 'description')) > 4096
+      ? createViolation('description', 'description is longer than 4,096 bytes (10107). Shorten it.')
       : undefined,
-  (input) => (text(input.desired, 'deliver_subject') === '' ? checkPullConsumer(input) : checkPushConsumer(input)),
+  (input) =>
+    stringField(input.desired, 'deliver_subject') === '' ? checkPullConsumer(input) : checkPushConsumer(input),
   checkAccountMaxAckPending,
   checkStreamConsumerLimits,
   checkLegacyFilter,
   checkDeliverPolicy,
   ({ desired }) =>
-    /^(\+?\d+%?)?$/.test(text(desired, 'sample_freq'))
+    /^(\+?\d+%?)?$/.test(stringField(desired, 'sample_freq'))
       ? undefined
-      : violation('sample_freq', 'sample_freq must be a percentage such as "100" or "30%" (10095). Correct it.'),
+      : createViolation('sample_freq', 'sample_freq must be a percentage such as "100" or "30%" (10095). Correct it.'),
 ];
 
 /** Rules that apply only when a consumer is created. */
-export const consumerCreateRules: readonly Rule[] = [
+export const consumerCreateRules: readonly ConfigurationRule[] = [
   checkNamesMatch,
   checkConsumerCount,
   checkWorkQueueConsumer,
@@ -46,7 +47,7 @@ export const consumerCreateRules: readonly Rule[] = [
 ];
 
 /** Rules for updating an existing consumer: the version-dependent update table, plus rules that it cannot express. */
-export const consumerUpdateRules: readonly Rule[] = [
+export const consumerUpdateRules: readonly ConfigurationRule[] = [
   checkNamesMatch,
   ...rulesFromUpdateTable('consumer'),
   checkWorkQueueConsumerUpdate,
@@ -56,32 +57,37 @@ export const consumerUpdateRules: readonly Rule[] = [
  * Checks that `name` and `durable_name` match. The server cannot validate this, because a validation request uses a
  * different consumer name.
  */
-function checkNamesMatch({ desired }: RuleInput): Violation | undefined {
-  if (['', text(desired, 'name')].includes(text(desired, 'durable_name'))) return undefined;
-  return violation('name durable_name', 'name and durable_name must be the same (10132). Remove name.');
+function checkNamesMatch({ desired }: RuleInput): RuleViolation | undefined {
+  if (['', stringField(desired, 'name')].includes(stringField(desired, 'durable_name'))) return undefined;
+  return createViolation('name durable_name', 'name and durable_name must be the same (10132). Remove name.');
 }
 
 /** Checks the rules for push consumers. */
-function checkPushConsumer({ desired, server: { stream } }: RuleInput): Violation[] {
-  const deliver = text(desired, 'deliver_subject');
-  const heartbeat = integer(desired, 'idle_heartbeat');
-  const cycle = stream === undefined ? undefined : effectiveSubjects(stream).find((each) => isSubset(deliver, each));
+function checkPushConsumer({ desired, server: { stream } }: RuleInput): RuleViolation[] {
+  const deliverSubject = stringField(desired, 'deliver_subject');
+  const heartbeat = integerField(desired, 'idle_heartbeat');
+  const cyclicSubject =
+    stream === undefined ? undefined : effectiveSubjects(stream).find((each) => isSubjectSubset(deliverSubject, each));
   return collectViolations([
-    [!isLiteral(deliver), 'deliver_subject', 'deliver_subject must not contain wildcards (10079). Correct it.'],
-    [!isValidSubject(deliver), 'deliver_subject', 'deliver_subject is not a valid subject (10112). Correct it.'],
     [
-      cycle !== undefined,
+      !isLiteralSubject(deliverSubject),
       'deliver_subject',
-      `Delivering to ${deliver} would create a cycle, because the stream listens on ${cycle} (10081). ` +
+      'deliver_subject must not contain wildcards (10079). Correct it.',
+    ],
+    [!isValidSubject(deliverSubject), 'deliver_subject', 'deliver_subject is not a valid subject (10112). Correct it.'],
+    [
+      cyclicSubject !== undefined,
+      'deliver_subject',
+      `Delivering to ${deliverSubject} would create a cycle, because the stream listens on ${cyclicSubject} (10081). ` +
         `Choose another subject.`,
     ],
     [
-      integer(desired, 'max_waiting') !== 0n,
+      integerField(desired, 'max_waiting') !== 0n,
       'max_waiting deliver_subject',
       'max_waiting is for pull consumers only (10080). Remove it.',
     ],
     [
-      integer(desired, 'max_ack_pending') > 0n && desired['ack_policy'] === 'none',
+      integerField(desired, 'max_ack_pending') > 0n && desired['ack_policy'] === 'none',
       'max_ack_pending ack_policy',
       'max_ack_pending requires an ack_policy other than "none" (10082). Remove max_ack_pending.',
     ],
@@ -96,7 +102,7 @@ function checkPushConsumer({ desired, server: { stream } }: RuleInput): Violatio
       'flow_control requires idle_heartbeat (10108). Set idle_heartbeat, for example to 5000000000.',
     ],
     [
-      desired['direct'] === true && text(desired, 'durable_name') !== '',
+      desired['direct'] === true && stringField(desired, 'durable_name') !== '',
       'direct',
       "direct is reserved for the server's internal consumers (10091). Remove it.",
     ],
@@ -104,9 +110,9 @@ function checkPushConsumer({ desired, server: { stream } }: RuleInput): Violatio
 }
 
 /** Checks the rules for pull consumers. */
-function checkPullConsumer({ desired, server: { stream } }: RuleInput): Violation[] {
-  const expires = integer(desired, 'max_expires');
-  const pushOnly = (field: string, code: number, isSet: boolean): [boolean, string, string] => [
+function checkPullConsumer({ desired, server: { stream } }: RuleInput): RuleViolation[] {
+  const expires = integerField(desired, 'max_expires');
+  const pushOnlyRule = (field: string, code: number, isSet: boolean): [boolean, string, string] => [
     isSet,
     field,
     `${field} is for push consumers only (${code}). Remove it.`,
@@ -117,16 +123,16 @@ function checkPullConsumer({ desired, server: { stream } }: RuleInput): Violatio
       'ack_policy',
       'A pull consumer on a work queue stream must acknowledge messages (10084). Set ack_policy to "explicit".',
     ],
-    pushOnly('rate_limit_bps', 10086, integer(desired, 'rate_limit_bps') > 0n),
+    pushOnlyRule('rate_limit_bps', 10086, integerField(desired, 'rate_limit_bps') > 0n),
     [
-      integer(desired, 'max_waiting') < 0n,
+      integerField(desired, 'max_waiting') < 0n,
       'max_waiting',
       'max_waiting must not be negative (10087). Remove it to use the default.',
     ],
-    pushOnly('idle_heartbeat', 10088, integer(desired, 'idle_heartbeat') > 0n),
-    pushOnly('flow_control', 10089, desired['flow_control'] === true),
+    pushOnlyRule('idle_heartbeat', 10088, integerField(desired, 'idle_heartbeat') > 0n),
+    pushOnlyRule('flow_control', 10089, desired['flow_control'] === true),
     [
-      integer(desired, 'max_batch') < 0n,
+      integerField(desired, 'max_batch') < 0n,
       'max_batch',
       'max_batch must not be negative (10114). Remove it for no limit.',
     ],
@@ -135,28 +141,28 @@ function checkPullConsumer({ desired, server: { stream } }: RuleInput): Violatio
       'max_expires',
       'max_expires must be at least 1 ms (10115). Set it to 1000000 or more, or to 0 for no limit.',
     ],
-    pushOnly('direct', 10090, desired['direct'] === true),
+    pushOnlyRule('direct', 10090, desired['direct'] === true),
   ]);
 }
 
 /** Checks that the start position and filter are consistent with `deliver_policy`. */
-function checkDeliverPolicy({ desired }: RuleInput): Violation[] {
-  const policy = text(desired, 'deliver_policy');
+function checkDeliverPolicy({ desired }: RuleInput): RuleViolation[] {
+  const policy = stringField(desired, 'deliver_policy');
   const rows = [
-    ['opt_start_seq', integer(desired, 'opt_start_seq') > 0n, policy === 'by_start_sequence'],
+    ['opt_start_seq', integerField(desired, 'opt_start_seq') > 0n, policy === 'by_start_sequence'],
     ['opt_start_time', (desired['opt_start_time'] ?? null) !== null, policy === 'by_start_time'],
-    ['filter_subject', filtersOf(desired).length > 0, policy === 'last_per_subject' || undefined],
+    ['filter_subject', filterSubjectsOf(desired).length > 0, policy === 'last_per_subject' || undefined],
   ] as const;
   return collectViolations(
-    rows.map(([field, isSet, needed]) => [
-      needed !== undefined && isSet !== needed,
+    rows.map(([field, isSet, isRequired]) => [
+      isRequired !== undefined && isSet !== isRequired,
       `${field} deliver_policy`,
-      `deliver_policy "${policy}" ${needed ? 'requires' : 'does not allow'} ${field} (10094). ` +
-        `${needed ? 'Set' : 'Remove'} ${field}.`,
+      `deliver_policy "${policy}" ${isRequired ? 'requires' : 'does not allow'} ${field} (10094). ` +
+        `${isRequired ? 'Set' : 'Remove'} ${field}.`,
     ]),
   );
 }
 
-function collectViolations(rules: [isBroken: boolean, fields: string, reason: string][]): Violation[] {
-  return rules.flatMap(([isBroken, fields, reason]) => (isBroken ? [violation(fields, reason)] : []));
+function collectViolations(rules: [isBroken: boolean, fields: string, reason: string][]): RuleViolation[] {
+  return rules.flatMap(([isBroken, fields, reason]) => (isBroken ? [createViolation(fields, reason)] : []));
 }

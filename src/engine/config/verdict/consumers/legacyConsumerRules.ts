@@ -1,33 +1,41 @@
 import { effectiveSubjects } from '../../names/subjects';
-import { isAtLeast } from '../../../util/serverVersion';
-import { violation, type RuleInput, type Violation } from '../server/ruleContext';
-import { feedsOf } from '../../names/feeds';
-import { integer, object, text } from '../server/normalForm';
-import { isLiteral, isSubset, isValidSubject } from '../server/subjectChecks';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
+import { createViolation, type RuleInput, type RuleViolation } from '../server/ruleContext';
+import { mirrorAndSourcesOf } from '../../names/feeds';
+import { integerField, objectField, stringField } from '../server/normalForm';
+import { isLiteralSubject, isSubjectSubset, isValidSubject } from '../server/subjectChecks';
 
 /** Checks that `max_deliver` exceeds the number of backoff delays, as servers before 2.10 require. */
-export function checkLegacyBackoff({ desired, server }: RuleInput): Violation | undefined {
-  const delays = Array.isArray(desired['backoff']) ? desired['backoff'].length : 0;
-  if (isAtLeast(server.version, 10) || delays === 0 || integer(desired, 'max_deliver') > BigInt(delays))
+export function checkLegacyBackoff({ desired, server }: RuleInput): RuleViolation | undefined {
+  const backoffCount = Array.isArray(desired['backoff']) ? desired['backoff'].length : 0;
+  if (
+    isServerVersionAtLeast(server.version, 10) ||
+    backoffCount === 0 ||
+    integerField(desired, 'max_deliver') > BigInt(backoffCount)
+  )
     return undefined;
-  return violation(
+  return createViolation(
     'backoff max_deliver',
-    `Servers before 2.10 require max_deliver to exceed the number of backoff delays, which is ${delays} (10116). ` +
+    `Servers before 2.10 require max_deliver to exceed the number of backoff delays, which is ${backoffCount} (10116). ` +
       `Increase max_deliver.`,
   );
 }
 
 /** Checks that the filter matches a subject of the stream or of its origins, as servers before 2.10 require. */
-export function checkLegacyFilter({ desired, server: { version, stream, streams } }: RuleInput): Violation | undefined {
-  const filter = text(desired, 'filter_subject');
-  if (isAtLeast(version, 10) || filter === '' || stream === undefined) return undefined;
-  const feeds = feedsOf(stream);
-  if (feeds.some((feed) => object(feed, 'external') !== undefined)) return undefined;
-  const origins = feeds.map((feed) => streams.find(text(feed, 'name')));
+export function checkLegacyFilter({
+  desired,
+  server: { version, stream, streams },
+}: RuleInput): RuleViolation | undefined {
+  const filter = stringField(desired, 'filter_subject');
+  if (isServerVersionAtLeast(version, 10) || filter === '' || stream === undefined) return undefined;
+  const feeds = mirrorAndSourcesOf(stream);
+  if (feeds.some((feed) => objectField(feed, 'external') !== undefined)) return undefined;
+  const origins = feeds.map((feed) => streams.find(stringField(feed, 'name')));
   const subjects = [stream, ...origins.filter((each) => each !== undefined)].flatMap(effectiveSubjects);
-  const matches = (subject: string) => isSubset(filter, subject) || (!isLiteral(filter) && isSubset(subject, filter));
+  const matches = (subject: string) =>
+    isSubjectSubset(filter, subject) || (!isLiteralSubject(filter) && isSubjectSubset(subject, filter));
   if (isValidSubject(filter) && subjects.some(matches)) return undefined;
-  return violation(
+  return createViolation(
     'filter_subject',
     `Filter ${filter} does not match any of the stream's subjects, so servers before 2.10 reject it (10093). ` +
       `Correct the filter.`,

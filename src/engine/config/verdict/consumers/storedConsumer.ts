@@ -1,13 +1,13 @@
 import type { ConsumerConfig, JsonObject } from '../../../model';
-import { isAtLeast } from '../../../util/serverVersion';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { fieldsOf } from '../../fields/knownFields';
 import { limitsOfConsumer } from '../server/accountRules';
 import type { RuleContext } from '../server/ruleContext';
-import { integer, normalForm, object, text } from '../server/normalForm';
-import type { Override, StoredConfiguration } from '../streams/storedStream';
+import { integerField, toNormalForm, objectField, stringField } from '../server/normalForm';
+import type { FieldOverride, StoredConfiguration } from '../streams/storedStream';
 
 /** Heartbeat interval in nanoseconds if `ack_policy` is `flow_control`. */
-const flowControlHeartbeat = 1_000_000_000;
+const flowControlHeartbeatNanos = 1_000_000_000;
 
 /**
  * Predicts the consumer configuration that the server stores, including all values that it fills in.
@@ -19,12 +19,12 @@ export function predictStoredConsumer(
   live: ConsumerConfig | undefined,
   server: RuleContext,
 ): StoredConfiguration {
-  const config: JsonObject = { ...normalForm('consumer', desired) };
-  clamp(config, server.version);
+  const config: JsonObject = { ...toNormalForm('consumer', desired) };
+  clampNegativeValues(config, server.version);
   const overrides = [
     ...applyDurableName(config, server.version),
     ...applyFirstBackoff(config),
-    ...keepPause(config, live, server.version),
+    ...keepLivePauseUntil(config, live, server.version),
     ...applyFlowControl(config),
   ];
   applyStreamLimits(config, server);
@@ -34,7 +34,7 @@ export function predictStoredConsumer(
 
 /** Returns the normal form with the defaults that depend on the consumer's other fields. */
 export function withConsumerDefaults(given: JsonObject): JsonObject {
-  const config: JsonObject = { ...normalForm('consumer', given) };
+  const config: JsonObject = { ...toNormalForm('consumer', given) };
   fillDefaults(config);
   return config;
 }
@@ -42,35 +42,36 @@ export function withConsumerDefaults(given: JsonObject): JsonObject {
 /** @param maxAckPending The account's `max_ack_pending` limit, which can be lower than the default. 0 means no limit. */
 function fillDefaults(config: JsonObject, maxAckPending = 0): void {
   const fill = (field: string, applies: boolean, max = 0) => {
-    const { usual = 0 } = fieldsOf('consumer')[field] ?? {};
-    if (applies && integer(config, field) === 0n) config[field] = max > 0 && max < usual ? max : usual;
+    const { usual: serverDefault = 0 } = fieldsOf('consumer')[field] ?? {};
+    if (applies && integerField(config, field) === 0n)
+      config[field] = max > 0 && max < serverDefault ? max : serverDefault;
   };
-  const policy = text(config, 'ack_policy');
-  fill('max_waiting', text(config, 'deliver_subject') === '');
+  const policy = stringField(config, 'ack_policy');
+  fill('max_waiting', stringField(config, 'deliver_subject') === '');
   fill('ack_wait', policy === 'explicit' || policy === 'all');
   fill('max_ack_pending', policy !== 'none', maxAckPending);
   fill('priority_timeout', config['priority_policy'] === 'pinned_client');
 }
 
 /** Replaces negative values with 0, as servers 2.12 and later do. */
-function clamp(config: JsonObject, version: string): void {
-  if (!isAtLeast(version, 12)) return;
+function clampNegativeValues(config: JsonObject, version: string): void {
+  if (!isServerVersionAtLeast(version, 12)) return;
   const fields = 'max_waiting max_batch max_expires max_bytes idle_heartbeat inactive_threshold priority_timeout';
-  for (const field of fields.split(' ')) if (integer(config, field) < 0n) config[field] = 0;
+  for (const field of fields.split(' ')) if (integerField(config, field) < 0n) config[field] = 0;
 }
 
 /** Sets `name` to `durable_name`, as servers 2.12 and later do when they create or update a durable consumer. */
-function applyDurableName(config: JsonObject, version: string): Override[] {
-  const durable = text(config, 'durable_name');
-  if (durable === '' || text(config, 'name') === durable || !isAtLeast(version, 12)) return [];
+function applyDurableName(config: JsonObject, version: string): FieldOverride[] {
+  const durable = stringField(config, 'durable_name');
+  if (durable === '' || stringField(config, 'name') === durable || !isServerVersionAtLeast(version, 12)) return [];
   config['name'] = durable;
   return [{ field: 'name', reason: 'The server sets name to the value of durable_name.' }];
 }
 
-function applyFirstBackoff(config: JsonObject): Override[] {
+function applyFirstBackoff(config: JsonObject): FieldOverride[] {
   const { backoff } = config;
   const first = Array.isArray(backoff) ? backoff[0] : undefined;
-  if ((typeof first !== 'number' && typeof first !== 'bigint') || integer(config, 'ack_wait') === BigInt(first))
+  if ((typeof first !== 'number' && typeof first !== 'bigint') || integerField(config, 'ack_wait') === BigInt(first))
     return [];
   config['ack_wait'] = first;
   return [{ field: 'ack_wait', reason: 'The server sets ack_wait to the first backoff delay.' }];
@@ -79,19 +80,19 @@ function applyFirstBackoff(config: JsonObject): Override[] {
 /**
  * Keeps the live `pause_until`. Pausing and resuming are separate requests, and an update does not affect them (2.11+).
  */
-function keepPause(config: JsonObject, live: ConsumerConfig | undefined, version: string): Override[] {
-  if (live === undefined || !isAtLeast(version, 11)) return [];
-  const paused = normalForm('consumer', live)['pause_until'] ?? null;
-  if (config['pause_until'] === paused) return [];
-  config['pause_until'] = paused;
+function keepLivePauseUntil(config: JsonObject, live: ConsumerConfig | undefined, version: string): FieldOverride[] {
+  if (live === undefined || !isServerVersionAtLeast(version, 11)) return [];
+  const livePauseUntil = toNormalForm('consumer', live)['pause_until'] ?? null;
+  if (config['pause_until'] === livePauseUntil) return [];
+  config['pause_until'] = livePauseUntil;
   const reason = 'An update cannot pause or resume a consumer. Use "nats consumer pause" or "nats consumer resume".';
   return [{ field: 'pause_until', reason }];
 }
 
-function applyFlowControl(config: JsonObject): Override[] {
+function applyFlowControl(config: JsonObject): FieldOverride[] {
   if (config['ack_policy'] !== 'flow_control') return [];
-  const fixed = { flow_control: true, idle_heartbeat: flowControlHeartbeat };
-  return Object.entries(fixed).flatMap(([field, value]) => {
+  const forcedValues = { flow_control: true, idle_heartbeat: flowControlHeartbeatNanos };
+  return Object.entries(forcedValues).flatMap(([field, value]) => {
     if (config[field] === value) return [];
     config[field] = value;
     return [{ field, reason: `The server sets ${field} to ${value} because ack_policy is "flow_control".` }];
@@ -100,9 +101,9 @@ function applyFlowControl(config: JsonObject): Override[] {
 
 /** Applies the stream's `consumer_limits` as the consumer's defaults, as servers 2.10 and later do. */
 function applyStreamLimits(config: JsonObject, { stream, version }: RuleContext): void {
-  const limits = stream === undefined ? undefined : object(stream, 'consumer_limits');
-  if (limits === undefined || !isAtLeast(version, 10)) return;
+  const limits = stream === undefined ? undefined : objectField(stream, 'consumer_limits');
+  if (limits === undefined || !isServerVersionAtLeast(version, 10)) return;
   for (const field of ['max_ack_pending', 'inactive_threshold']) {
-    if (integer(config, field) === 0n) config[field] = limits[field] ?? 0;
+    if (integerField(config, field) === 0n) config[field] = limits[field] ?? 0;
   }
 }

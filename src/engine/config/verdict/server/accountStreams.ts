@@ -1,11 +1,11 @@
 import type { JsonObject, StreamConfig } from '../../../model';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
-import { integer, object, objects, text, texts } from './normalForm';
+import { integerField, objectField, objectArrayField, stringField, stringArrayField } from './normalForm';
 import { effectiveSubjects, type SubjectConfig } from '../../names/subjects';
 
 /** A node in a trie of subject tokens. `taken` maps each stream whose subject ends at this node to that subject. */
-interface Node {
-  children: Map<string, Node>;
+interface SubjectTrieNode {
+  children: Map<string, SubjectTrieNode>;
   taken: Map<string, string>;
 }
 
@@ -25,24 +25,28 @@ export interface Reservation {
 }
 
 /** The combined reservation of several streams. */
-export interface Reservations extends Reservation {
+export interface CombinedReservation extends Reservation {
   /** Number of streams. An entry with -1 subtracts one stream. */
   streams: number;
 }
 
 export function reservationOf(stream: JsonObject): Reservation {
-  const bytes = integer(stream, 'max_bytes');
+  const bytes = integerField(stream, 'max_bytes');
   return {
-    inMemory: text(stream, 'storage') === 'memory',
-    replicas: integer(stream, 'num_replicas') || 1n,
+    inMemory: stringField(stream, 'storage') === 'memory',
+    replicas: integerField(stream, 'num_replicas') || 1n,
     bytes: bytes > 0n ? bytes : 0n,
   };
 }
 
 /** Extracts the fields that determine a stream's subjects, ignoring values of the wrong type. */
 export function subjectConfigOf(config: JsonObject): SubjectConfig {
-  const mirror = object(config, 'mirror');
-  const own = { name: text(config, 'name'), subjects: texts(config, 'subjects'), sources: objects(config, 'sources') };
+  const mirror = objectField(config, 'mirror');
+  const own = {
+    name: stringField(config, 'name'),
+    subjects: stringArrayField(config, 'subjects'),
+    sources: objectArrayField(config, 'sources'),
+  };
   return { ...own, ...(mirror === undefined ? {} : { mirror }) };
 }
 
@@ -54,7 +58,7 @@ export class AccountStreams {
   private readonly byName = new Map<string, StreamConfig>();
   private readonly root = newNode();
   /** Reservations grouped by storage type and replica count. */
-  private readonly reserved = new Map<string, Reservations>();
+  private readonly reserved = new Map<string, CombinedReservation>();
 
   constructor(streams: Iterable<StreamConfig> = []) {
     for (const config of streams) this.set(config);
@@ -84,16 +88,16 @@ export class AccountStreams {
     const { name } = config;
     const before = this.byName.get(name);
     if (before !== undefined) {
-      this.reserve(before, -1);
-      for (const subject of effectiveSubjects(before)) remove(this.root, tokensOf(subject), name);
+      this.adjustReservation(before, -1);
+      for (const subject of effectiveSubjects(before)) removeSubject(this.root, tokensOf(subject), name);
     }
-    this.reserve(config, 1);
+    this.adjustReservation(config, 1);
     this.byName.set(name, config);
-    for (const subject of effectiveSubjects(config)) add(this.root, subject, name);
+    for (const subject of effectiveSubjects(config)) addSubject(this.root, subject, name);
   }
 
   /** Returns the reservations of all streams except the named one. */
-  reservedWithout(name: string): Reservations[] {
+  reservedWithout(name: string): CombinedReservation[] {
     const own = this.byName.get(name);
     const all = [...this.reserved.values()];
     if (own === undefined) return all;
@@ -115,7 +119,7 @@ export class AccountStreams {
       return other !== undefined && filter(other);
     };
     for (const subject of effectiveSubjects(config)) {
-      const found = search(this.root, tokensOf(subject), isCandidate);
+      const found = searchTrie(this.root, tokensOf(subject), isCandidate);
       if (found !== undefined) return { subject, ...found };
     }
     return undefined;
@@ -125,7 +129,7 @@ export class AccountStreams {
    * Returns the names of all other streams whose subjects overlap this stream's. `config` can be unvalidated user
    * input.
    */
-  overlapping(config: JsonObject): string[] {
+  findOverlappingStreams(config: JsonObject): string[] {
     const found = new Set<string>();
     this.overlapWith(subjectConfigOf(config), ({ name }) => {
       found.add(name);
@@ -134,15 +138,15 @@ export class AccountStreams {
     return [...found];
   }
 
-  private reserve(config: StreamConfig, times: 1 | -1): void {
+  private adjustReservation(config: StreamConfig, sign: 1 | -1): void {
     const { bytes, ...kind } = reservationOf(config);
     const key = `${kind.inMemory} ${kind.replicas}`;
     const before = this.reserved.get(key) ?? { bytes: 0n, streams: 0 };
-    this.reserved.set(key, { ...kind, bytes: before.bytes + BigInt(times) * bytes, streams: before.streams + times });
+    this.reserved.set(key, { ...kind, bytes: before.bytes + BigInt(sign) * bytes, streams: before.streams + sign });
   }
 }
 
-function newNode(): Node {
+function newNode(): SubjectTrieNode {
   return { children: new Map(), taken: new Map() };
 }
 
@@ -153,7 +157,7 @@ function tokensOf(subject: string): string[] {
   return end < 0 ? tokens : tokens.slice(0, end + 1);
 }
 
-function add(root: Node, subject: string, stream: string): void {
+function addSubject(root: SubjectTrieNode, subject: string, stream: string): void {
   let node = root;
   for (const token of tokensOf(subject)) {
     const next = node.children.get(token) ?? newNode();
@@ -163,41 +167,51 @@ function add(root: Node, subject: string, stream: string): void {
   node.taken.set(stream, subject);
 }
 
-function remove(node: Node, [token, ...rest]: string[], stream: string): void {
+function removeSubject(node: SubjectTrieNode, [token, ...rest]: string[], stream: string): void {
   if (token === undefined) {
     node.taken.delete(stream);
     return;
   }
   const next = node.children.get(token);
   if (next === undefined) return;
-  remove(next, rest, stream);
+  removeSubject(next, rest, stream);
   if (next.taken.size + next.children.size === 0) node.children.delete(token);
 }
 
-type Found = Omit<SubjectOverlap, 'subject'>;
+type OverlapMatch = Omit<SubjectOverlap, 'subject'>;
 type StreamFilter = (stream: string) => boolean;
 
 /** Searches all subjects under a node for an overlap, using the same rule as `subjectsOverlap`. */
-function search(node: Node, tokens: readonly string[], isCandidate: StreamFilter, index = 0): Found | undefined {
+function searchTrie(
+  node: SubjectTrieNode,
+  tokens: readonly string[],
+  isCandidate: StreamFilter,
+  index = 0,
+): OverlapMatch | undefined {
   const token = tokens[index];
-  if (token === undefined) return takenAt(node, isCandidate);
-  if (token === '>') return firstOf(node.children.values(), (next) => anyAt(next, isCandidate));
+  if (token === undefined) return findMatchAtNode(node, isCandidate);
+  if (token === '>') return findFirstMatch(node.children.values(), (next) => findMatchInSubtree(next, isCandidate));
   const rest = node.children.get('>');
-  const found = rest && takenAt(rest, isCandidate);
+  const found = rest && findMatchAtNode(rest, isCandidate);
   if (found !== undefined) return found;
   const next = token === '*' ? [...node.children.values()] : [node.children.get(token), node.children.get('*')];
-  return firstOf(next, (each) => (each === undefined ? undefined : search(each, tokens, isCandidate, index + 1)));
+  return findFirstMatch(next, (each) =>
+    each === undefined ? undefined : searchTrie(each, tokens, isCandidate, index + 1),
+  );
 }
 
-function anyAt(node: Node, isCandidate: StreamFilter): Found | undefined {
-  return takenAt(node, isCandidate) ?? firstOf(node.children.values(), (next) => anyAt(next, isCandidate));
+function findMatchInSubtree(node: SubjectTrieNode, isCandidate: StreamFilter): OverlapMatch | undefined {
+  return (
+    findMatchAtNode(node, isCandidate) ??
+    findFirstMatch(node.children.values(), (next) => findMatchInSubtree(next, isCandidate))
+  );
 }
 
-function takenAt({ taken }: Node, isCandidate: StreamFilter): Found | undefined {
-  return firstOf(taken, ([stream, subject]) => (isCandidate(stream) ? { stream, taken: subject } : undefined));
+function findMatchAtNode({ taken }: SubjectTrieNode, isCandidate: StreamFilter): OverlapMatch | undefined {
+  return findFirstMatch(taken, ([stream, subject]) => (isCandidate(stream) ? { stream, taken: subject } : undefined));
 }
 
-function firstOf<T>(all: Iterable<T>, find: (each: T) => Found | undefined): Found | undefined {
+function findFirstMatch<T>(all: Iterable<T>, find: (each: T) => OverlapMatch | undefined): OverlapMatch | undefined {
   for (const each of all) {
     const found = find(each);
     if (found !== undefined) return found;

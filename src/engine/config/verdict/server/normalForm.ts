@@ -11,7 +11,7 @@ import { isObject } from '../../../util/isObject';
  * equivalent values are identical. Two configurations with the same effect have the same normal form, regardless of
  * which server versions wrote them. Defaults that depend on other fields are applied by {@link predictStoredStream}, not here.
  */
-export function normalForm<T extends JsonObject>(kind: ConfigurationKind, config: T): T {
+export function toNormalForm<T extends JsonObject>(kind: ConfigurationKind, config: T): T {
   const form = fillFields(withoutServerMetadata(config), fieldsOf(kind));
   if (kind === 'stream') normalizeStream(form);
   else normalizeConsumer(form);
@@ -47,68 +47,72 @@ function fillFields(config: JsonObject, fields: Readonly<Record<string, Field>>)
   return Object.fromEntries([...known, ...unknown]);
 }
 
-function normalizeValue(name: string, given: JsonValue, field: Field): JsonValue {
-  if (field.type === 'time') return normalizeTime(given);
-  if (typeof field.type === 'object' && given === field.type.alias) return field.default;
-  if (field.type === 'labels' && isObject(given)) return withoutNull(given);
+function normalizeValue(name: string, rawValue: JsonValue, field: Field): JsonValue {
+  if (field.type === 'time') return normalizeTime(rawValue);
+  if (typeof field.type === 'object' && rawValue === field.type.alias) return field.default;
+  if (field.type === 'labels' && isObject(rawValue)) return replaceNullLabels(rawValue);
   const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
-  if (members === undefined) return given;
-  if (isObject(given)) return fillFields(given, members);
-  return Array.isArray(given) ? given.map((each) => (isObject(each) ? fillFields(each, members) : each)) : given;
+  if (members === undefined) return rawValue;
+  if (isObject(rawValue)) return fillFields(rawValue, members);
+  return Array.isArray(rawValue)
+    ? rawValue.map((each) => (isObject(each) ? fillFields(each, members) : each))
+    : rawValue;
 }
 
 /**
  * Converts a timestamp to UTC and trims trailing zeros from its fraction. The server keeps whichever time zone it was
  * sent.
  */
-function normalizeTime(given: JsonValue): JsonValue {
-  if (typeof given !== 'string') return given;
-  const [, fraction = ''] = /\.(\d+)/.exec(given) ?? [];
-  const milliseconds = Date.parse(given.replace(/\.\d+/, ''));
-  if (Number.isNaN(milliseconds)) return given;
+function normalizeTime(rawValue: JsonValue): JsonValue {
+  if (typeof rawValue !== 'string') return rawValue;
+  const [, fraction = ''] = /\.(\d+)/.exec(rawValue) ?? [];
+  const milliseconds = Date.parse(rawValue.replace(/\.\d+/, ''));
+  if (Number.isNaN(milliseconds)) return rawValue;
   const digits = fraction.replace(/0+$/, '');
   return new Date(milliseconds).toISOString().replace(/\.000Z$/, digits === '' ? 'Z' : `.${digits}Z`);
 }
 
-function withoutNull(labels: JsonObject): JsonObject {
+function replaceNullLabels(labels: JsonObject): JsonObject {
   return Object.fromEntries(Object.entries(labels).map(([name, label]) => [name, label ?? '']));
 }
 
-function isNegative(given: JsonValue | undefined): boolean {
-  return (typeof given === 'number' && given < 0) || (typeof given === 'bigint' && given < 0n);
+function isNegative(rawValue: JsonValue | undefined): boolean {
+  return (typeof rawValue === 'number' && rawValue < 0) || (typeof rawValue === 'bigint' && rawValue < 0n);
 }
 
-function isZero(given: JsonValue | undefined): boolean {
-  return given === 0 || given === 0n;
+function isZero(rawValue: JsonValue | undefined): boolean {
+  return rawValue === 0 || rawValue === 0n;
 }
 
-function isEmpty(object: JsonObject): boolean {
-  return Object.values(object).every((each) => each === '' || (Array.isArray(each) && each.length === 0));
+function isEmpty(objectField: JsonObject): boolean {
+  return Object.values(objectField).every((each) => each === '' || (Array.isArray(each) && each.length === 0));
 }
 
 /** Returns an integer field, or 0 if the value is not an integer. */
-export function integer(config: JsonObject, field: string): bigint {
-  const given = config[field];
-  return typeof given === 'bigint' || (typeof given === 'number' && Number.isInteger(given)) ? BigInt(given) : 0n;
+export function integerField(config: JsonObject, field: string): bigint {
+  const rawValue = config[field];
+  return typeof rawValue === 'bigint' || (typeof rawValue === 'number' && Number.isInteger(rawValue))
+    ? BigInt(rawValue)
+    : 0n;
 }
 
-export function text(config: JsonObject, field: string): string {
-  const given = config[field];
-  return typeof given === 'string' ? given : '';
+export function stringField(config: JsonObject, field: string): string {
+  const rawValue = config[field];
+  return typeof rawValue === 'string' ? rawValue : '';
 }
 
 /** Returns the strings in an array field. */
-export function texts(config: JsonObject, field: string): string[] {
-  const given = config[field];
-  return Array.isArray(given) ? given.filter((each) => typeof each === 'string') : [];
+export function stringArrayField(config: JsonObject, field: string): string[] {
+  const rawValue = config[field];
+  return Array.isArray(rawValue) ? rawValue.filter((each) => typeof each === 'string') : [];
 }
 
-export function objects(config: JsonObject, field: string): JsonObject[] {
-  const given = config[field];
-  return Array.isArray(given) ? given.filter(isObject) : [];
+export function objectArrayField(config: JsonObject, field: string): JsonObject[] {
+  const rawValue = config[field];
+  return Array.isArray(rawValue) ? rawValue.filter(isObject) : [];
 }
 
-export function object(config: JsonObject, field: string): JsonObject | undefined {
-  const given = config[field];
-  return isObject(given) ? given : undefined;
+export function objectField(config: JsonObject, field: string): JsonObject | undefined {
+  const rawValue = config[field];
+  return isObject(rawValue) ? rawValue : undefined;
 }

@@ -1,6 +1,6 @@
 import type { JsonObject, JsonValue } from '../../../model';
-import { object, objects, text, texts } from './normalForm';
-import { feedsOf } from '../../names/feeds';
+import { objectField, objectArrayField, stringField, stringArrayField } from './normalForm';
+import { mirrorAndSourcesOf } from '../../names/feeds';
 import { subjectsOverlap } from '../../names/subjects';
 import { foldName } from '../../../util/json/repeatedName';
 
@@ -28,41 +28,47 @@ export interface PublishedCommand {
  */
 export function findStreamCommand(config: JsonObject, apiPrefix: string): PublishedCommand | undefined {
   const stream = withFoldedKeys(config);
-  const feeds = feedsOf(stream);
-  const transform = object(stream, 'subject_transform');
-  const republish = object(stream, 'republish');
-  const plain = [
-    ['subject_transform.dest', text(transform ?? {}, 'dest')] as const,
+  const feeds = mirrorAndSourcesOf(stream);
+  const transform = objectField(stream, 'subject_transform');
+  const republish = objectField(stream, 'republish');
+  const destinations = [
+    ['subject_transform.dest', stringField(transform ?? {}, 'dest')] as const,
     ...feeds.flatMap((feed) => [
-      ...objects(feed, 'subject_transforms').map((each) => ['subject_transforms.dest', text(each, 'dest')] as const),
-      ...['api', 'deliver'].map((field) => [`external.${field}`, text(object(feed, 'external') ?? {}, field)] as const),
+      ...objectArrayField(feed, 'subject_transforms').map(
+        (each) => ['subject_transforms.dest', stringField(each, 'dest')] as const,
+      ),
+      ...['api', 'deliver'].map(
+        (field) => [`external.${field}`, stringField(objectField(feed, 'external') ?? {}, field)] as const,
+      ),
     ]),
-    ['republish.dest', text(republish ?? {}, 'dest')] as const,
+    ['republish.dest', stringField(republish ?? {}, 'dest')] as const,
   ].map(([field, destination]) => ({ field, subject: toSubjectPattern(destination), byMessages: false }));
-  const certain = plain.find(({ subject }) => !/^[*>]/.test(subject) && isCommand(subject, apiPrefix));
-  if (certain !== undefined || republish === undefined) return certain;
+  const definiteCommand = destinations.find(
+    ({ subject }) => !/^[*>]/.test(subject) && isCommandSubject(subject, apiPrefix),
+  );
+  if (definiteCommand !== undefined || republish === undefined) return definiteCommand;
   // If the destination is empty or ">", each message keeps its subject.
-  const subject = toSubjectPattern(text(republish, 'dest')) || '>';
-  const own = feeds.length === 0 && transform === undefined ? texts(stream, 'subjects') : ['>'];
-  const possible = subject === '>' ? own : [subject];
-  return possible.some((each) => isCommand(each, apiPrefix))
+  const subject = toSubjectPattern(stringField(republish, 'dest')) || '>';
+  const inputSubjects = feeds.length === 0 && transform === undefined ? stringArrayField(stream, 'subjects') : ['>'];
+  const possibleSubjects = subject === '>' ? inputSubjects : [subject];
+  return possibleSubjects.some((each) => isCommandSubject(each, apiPrefix))
     ? { field: 'republish.dest', subject, byMessages: true }
     : undefined;
 }
 
 /** Detects a push consumer whose deliver subject would turn every message into a command. */
 export function findConsumerCommand(config: JsonObject, apiPrefix: string): PublishedCommand | undefined {
-  const subject = text(withFoldedKeys(config), 'deliver_subject');
-  return isCommand(subject, apiPrefix) ? { field: 'deliver_subject', subject, byMessages: false } : undefined;
+  const subject = stringField(withFoldedKeys(config), 'deliver_subject');
+  return isCommandSubject(subject, apiPrefix) ? { field: 'deliver_subject', subject, byMessages: false } : undefined;
 }
 
 /** Returns the subject that a stream republishes to, with wildcards for the tokens that depend on the message. */
-export function republishedTo(config: JsonObject): string | undefined {
-  const republish = object(withFoldedKeys(config), 'republish');
-  return republish === undefined ? undefined : toSubjectPattern(text(republish, 'dest')) || '>';
+export function republishSubjectOf(config: JsonObject): string | undefined {
+  const republish = objectField(withFoldedKeys(config), 'republish');
+  return republish === undefined ? undefined : toSubjectPattern(stringField(republish, 'dest')) || '>';
 }
 
-function isCommand(subject: string, apiPrefix: string): boolean {
+function isCommandSubject(subject: string, apiPrefix: string): boolean {
   return subject !== '' && [...commandSubjects, `${apiPrefix}.>`].some((each) => subjectsOverlap(subject, each));
 }
 
@@ -79,9 +85,9 @@ function toSubjectPattern(destination: string): string {
 }
 
 function withFoldedKeys(config: JsonObject): JsonObject {
-  const folded = (value: JsonValue | undefined): JsonValue | undefined => {
-    if (Array.isArray(value)) return value.map((each) => folded(each) ?? null);
+  const foldKeys = (value: JsonValue | undefined): JsonValue | undefined => {
+    if (Array.isArray(value)) return value.map((each) => foldKeys(each) ?? null);
     return typeof value === 'object' && value !== null ? withFoldedKeys(value) : value;
   };
-  return Object.fromEntries(Object.entries(config).map(([key, value]) => [foldName(key), folded(value)]));
+  return Object.fromEntries(Object.entries(config).map(([key, value]) => [foldName(key), foldKeys(value)]));
 }

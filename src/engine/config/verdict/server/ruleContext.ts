@@ -44,7 +44,7 @@ export interface RuleContext {
 }
 
 /** A rule that a configuration violates. */
-export interface Violation {
+export interface RuleViolation {
   /**
    * Fields that the rule concerns, in order of priority. The violation is attributed to the first changed field, or to
    * the first field if none changed.
@@ -62,8 +62,8 @@ export interface RuleInput {
   server: RuleContext;
 }
 
-export type Rule = (input: RuleInput) => Violation | Violation[] | undefined;
+export type ConfigurationRule = (input: RuleInput) => RuleViolation | RuleViolation[] | undefined;
 
-export function violation(fields: string, reason: string): Violation {
+export function createViolation(fields: string, reason: string): RuleViolation {
   return { fields: fields.split(' '), reason };
 }

@@ -1,8 +1,8 @@
 import type { JsonObject } from '../../../model';
-import { isAtLeast } from '../../../util/serverVersion';
-import { feedsOf } from '../../names/feeds';
-import { violation, type Violation } from './ruleContext';
-import { integer, object, objects, text } from './normalForm';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
+import { mirrorAndSourcesOf } from '../../names/feeds';
+import { createViolation, type RuleViolation } from './ruleContext';
+import { integerField, objectField, objectArrayField, stringField } from './normalForm';
 
 /** Maximum safe `max_waiting`. It is more than any consumer needs, and any server can allocate the resulting 80 MB. */
 const maxSafeWaiting = 10_000_000n;
@@ -11,35 +11,35 @@ const maxSafeWaiting = 10_000_000n;
  * Detects a `max_waiting` that would crash the server with an out-of-memory error. Servers before 2.10.13 preallocate 8
  * bytes for each possible waiting request.
  */
-export function checkMaxWaitingCrash(consumer: JsonObject, version: string): Violation | undefined {
-  const waiting = integer(consumer, 'max_waiting');
-  if (waiting <= maxSafeWaiting || isAtLeast(version, 10, 13)) return undefined;
+export function checkMaxWaitingCrash(consumer: JsonObject, version: string): RuleViolation | undefined {
+  const waiting = integerField(consumer, 'max_waiting');
+  if (waiting <= maxSafeWaiting || isServerVersionAtLeast(version, 10, 13)) return undefined;
   const reason =
     `A max_waiting of ${waiting} would crash nats-server ${version}, which preallocates memory for that many ` +
     `requests. Set it to ${maxSafeWaiting} or less, or use server 2.10.14 or later.`;
-  return violation('max_waiting', reason);
+  return createViolation('max_waiting', reason);
 }
 
 /**
  * Detects a subject mapping with 0 partitions. Servers before 2.12 crash on the first matching message (integer divide
  * by zero).
  */
-export function checkZeroPartitionCrash(stream: JsonObject, version: string): Violation | undefined {
-  if (isAtLeast(version, 12)) return undefined;
+export function checkZeroPartitionCrash(stream: JsonObject, version: string): RuleViolation | undefined {
+  if (isServerVersionAtLeast(version, 12)) return undefined;
   const mappings = [
-    ['republish', object(stream, 'republish')] as const,
-    ['subject_transform', object(stream, 'subject_transform')] as const,
-    ...feedsOf(stream).flatMap((feed) =>
-      objects(feed, 'subject_transforms').map((each) => ['sources mirror', each] as const),
+    ['republish', objectField(stream, 'republish')] as const,
+    ['subject_transform', objectField(stream, 'subject_transform')] as const,
+    ...mirrorAndSourcesOf(stream).flatMap((feed) =>
+      objectArrayField(feed, 'subject_transforms').map((each) => ['sources mirror', each] as const),
     ),
   ];
-  const found = mappings.find(([, mapping]) => hasZeroPartitions(text(mapping ?? {}, 'dest')));
+  const found = mappings.find(([, mapping]) => hasZeroPartitions(stringField(mapping ?? {}, 'dest')));
   if (found === undefined) return undefined;
   const [fields, mapping] = found;
   const reason =
-    `nats-server ${version} would crash on the first message mapped to ${text(mapping ?? {}, 'dest')}, ` +
+    `nats-server ${version} would crash on the first message mapped to ${stringField(mapping ?? {}, 'dest')}, ` +
     `which has 0 partitions. Use at least 1 partition.`;
-  return violation(fields, reason);
+  return createViolation(fields, reason);
 }
 
 /** Returns whether a mapping has 0 partitions. The server truncates the count to its lower 32 bits. */

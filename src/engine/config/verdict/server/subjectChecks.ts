@@ -7,19 +7,19 @@ export function isValidSubject(subject: string): boolean {
 }
 
 /** Returns whether a subject has no wildcards. */
-export function isLiteral(subject: string): boolean {
+export function isLiteralSubject(subject: string): boolean {
   return !subject.split('.').some((token) => token === '*' || token === '>');
 }
 
 /** Returns whether `b` matches every subject that `a` matches. */
-export function isSubset(a: string, b: string): boolean {
+export function isSubjectSubset(a: string, b: string): boolean {
   const [left, right] = [a.split('.'), b.split('.')];
   for (const [index, token] of right.entries()) {
-    const given = left[index];
-    if (token === '>') return given !== undefined;
-    if (given === undefined || given === '>') return false;
-    if (token !== '*' && token !== given) return false;
-    if (token !== '*' && given === '*') return false;
+    const leftToken = left[index];
+    if (token === '>') return leftToken !== undefined;
+    if (leftToken === undefined || leftToken === '>') return false;
+    if (token !== '*' && token !== leftToken) return false;
+    if (token !== '*' && leftToken === '*') return false;
   }
   return left.length === right.length;
 }

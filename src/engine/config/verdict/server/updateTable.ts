@@ -4,7 +4,7 @@ import type { ConfigurationKind } from '../../../results/configurationResults';
  * A restriction on updating one field. Server validation cannot check these, because the server applies them only to an
  * existing stream or consumer.
  */
-export interface UpdateRow {
+export interface UpdateRestriction {
   field: string;
   /**
    * The kind of change that is still allowed. `bars updates` rejects every update if the field is set before or after
@@ -24,58 +24,58 @@ export interface UpdateRow {
   text: string;
 }
 
-const keep = 'Keep the current value.';
+const keepValueAdvice = 'Keep the current value.';
 const keepEnabledAdvice = 'Keep it set to true.';
 /** Remedy for a stream that cannot be updated in place. */
-export const restoreInstead = 'Back up the stream, delete it, and restore it with the new value.';
-const recreate =
+export const restoreInsteadAdvice = 'Back up the stream, delete it, and restore it with the new value.';
+const recreateConsumerAdvice =
   'Delete and recreate the consumer, which loses its position, or give the new consumer a different name.';
 
 /** Update restrictions. If a new server version changes them, add a row or set `since` or `until`. */
-export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRow[]>> = {
+export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRestriction[]>> = {
   stream: [
     { field: 'name', rule: 'never changes', code: 10056, text: 'Restore the stream under the new name instead.' },
-    { field: 'storage', rule: 'never changes', text: restoreInstead },
-    { field: 'retention', rule: 'never changes', until: '2.10', text: restoreInstead },
-    { field: 'max_consumers', rule: 'never changes', until: '2.12.5', text: keep },
+    { field: 'storage', rule: 'never changes', text: restoreInsteadAdvice },
+    { field: 'retention', rule: 'never changes', until: '2.10', text: restoreInsteadAdvice },
+    { field: 'max_consumers', rule: 'never changes', until: '2.12.5', text: keepValueAdvice },
     { field: 'sealed', rule: 'only set', text: keepEnabledAdvice },
     { field: 'deny_delete', rule: 'only set', text: keepEnabledAdvice },
     { field: 'deny_purge', rule: 'only set', text: keepEnabledAdvice },
     { field: 'mirror', rule: 'never changes', until: '2.12', code: 10055, text: 'Create a new stream as the mirror.' },
     { field: 'mirror', rule: 'only removed', since: '2.12', code: 10055, text: 'Create a new stream as the mirror.' },
-    { field: 'republish', rule: 'never changes', until: '2.10', text: keep },
+    { field: 'republish', rule: 'never changes', until: '2.10', text: keepValueAdvice },
     {
       field: 'template_owner',
       rule: 'bars updates',
       until: '2.14',
       text: 'Remove the field, or leave the stream unchanged.',
     },
-    { field: 'allow_msg_ttl', rule: 'never changes', until: '2.11.2', text: keep },
+    { field: 'allow_msg_ttl', rule: 'never changes', until: '2.11.2', text: keepValueAdvice },
     { field: 'allow_msg_ttl', rule: 'only set', since: '2.11.2', text: keepEnabledAdvice },
     { field: 'allow_msg_counter', rule: 'never changes', text: 'Create a separate stream for counters.' },
     { field: 'allow_msg_schedules', rule: 'only set', text: keepEnabledAdvice },
-    { field: 'persist_mode', rule: 'never changes', text: restoreInstead },
+    { field: 'persist_mode', rule: 'never changes', text: restoreInsteadAdvice },
   ],
   consumer: [
-    { field: 'durable_name', rule: 'only removed', code: 10017, text: recreate },
-    { field: 'durable_name', rule: 'only replaced', code: 10018, text: recreate },
-    { field: 'deliver_policy', rule: 'never changes', text: recreate },
-    { field: 'opt_start_seq', rule: 'never changes', text: recreate },
-    { field: 'opt_start_time', rule: 'never changes', text: recreate },
+    { field: 'durable_name', rule: 'only removed', code: 10017, text: recreateConsumerAdvice },
+    { field: 'durable_name', rule: 'only replaced', code: 10018, text: recreateConsumerAdvice },
+    { field: 'deliver_policy', rule: 'never changes', text: recreateConsumerAdvice },
+    { field: 'opt_start_seq', rule: 'never changes', text: recreateConsumerAdvice },
+    { field: 'opt_start_time', rule: 'never changes', text: recreateConsumerAdvice },
     // Server 2.9 compares the two timestamps by pointer instead of by value.
-    { field: 'opt_start_time', rule: 'bars updates', until: '2.10', text: recreate },
-    { field: 'ack_policy', rule: 'never changes', text: recreate },
-    { field: 'replay_policy', rule: 'never changes', text: recreate },
-    { field: 'idle_heartbeat', rule: 'never changes', text: recreate },
-    { field: 'flow_control', rule: 'never changes', text: recreate },
-    { field: 'max_waiting', rule: 'never changes', text: recreate },
+    { field: 'opt_start_time', rule: 'bars updates', until: '2.10', text: recreateConsumerAdvice },
+    { field: 'ack_policy', rule: 'never changes', text: recreateConsumerAdvice },
+    { field: 'replay_policy', rule: 'never changes', text: recreateConsumerAdvice },
+    { field: 'idle_heartbeat', rule: 'never changes', text: recreateConsumerAdvice },
+    { field: 'flow_control', rule: 'never changes', text: recreateConsumerAdvice },
+    { field: 'max_waiting', rule: 'never changes', text: recreateConsumerAdvice },
     {
       field: 'deliver_subject',
       rule: 'only replaced',
-      text: `A consumer cannot be switched between pull and push. ${recreate}`,
+      text: `A consumer cannot be switched between pull and push. ${recreateConsumerAdvice}`,
     },
-    { field: 'mem_storage', rule: 'never changes', since: '2.14.4', text: recreate },
-    { field: 'direct', rule: 'never changes', since: '2.14.6', text: recreate },
-    { field: 'sourcing', rule: 'never changes', since: '2.14.6', text: recreate },
+    { field: 'mem_storage', rule: 'never changes', since: '2.14.4', text: recreateConsumerAdvice },
+    { field: 'direct', rule: 'never changes', since: '2.14.6', text: recreateConsumerAdvice },
+    { field: 'sourcing', rule: 'never changes', since: '2.14.6', text: recreateConsumerAdvice },
   ],
 };

@@ -1,18 +1,18 @@
-import { violation, type RuleInput, type Rule, type Violation } from '../server/ruleContext';
+import { createViolation, type RuleInput, type ConfigurationRule, type RuleViolation } from '../server/ruleContext';
 import { checkZeroPartitionCrash } from '../server/serverCrashRules';
 import { subjectConfigOf } from '../server/accountStreams';
-import { feedsOf } from '../../names/feeds';
-import { integer, object, text, texts } from '../server/normalForm';
+import { mirrorAndSourcesOf } from '../../names/feeds';
+import { integerField, objectField, stringField, stringArrayField } from '../server/normalForm';
 import type { JsonObject } from '../../../model';
 import { subjectsOverlap } from '../../names/subjects';
 import { isValidSubject } from '../server/subjectChecks';
-import { isAtLeast } from '../../../util/serverVersion';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
 
 /**
  * Rules for creating or updating any stream that server validation does not cover, because they depend on the account's
  * other streams or on the stream's placement. The error code is 10052 unless the message names another.
  */
-export const streamRules: readonly Rule[] = [
+export const streamRules: readonly ConfigurationRule[] = [
   replicas,
   checkSubjectOverlap,
   checkSourceCycle,
@@ -23,46 +23,46 @@ export const streamRules: readonly Rule[] = [
 /**
  * Rules that apply only to create requests. A restore can also create sealed streams and streams owned by a template.
  */
-export const streamCreateRules: readonly Rule[] = [
+export const streamCreateRules: readonly ConfigurationRule[] = [
   ({ desired, server }) =>
-    text(desired, 'template_owner') !== '' && !isAtLeast(server.version, 14)
-      ? violation(
+    stringField(desired, 'template_owner') !== '' && !isServerVersionAtLeast(server.version, 14)
+      ? createViolation(
           'template_owner',
           'Only a template can create a stream with template_owner (10049). Remove the field.',
         )
       : undefined,
   ({ desired }) =>
     desired['sealed'] === true
-      ? violation(
+      ? createViolation(
           'sealed',
           'A stream cannot be created as sealed. Create it unsealed, add its messages, and then seal it.',
         )
       : undefined,
   ({ desired }) =>
-    desired['mirror_direct'] === true && object(desired, 'mirror') === undefined
-      ? violation('mirror_direct', 'mirror_direct is for mirrors only. Set it to false.')
+    desired['mirror_direct'] === true && objectField(desired, 'mirror') === undefined
+      ? createViolation('mirror_direct', 'mirror_direct is for mirrors only. Set it to false.')
       : undefined,
   // Neither an update nor server validation checks these filters.
   ({ desired, server }) => {
-    if (!isAtLeast(server.version, 10)) return undefined;
-    const filters = feedsOf(desired).map((feed) => text(feed, 'filter_subject'));
-    const bad = filters.find((filter) => filter !== '' && !isValidSubject(filter));
-    if (bad === undefined) return undefined;
-    return violation(
+    if (!isServerVersionAtLeast(server.version, 10)) return undefined;
+    const filters = mirrorAndSourcesOf(desired).map((feed) => stringField(feed, 'filter_subject'));
+    const invalidFilter = filters.find((filter) => filter !== '' && !isValidSubject(filter));
+    if (invalidFilter === undefined) return undefined;
+    return createViolation(
       'sources mirror',
-      `${JSON.stringify(bad)} is not a valid subject (10049). Correct filter_subject.`,
+      `${JSON.stringify(invalidFilter)} is not a valid subject (10049). Correct filter_subject.`,
     );
   },
 ];
 
-function replicas({ desired, live, server }: RuleInput): Violation | undefined {
+function replicas({ desired, live, server }: RuleInput): RuleViolation | undefined {
   // Before 2.14, updates are not checked: the stream stores the new count but still has one replica.
-  const unchecked = live !== undefined && !isAtLeast(server.version, 14);
-  const problem = replicasProblem(integer(desired, 'num_replicas'), server.clustered || unchecked);
+  const isUnchecked = live !== undefined && !isServerVersionAtLeast(server.version, 14);
+  const problem = findReplicaCountProblem(integerField(desired, 'num_replicas'), server.clustered || isUnchecked);
   if (problem === undefined) return undefined;
   const { rule, allowed, code } = problem;
   const reason = `${rule.charAt(0).toUpperCase()}${rule.slice(1)} (${code}). Set num_replicas to ${allowed}.`;
-  return violation('num_replicas', reason);
+  return createViolation('num_replicas', reason);
 }
 
 /**
@@ -70,7 +70,7 @@ function replicas({ desired, live, server }: RuleInput): Violation | undefined {
  *
  * @param replicas Replica count. 0 means 1.
  */
-export function replicasProblem(
+export function findReplicaCountProblem(
   replicas: bigint,
   clustered: boolean,
 ): { rule: string; allowed: string; code: number } | undefined {
@@ -82,46 +82,46 @@ export function replicasProblem(
   return { rule: 'this server is not in a cluster', allowed: '1', code: 10074 };
 }
 
-function checkSubjectOverlap({ desired, server: { streams } }: RuleInput): Violation | undefined {
+function checkSubjectOverlap({ desired, server: { streams } }: RuleInput): RuleViolation | undefined {
   const overlap = streams.overlapWith(subjectConfigOf(desired));
   if (overlap === undefined) return undefined;
   const reason =
     `Subject ${overlap.subject} overlaps ${overlap.taken} of stream ${overlap.stream} (10065). ` +
     `Use different subjects, or change that stream first.`;
-  return violation('subjects', reason);
+  return createViolation('subjects', reason);
 }
 
 /**
  * Checks that a counter stream does not have `allow_msg_ttl`. The server enables that field implicitly after
  * validation, and validates again only on update or, in a cluster, also on create.
  */
-function checkCounterTtl({ desired, live, server }: RuleInput): Violation | undefined {
+function checkCounterTtl({ desired, live, server }: RuleInput): RuleViolation | undefined {
   if (live === undefined && !server.clustered) return undefined;
   if (desired['allow_msg_counter'] !== true || desired['allow_msg_ttl'] !== true) return undefined;
   const fields = 'allow_msg_ttl subject_delete_marker_ttl allow_msg_counter';
-  return violation(fields, 'A counter stream cannot have allow_msg_ttl. Set it to false.');
+  return createViolation(fields, 'A counter stream cannot have allow_msg_ttl. Set it to false.');
 }
 
 /** Detects a cycle of mirrors and sources, including streams that the same plan creates. */
-function checkSourceCycle({ desired, server }: RuleInput): Violation | undefined {
+function checkSourceCycle({ desired, server }: RuleInput): RuleViolation | undefined {
   const queue = [desired];
   const visited = new Set<string>();
   for (let config = queue.shift(); config !== undefined; config = queue.shift()) {
-    visited.add(text(config, 'name'));
-    for (const feed of feedsOf(config)) {
-      if (object(feed, 'external') !== undefined) continue;
-      const name = text(feed, 'name');
-      const filter = text(feed, 'filter_subject');
+    visited.add(stringField(config, 'name'));
+    for (const feed of mirrorAndSourcesOf(config)) {
+      if (objectField(feed, 'external') !== undefined) continue;
+      const name = stringField(feed, 'name');
+      const filter = stringField(feed, 'filter_subject');
       if (!visited.has(name)) {
         const origin = server.streams.find(name);
         if (origin !== undefined) queue.push(origin);
       } else if (
-        feed === object(config, 'mirror') ||
+        feed === objectField(config, 'mirror') ||
         filter === '' ||
-        !isAtLeast(server.version, 10) ||
-        matches(config, filter)
+        !isServerVersionAtLeast(server.version, 10) ||
+        overlapsStreamSubjects(config, filter)
       ) {
-        return violation(
+        return createViolation(
           'sources mirror',
           `Stream ${name} would receive its own messages through a cycle. Remove one of the sources or mirrors.`,
         );
@@ -131,6 +131,6 @@ function checkSourceCycle({ desired, server }: RuleInput): Violation | undefined
   return undefined;
 }
 
-function matches(config: JsonObject, filter: string): boolean {
-  return texts(config, 'subjects').some((subject) => subjectsOverlap(subject, filter));
+function overlapsStreamSubjects(config: JsonObject, filter: string): boolean {
+  return stringArrayField(config, 'subjects').some((subject) => subjectsOverlap(subject, filter));
 }

@@ -1,10 +1,10 @@
 import type { ConfigurationSource, SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { newestServer } from '../../../config/verdict/formatToMatch';
+import { newestServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { BackupState, ComparisonProblem } from '../../../results/configurationResults';
 import type { RunEvent } from '../../../progress';
 import { compareSides, comparePair, type ComparedPair, type StateNames } from './comparison';
 import { createCoverageCheck, createDamageCheck } from './coverage';
-import { problemsOf, readConfigurationSource } from '../read/readSource';
+import { toSourceProblems, readConfigurationSource } from '../read/readSource';
 import { runEvents } from '../../run/runEvents';
 
 /** One side of a comparison of two backups. */
@@ -29,7 +29,7 @@ export interface BackupComparison {
   problems: ComparisonProblem[];
 }
 
-const states: StateNames<BackupState> = {
+const backupStateNames: StateNames<BackupState> = {
   same: 'same',
   differs: 'differs',
   onlyLeft: 'onlyLeft',
@@ -46,20 +46,28 @@ export function compareBackups(
   request: CompareBackupsRequest,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<BackupComparison>, void> {
-  return runEvents((emit) => compare(request, emit, signal));
+  return runEvents((emit) => runBackupComparison(request, emit, signal));
 }
 
-async function compare(
+async function runBackupComparison(
   { left, right, workerFile }: CompareBackupsRequest,
   emit: (event: RunEvent<BackupComparison>) => void,
   signal: AbortSignal,
 ): Promise<BackupComparison> {
   const read = (side: ComparedBackup) =>
     readConfigurationSource({ ...side, workerFile }, (progress) => emit({ kind: 'progress', progress }), signal);
-  const [one, other] = [await read(left), await read(right)];
-  const [ones, others] = [selectConfigurations(one, left), selectConfigurations(other, right)];
-  const problems = [...problemsOf(one), ...problemsOf(other)];
-  return { left: one, right: other, pairs: await markUncovered(await pairsOf(ones, others), one, other), problems };
+  const [leftSide, rightSide] = [await read(left), await read(right)];
+  const [leftConfigurations, rightConfigurations] = [
+    selectConfigurations(leftSide, left),
+    selectConfigurations(rightSide, right),
+  ];
+  const problems = [...toSourceProblems(leftSide), ...toSourceProblems(rightSide)];
+  return {
+    left: leftSide,
+    right: rightSide,
+    pairs: await markUncovered(await buildComparedPairs(leftConfigurations, rightConfigurations), leftSide, rightSide),
+    problems,
+  };
 }
 
 /**
@@ -71,32 +79,32 @@ async function markUncovered(
   left: ConfigurationSource,
   right: ConfigurationSource,
 ): Promise<BackupComparison['pairs']> {
-  const [inLeft, inRight] = [await createCoverageCheck(left), await createCoverageCheck(right)];
-  const [lostInLeft, lostInRight] = [createDamageCheck(left), createDamageCheck(right)];
-  const isKnown = ({ left: one, right: other }: BackupComparison['pairs'][number]) =>
-    (one !== undefined || other === undefined || !lostInLeft(other)) &&
-    (other !== undefined || one === undefined || !lostInRight(one));
+  const [isCoveredByLeft, isCoveredByRight] = [await createCoverageCheck(left), await createCoverageCheck(right)];
+  const [isDamagedInLeft, isDamagedInRight] = [createDamageCheck(left), createDamageCheck(right)];
+  const isKnown = ({ left: leftSide, right: rightSide }: BackupComparison['pairs'][number]) =>
+    (leftSide !== undefined || rightSide === undefined || !isDamagedInLeft(rightSide)) &&
+    (rightSide !== undefined || leftSide === undefined || !isDamagedInRight(leftSide));
   return pairs.filter(isKnown).map((pair) => {
     const { compared } = pair;
     const state =
-      pair.left === undefined && pair.right !== undefined && !inLeft(pair.right)
+      pair.left === undefined && pair.right !== undefined && !isCoveredByLeft(pair.right)
         ? 'notInLeft'
-        : pair.right === undefined && pair.left !== undefined && !inRight(pair.left)
+        : pair.right === undefined && pair.left !== undefined && !isCoveredByRight(pair.left)
           ? 'notInRight'
           : compared.state;
     return { ...pair, compared: { ...compared, state } };
   });
 }
 
-async function pairsOf(
+async function buildComparedPairs(
   left: SourceConfiguration[],
   right: SourceConfiguration[],
 ): Promise<ComparedPair<BackupState, SourceConfiguration>[]> {
-  const [[one], [other]] = [left, right];
-  if (left.length === 1 && right.length === 1 && one?.kind === other?.kind) {
-    return [comparePair(one, other, states, newestServer) ?? []].flat();
+  const [[leftSide], [rightSide]] = [left, right];
+  if (left.length === 1 && right.length === 1 && leftSide?.kind === rightSide?.kind) {
+    return [comparePair(leftSide, rightSide, backupStateNames, newestServerDefaults) ?? []].flat();
   }
-  return await compareSides(left, right, states, newestServer);
+  return await compareSides(left, right, backupStateNames, newestServerDefaults);
 }
 
 function selectConfigurations(

@@ -13,9 +13,9 @@ import { compareSides, type ComparedPair, type NamedConfiguration, type StateNam
 import { createDamageCheck } from './coverage';
 import { readServerDefaults } from './readServerDefaults';
 import { ServerWatch } from '../../run/serverWatch';
-import { CountMeter } from '../../run/countMeter';
+import { StreamCountMeter } from '../../run/streamCountMeter';
 import {
-  problemsOf,
+  toSourceProblems,
   readConfigurationSource,
   requestedStreams,
   type ConfigurationSourceRequest,
@@ -39,7 +39,7 @@ export interface LiveComparison {
 
 type Emit = (event: RunEvent<LiveComparison>) => void;
 
-const states: StateNames<LiveState> = {
+const liveStateNames: StateNames<LiveState> = {
   same: 'same',
   differs: 'differs',
   onlyLeft: 'onlyInBackup',
@@ -56,10 +56,14 @@ export function compareConfiguration(
   request: CompareConfigurationRequest,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<LiveComparison>, void> {
-  return runEvents((emit) => compare(request, emit, signal));
+  return runEvents((emit) => runLiveComparison(request, emit, signal));
 }
 
-async function compare(request: CompareConfigurationRequest, emit: Emit, signal: AbortSignal): Promise<LiveComparison> {
+async function runLiveComparison(
+  request: CompareConfigurationRequest,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<LiveComparison> {
   const source = await readConfigurationSource(request, (progress) => emit({ kind: 'progress', progress }), signal);
   const streams = requestedStreams(request);
   const requested = streams === undefined ? undefined : new Set(streams);
@@ -70,25 +74,25 @@ async function compare(request: CompareConfigurationRequest, emit: Emit, signal:
   const watch = await ServerWatch.connect(request, signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
-    const scope = await scopeOf(source, requested !== undefined);
-    const live = await readLive(api, scope, left, streams, emit, signal);
+    const scope = await determineScope(source, requested !== undefined);
+    const live = await readLiveConfigurations(api, scope, left, streams, emit, signal);
     const unresponsive = new Set(live.problems.map(({ stream }) => stream));
     const account = await api.accountInfo().catch(() => undefined);
     const server = { ...(await readServerDefaults(api)), ...(account && { account }) };
     const hasResponded = ({ stream }: NamedConfiguration) => !unresponsive.has(stream);
     const right = live.found.filter((each) => isRequested(each) && hasResponded(each));
-    const related = await relatedStreams(api, live.streams, left, signal);
-    const all = await compareSides(left.filter(hasResponded), right, states, server, related);
+    const related = await readRelatedStreams(api, live.streams, left, signal);
+    const all = await compareSides(left.filter(hasResponded), right, liveStateNames, server, related);
     const isDamaged = createDamageCheck(source);
     const pairs = all.filter((pair) => pair.left !== undefined || pair.right === undefined || !isDamaged(pair.right));
-    return { source, pairs, problems: [...problemsOf(source), ...live.problems] };
+    return { source, pairs, problems: [...toSourceProblems(source), ...live.problems] };
   } finally {
     await watch.close();
   }
 }
 
 /** Which live streams and consumers to include in addition to those in the source. */
-interface Scope {
+interface ComparisonScope {
   streams: boolean;
   /** Whether to include all consumers of the compared streams. */
   consumers: boolean;
@@ -98,7 +102,7 @@ interface Scope {
  * Determines the scope of a source. A backup set of selected streams, or one without consumers, has no information
  * about the rest.
  */
-async function scopeOf({ kind, path }: ConfigurationSource, requested: boolean): Promise<Scope> {
+async function determineScope({ kind, path }: ConfigurationSource, requested: boolean): Promise<ComparisonScope> {
   if (kind === 'file') return { streams: false, consumers: false };
   if (kind === 'streamFolder') return { streams: requested, consumers: true };
   if (kind !== 'set') return { streams: true, consumers: true };
@@ -110,27 +114,28 @@ async function scopeOf({ kind, path }: ConfigurationSource, requested: boolean):
   return { streams: requested || options['streams'] === undefined, consumers: options['consumers'] !== false };
 }
 
-interface Live {
+interface LiveConfigurations {
   /** All streams that were read. */
   streams: StreamInfo[];
   found: NamedConfiguration[];
   problems: ComparisonProblem[];
 }
 
-async function readLive(
+async function readLiveConfigurations(
   api: JetStreamApi,
-  scope: Scope,
+  scope: ComparisonScope,
   left: readonly SourceConfiguration[],
   requested: string[] | undefined,
   emit: Emit,
   signal: AbortSignal,
-): Promise<Live> {
+): Promise<LiveConfigurations> {
   const names = requested ?? (scope.streams ? undefined : left.map(({ stream }) => stream));
-  const { streams, problems } = names === undefined ? await allStreams(api) : await namedStreams(api, names, signal);
+  const { streams, problems } =
+    names === undefined ? await readAllStreams(api) : await readNamedStreams(api, names, signal);
   const withConsumers = new Set(left.flatMap((each) => (each.kind === 'consumer' ? [each.stream] : [])));
   const selected = streams.filter(({ config }) => scope.consumers || withConsumers.has(config.name));
-  const meter = new CountMeter('read', selected.length, (progress) => emit({ kind: 'progress', progress }));
-  const read = await readConsumers(api, selected, signal, () => meter.step());
+  const meter = new StreamCountMeter('read', selected.length, (progress) => emit({ kind: 'progress', progress }));
+  const read = await readConsumers(api, selected, signal, () => meter.recordStreamDone());
   const found: NamedConfiguration[] = streams.map(({ config }) => ({ kind: 'stream', stream: config.name, config }));
   for (const { info, consumers, missing, error } of read) {
     const stream = info.config.name;
@@ -138,16 +143,16 @@ async function readLive(
     for (const name of missing) problems.push({ stream, ...toPlainError(unavailableConsumerError(stream, name)) });
     for (const { name: consumer, config } of consumers) found.push({ kind: 'consumer', stream, consumer, config });
   }
-  const inSource = new Set(left.map(entityKey));
+  const sourceKeys = new Set(left.map(entityKey));
   const isInScope = (each: NamedConfiguration) => (each.kind === 'stream' ? scope.streams : scope.consumers);
-  return { streams, found: found.filter((each) => inSource.has(entityKey(each)) || isInScope(each)), problems };
+  return { streams, found: found.filter((each) => sourceKeys.has(entityKey(each)) || isInScope(each)), problems };
 }
 
 /**
  * Returns the live streams plus those from which the compared configurations inherit defaults. Streams that cannot be
  * read are omitted.
  */
-async function relatedStreams(
+async function readRelatedStreams(
   api: JetStreamApi,
   streams: readonly StreamInfo[],
   left: readonly SourceConfiguration[],
@@ -155,18 +160,18 @@ async function relatedStreams(
 ): Promise<ReadonlyMap<string, StreamConfig>> {
   const known = new Map(streams.map(({ config }) => [config.name, config]));
   const others = left.flatMap((each) => relatedStreamName(each) ?? []).filter((name) => !known.has(name));
-  const read = others.length === 0 ? [] : (await namedStreams(api, others, signal)).streams;
+  const read = others.length === 0 ? [] : (await readNamedStreams(api, others, signal)).streams;
   return new Map([...known, ...read.map(({ config }) => [config.name, config] as const)]);
 }
 
 /** Lists all streams. An unresponsive stream is reported as a problem, not as deleted. */
-async function allStreams(api: JetStreamApi): Promise<{ streams: StreamInfo[]; problems: ComparisonProblem[] }> {
+async function readAllStreams(api: JetStreamApi): Promise<{ streams: StreamInfo[]; problems: ComparisonProblem[] }> {
   const listing = await api.listStreams();
   const problems = listing.missing.map((stream) => ({ stream, ...toPlainError(unavailableStreamError(stream)) }));
   return { streams: listing.streams, problems };
 }
 
-async function namedStreams(
+async function readNamedStreams(
   api: JetStreamApi,
   names: readonly string[],
   signal: AbortSignal,

@@ -1,5 +1,5 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { changesBetween, type ServerDefaults } from '../../../config/verdict/formatToMatch';
+import { findEffectiveChanges, type ServerDefaults } from '../../../config/verdict/formatToMatch';
 import { relatedStreamName } from '../../../config/names/feeds';
 import { entityKey } from '../../../config/names/entityKey';
 import type { ComparedConfiguration, ComparedField } from '../../../results/configurationResults';
@@ -42,16 +42,16 @@ export async function compareSides<State extends string, Right extends NamedConf
   server: ServerDefaults,
   streams: ReadonlyMap<string, StreamConfig> = new Map(),
 ): Promise<ComparedPair<State, Right>[]> {
-  const [lefts, rights] = [byKey(left), byKey(right)];
-  const keys = [...new Set([...lefts.keys(), ...rights.keys()])].sort(compareNames);
+  const [leftByKey, rightByKey] = [indexByEntityKey(left), indexByEntityKey(right)];
+  const keys = [...new Set([...leftByKey.keys(), ...rightByKey.keys()])].sort(compareNames);
   const yielder = new EventLoopYielder();
   const pairs: ComparedPair<State, Right>[] = [];
   for (const key of keys) {
     await yielder.yieldIfDue();
-    const [one, other] = [lefts.get(key), rights.get(key)];
-    const named = one ?? other;
-    const related = named && streams.get(relatedStreamName(named) ?? '');
-    const pair = comparePair(one, other, states, related === undefined ? server : { ...server, related });
+    const [leftEntry, rightEntry] = [leftByKey.get(key), rightByKey.get(key)];
+    const entity = leftEntry ?? rightEntry;
+    const related = entity && streams.get(relatedStreamName(entity) ?? '');
+    const pair = comparePair(leftEntry, rightEntry, states, related === undefined ? server : { ...server, related });
     if (pair !== undefined) pairs.push(pair);
   }
   return pairs;
@@ -64,13 +64,13 @@ export function comparePair<State extends string, Right extends NamedConfigurati
   states: StateNames<State>,
   server: ServerDefaults,
 ): ComparedPair<State, Right> | undefined {
-  const named = left ?? right;
-  if (named === undefined) return undefined;
-  const changes = left && right ? changesOf(left, right, server) : [];
+  const entity = left ?? right;
+  if (entity === undefined) return undefined;
+  const changes = left && right ? compareFields(left, right, server) : [];
   const state = !left ? states.onlyRight : !right ? states.onlyLeft : changes.length > 0 ? states.differs : states.same;
-  const { kind, stream } = named;
+  const { kind, stream } = entity;
   return {
-    compared: { kind, stream, ...(named.kind === 'consumer' ? { consumer: named.consumer } : {}), state, changes },
+    compared: { kind, stream, ...(entity.kind === 'consumer' ? { consumer: entity.consumer } : {}), state, changes },
     server,
     ...(left === undefined ? {} : { left }),
     ...(right === undefined ? {} : { right }),
@@ -81,14 +81,14 @@ export function comparePair<State extends string, Right extends NamedConfigurati
  * Compares in the direction of a restore, so that backup fields that the server does not support or ignores are
  * reported too.
  */
-function changesOf(left: SourceConfiguration, right: NamedConfiguration, server: ServerDefaults): ComparedField[] {
-  return changesBetween(left.kind, right.config, left.config, server).map(({ field, from, to }) => ({
+function compareFields(left: SourceConfiguration, right: NamedConfiguration, server: ServerDefaults): ComparedField[] {
+  return findEffectiveChanges(left.kind, right.config, left.config, server).map(({ field, from, to }) => ({
     field,
     from: to,
     to: from,
   }));
 }
 
-function byKey<T extends NamedConfiguration>(all: readonly T[]): Map<string, T> {
+function indexByEntityKey<T extends NamedConfiguration>(all: readonly T[]): Map<string, T> {
   return new Map(all.map((each) => [entityKey(each), each]));
 }

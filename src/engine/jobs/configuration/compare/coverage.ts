@@ -1,6 +1,11 @@
 import { basename } from 'node:path';
 import type { ConfigurationSource } from '../../../backupSet/configuration/configurationSource';
-import { isConsumerPart, isStreamFileName, partsOfFileName, streamFileName } from '../../../backupSet/layout/names';
+import {
+  isConsumerPart,
+  isStreamFileName,
+  parseConfigurationFileName,
+  streamFileName,
+} from '../../../backupSet/layout/names';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import type { NamedConfiguration } from './comparison';
 
@@ -22,9 +27,9 @@ export async function createCoverageCheck({
   const { streams, consumers } = manifest.options;
   const requested = Array.isArray(streams) ? new Set<unknown>(streams) : undefined;
   const failed = new Set(manifest.streams.flatMap(({ name }) => (included.has(name) ? [] : name)));
-  return ({ kind: what, stream }) => {
+  return ({ kind: entityKind, stream }) => {
     if (failed.has(stream) || requested?.has(stream) === false) return false;
-    return what === 'stream' || consumers !== false;
+    return entityKind === 'stream' || consumers !== false;
   };
 }
 
@@ -34,7 +39,7 @@ export async function createCoverageCheck({
  */
 export function createDamageCheck({ problems }: ConfigurationSource): (each: NamedConfiguration) => boolean {
   const streams = new Set(problems.flatMap(({ stream }) => stream ?? []));
-  const files = problems.flatMap(({ file }) => partsOfFileName(basename(file)) ?? []);
+  const files = problems.flatMap(({ file }) => parseConfigurationFileName(basename(file)) ?? []);
   return (each) =>
     streams.has(each.stream) ||
     files.some(({ stream, consumer }) => {

@@ -2,7 +2,7 @@ import type { AccountStreams } from '../../../config/verdict/server/accountStrea
 import {
   findConsumerCommand,
   findStreamCommand,
-  republishedTo,
+  republishSubjectOf,
   type PublishedCommand,
 } from '../../../config/verdict/server/publishedCommands';
 import { BackupError } from '../../../errors';
@@ -15,18 +15,23 @@ import { foldName } from '../../../util/json/repeatedName';
  *
  * @throws BackupError `notSupported`
  */
-export function checkCommands(config: StreamConfig, consumers: readonly ConsumerSnapshot[], apiPrefix: string): void {
+export function assertNoPublishedCommands(
+  config: StreamConfig,
+  consumers: readonly ConsumerSnapshot[],
+  apiPrefix: string,
+): void {
   const streamCommand = findStreamCommand(config, apiPrefix);
-  if (streamCommand !== undefined) throw commandError(`Stream ${config.name}`, streamCommand);
+  if (streamCommand !== undefined) throw publishedCommandError(`Stream ${config.name}`, streamCommand);
   for (const consumer of consumers) {
     const command = findConsumerCommand(consumer.config, apiPrefix);
-    if (command !== undefined) throw commandError(`Consumer ${consumer.name} of stream ${config.name}`, command);
+    if (command !== undefined)
+      throw publishedCommandError(`Consumer ${consumer.name} of stream ${config.name}`, command);
   }
 }
 
-export function commandError(what: string, { field, subject }: PublishedCommand): BackupError {
+export function publishedCommandError(publisherLabel: string, { field, subject }: PublishedCommand): BackupError {
   const text =
-    `${what}: its ${field} would make the server publish to ${subject}, where messages run as commands and could ` +
+    `${publisherLabel}: its ${field} would make the server publish to ${subject}, where messages run as commands and could ` +
     `delete a stream. Change ${field} before you use this backup, and find out who created it.`;
   return new BackupError('notSupported', text, { option: 'config' });
 }
@@ -53,24 +58,24 @@ export function removeUnsafeRepublish(desired: StreamConfig, apiPrefix: string):
  *
  * @throws BackupError `notSupported`
  */
-export function checkRollups(
+export function assertNoRollupRisk(
   config: StreamConfig,
   consumers: readonly ConsumerSnapshot[],
-  { streams, present }: { streams: Pick<AccountStreams, 'overlapWith'>; present: ReadonlySet<string> },
+  { streams, present: existingStreams }: { streams: Pick<AccountStreams, 'overlapWith'>; present: ReadonlySet<string> },
 ): void {
-  const isAtRisk = (other: StreamConfig) => other.allow_rollup_hdrs === true && present.has(other.name);
+  const isAtRisk = (other: StreamConfig) => other.allow_rollup_hdrs === true && existingStreams.has(other.name);
   const destinations = [
-    [`The republish setting of stream ${config.name}`, republishedTo(config)] as const,
+    [`The republish setting of stream ${config.name}`, republishSubjectOf(config)] as const,
     ...consumers.map(
       (each) => [`Consumer ${each.name} of stream ${config.name}`, deliverSubjectOf(each.config)] as const,
     ),
   ];
-  for (const [what, subject] of destinations) {
+  for (const [publisherLabel, subject] of destinations) {
     if (subject === undefined) continue;
     const overlap = streams.overlapWith({ name: config.name, subjects: [subject] }, isAtRisk);
     if (overlap === undefined) continue;
     const text =
-      `${what} could delete all messages in stream ${overlap.stream}. It publishes to ${subject}, and ${overlap.stream} ` +
+      `${publisherLabel} could delete all messages in stream ${overlap.stream}. It publishes to ${subject}, and ${overlap.stream} ` +
       `listens on that subject with allow_rollup_hdrs enabled. Set allow_rollup_hdrs to false first, or restore into ` +
       `another account.`;
     throw new BackupError('notSupported', text, { option: 'config' });
@@ -81,7 +86,7 @@ export function checkRollups(
  * Returns a warning for each push consumer that delivers into another stream, which starts to grow as soon as the
  * consumer exists.
  */
-export function deliveriesToStreams(
+export function describeDeliveriesToStreams(
   { name }: StreamConfig,
   consumers: readonly ConsumerSnapshot[],
   { streams }: { streams: Pick<AccountStreams, 'overlapWith'> },

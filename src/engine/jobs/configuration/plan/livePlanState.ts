@@ -1,12 +1,12 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { differencesOf } from '../../../config/fields/differences';
+import { diffConfigurations } from '../../../config/fields/differences';
 import { entityKey } from '../../../config/names/entityKey';
-import { object } from '../../../config/verdict/server/normalForm';
+import { objectField } from '../../../config/verdict/server/normalForm';
 import type { BackupError } from '../../../errors';
 import type { ConsumerConfig, StreamInfo, StreamListing } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { RunProgress } from '../../../progress';
-import { CountMeter } from '../../run/countMeter';
+import { StreamCountMeter } from '../../run/streamCountMeter';
 import { readConsumers } from '../read/readConsumers';
 import { leaderlessStreamError, unavailableStreamError, unavailableConsumerError } from '../../run/streamAvailability';
 
@@ -19,7 +19,7 @@ export interface LivePlanState {
   /** Ephemeral consumers by stream. */
   ephemeral: Map<string, ConsumerConfig[]>;
   /** Errors from reading a stream, a stream's consumer list, or a single consumer. */
-  unread: {
+  readErrors: {
     streams: Map<string, BackupError>;
     consumers: Map<string, BackupError>;
     consumer: Map<string, BackupError>;
@@ -35,7 +35,7 @@ export interface LivePlanState {
 export async function readLivePlanState(
   api: JetStreamApi,
   listing: StreamListing,
-  chosen: readonly SourceConfiguration[],
+  selectedConfigurations: readonly SourceConfiguration[],
   report: (progress: RunProgress) => void,
   signal: AbortSignal,
 ): Promise<LivePlanState> {
@@ -44,7 +44,7 @@ export async function readLivePlanState(
     streams: new Map(streams.map((info) => [info.config.name, info])),
     consumers: new Map(),
     ephemeral: new Map(),
-    unread: {
+    readErrors: {
       streams: new Map([
         ...streams.flatMap((info): [string, BackupError][] => {
           const error = leaderlessStreamError(info);
@@ -56,16 +56,18 @@ export async function readLivePlanState(
       consumer: new Map(),
     },
   };
-  const needed = new Set(chosen.filter((each) => needsConsumers(each, live)).map(({ stream }) => stream));
-  const withConsumers = streams.filter(
-    ({ config }) => needed.has(config.name) && !live.unread.streams.has(config.name),
+  const streamsNeedingConsumers = new Set(
+    selectedConfigurations.filter((each) => needsConsumers(each, live)).map(({ stream }) => stream),
   );
-  const meter = new CountMeter('read', withConsumers.length, report);
-  for (const read of await readConsumers(api, withConsumers, signal, () => meter.step())) {
+  const withConsumers = streams.filter(
+    ({ config }) => streamsNeedingConsumers.has(config.name) && !live.readErrors.streams.has(config.name),
+  );
+  const meter = new StreamCountMeter('read', withConsumers.length, report);
+  for (const read of await readConsumers(api, withConsumers, signal, () => meter.recordStreamDone())) {
     const { name: stream } = read.info.config;
-    if (read.error !== undefined) live.unread.consumers.set(stream, read.error);
+    if (read.error !== undefined) live.readErrors.consumers.set(stream, read.error);
     for (const name of read.missing)
-      live.unread.consumer.set(entityKey({ stream, consumer: name }), unavailableConsumerError(stream, name));
+      live.readErrors.consumer.set(entityKey({ stream, consumer: name }), unavailableConsumerError(stream, name));
     live.consumers.set(stream, new Map(read.consumers.map(({ name, config }) => [name, config])));
     live.ephemeral.set(
       stream,
@@ -77,7 +79,7 @@ export async function readLivePlanState(
 
 function needsConsumers(source: SourceConfiguration, { streams }: LivePlanState): boolean {
   if (source.kind === 'consumer') return true;
-  const limits = object(source.config, 'consumer_limits') ?? {};
-  const before = object(streams.get(source.stream)?.config ?? {}, 'consumer_limits') ?? {};
-  return differencesOf(before, limits).length > 0;
+  const limits = objectField(source.config, 'consumer_limits') ?? {};
+  const before = objectField(streams.get(source.stream)?.config ?? {}, 'consumer_limits') ?? {};
+  return diffConfigurations(before, limits).length > 0;
 }

@@ -1,16 +1,16 @@
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
-import { integer, text } from '../../../config/verdict/server/normalForm';
+import { integerField, stringField } from '../../../config/verdict/server/normalForm';
 import { withStreamDefaults, predictStoredStream } from '../../../config/verdict/streams/storedStream';
 import type { MessagesAtStake } from '../../../results/configurationResults';
 import { isBackupError, messageOf } from '../../../errors';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { deletedSequences, messageFrom, subjectTotals } from '../../../nats/api/streamDetails';
+import { listDeletedSequences, findFirstMessageFrom, countMessagesBySubject } from '../../../nats/api/streamDetails';
 import { throwIfAborted } from '../../../util/abort';
 import { formatBytes } from '../../../util/formatBytes';
 import { formatDuration } from '../../../util/formatDuration';
 import { inParallel } from '../../../util/inParallel';
-import { isAtLeast } from '../../../util/serverVersion';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
 import { StreamInterest, findInterestLoss } from './streamInterest';
 import type { PlannedConfiguration } from './plan';
@@ -23,7 +23,7 @@ const maxConcurrentStreams = 4;
 const maxDeletedSequences = 100_000;
 
 /** The number of messages that one limit removes. */
-interface Removed {
+interface RemovalEstimate {
   messages: number;
   exact: boolean;
   reason: string;
@@ -35,7 +35,7 @@ interface Removed {
  *
  * @throws BackupError `cancelled`
  */
-export async function withMessagesAtRisk(
+export async function annotateMessagesAtRisk(
   api: JetStreamApi,
   items: readonly PlannedConfiguration[],
   streams: ReadonlyMap<string, StreamInfo>,
@@ -51,14 +51,14 @@ export async function withMessagesAtRisk(
     const deletes = await countMessagesAtRisk(api, info, item.wanted, signal);
     return deletes === undefined ? item : { ...item, change: { ...item.change, deletes } };
   });
-  return await withLostInterest(api, counted, streams, signal);
+  return await annotateInterestLosses(api, counted, streams, signal);
 }
 
 /**
  * Annotates consumer updates with the messages that they remove. Evaluates them sequentially, because two consumers
  * that share a subject could otherwise each drop it on the assumption that the other keeps it.
  */
-async function withLostInterest(
+async function annotateInterestLosses(
   api: JetStreamApi,
   items: readonly PlannedConfiguration[],
   streams: ReadonlyMap<string, StreamInfo>,
@@ -70,7 +70,7 @@ async function withLostInterest(
       item.change.kind === 'stream' && isUpdate(item) ? [[item.change.stream, item.wanted as StreamConfig]] : [],
     ),
   );
-  const known = new Map<string, Promise<StreamInterest>>();
+  const interestCache = new Map<string, Promise<StreamInterest>>();
   const all: PlannedConfiguration[] = [];
   for (const item of items) {
     await yielder.yieldIfDue();
@@ -81,7 +81,7 @@ async function withLostInterest(
       continue;
     }
     const config = changed.get(stream) ?? info.config;
-    const deletes = await countConsumerMessagesAtRisk(api, { ...info, config }, item, signal, known);
+    const deletes = await countConsumerMessagesAtRisk(api, { ...info, config }, item, signal, interestCache);
     all.push(deletes === undefined ? item : { ...item, change: { ...item.change, deletes } });
   }
   return all;
@@ -96,7 +96,7 @@ function isUpdate({ change: { action } }: PlannedConfiguration): boolean {
  * interest.
  *
  * @param info Stream info with the configuration that the stream will have at that point.
- * @param known Interest data already read, by stream. Updates evaluated with it are treated as applied.
+ * @param interestCache Interest data already read, by stream. Updates evaluated with it are treated as applied.
  * @throws BackupError `cancelled`
  */
 export async function countConsumerMessagesAtRisk(
@@ -104,16 +104,16 @@ export async function countConsumerMessagesAtRisk(
   info: StreamInfo,
   { change: { consumer = '' }, live, wanted: desired }: PlannedConfiguration,
   signal?: AbortSignal,
-  known = new Map<string, Promise<StreamInterest>>(),
+  interestCache = new Map<string, Promise<StreamInterest>>(),
 ): Promise<MessagesAtStake | undefined> {
   const { config, state } = info;
-  if (state.messages === 0 || text(config, 'retention') !== 'interest' || live === undefined) return undefined;
+  if (state.messages === 0 || stringField(config, 'retention') !== 'interest' || live === undefined) return undefined;
   const loss = findInterestLoss(consumer, live, desired, config, api.rules.version);
   if (loss === undefined) return undefined;
   const throwIfCanceled = () => throwIfAborted(signal, `Counting messages in stream ${config.name}`);
   return await countOrAssumeAll(state.messages, async () => {
-    const interest = known.get(config.name) ?? StreamInterest.read(api, info, throwIfCanceled);
-    known.set(config.name, interest);
+    const interest = interestCache.get(config.name) ?? StreamInterest.read(api, info, throwIfCanceled);
+    interestCache.set(config.name, interest);
     return await (await interest).applyLoss(consumer, loss);
   });
 }
@@ -165,13 +165,18 @@ export async function countMessagesAtRisk(
   };
   return await countOrAssumeAll(info.state.messages, async () => {
     // All of these remove the oldest messages, so their combined effect is the largest count.
-    const oldest = [byCount(change), byBytes(change), await byAge(change), await byInterest(change)].filter(isDefined);
-    const perSubject = await bySubject(change);
+    const oldest = [
+      countRemovedByMaxMsgs(change),
+      countRemovedByMaxBytes(change),
+      await countRemovedByMaxAge(change),
+      await countRemovedByInterest(change),
+    ].filter(isDefined);
+    const perSubject = await countRemovedBySubjectLimit(change);
     return combineCounts(oldest, perSubject, info.state.messages);
   });
 }
 
-interface Change {
+interface StreamUpdateContext {
   api: JetStreamApi;
   info: StreamInfo;
   /** Configuration before the update (`after` is the one after it), with all server defaults applied. */
@@ -181,8 +186,12 @@ interface Change {
   goOn: () => void;
 }
 
-function combineCounts(oldest: Removed[], perSubject: Removed | undefined, all: number): MessagesAtStake | undefined {
-  const largest = oldest.reduce<Removed | undefined>(
+function combineCounts(
+  oldest: RemovalEstimate[],
+  perSubject: RemovalEstimate | undefined,
+  all: number,
+): MessagesAtStake | undefined {
+  const largest = oldest.reduce<RemovalEstimate | undefined>(
     (a, b) => (a === undefined || b.messages > a.messages ? b : a),
     undefined,
   );
@@ -196,12 +205,12 @@ function combineCounts(oldest: Removed[], perSubject: Removed | undefined, all: 
   };
 }
 
-function enforcesImmediately({ api, after }: Change): boolean {
+function enforcesImmediately({ api, after }: StreamUpdateContext): boolean {
   return after['discard'] === 'old' || !api.rules.discardNewKeepsAll;
 }
 
-function byCount(change: Change): Removed | undefined {
-  const limit = integer(change.after, 'max_msgs');
+function countRemovedByMaxMsgs(change: StreamUpdateContext): RemovalEstimate | undefined {
+  const limit = integerField(change.after, 'max_msgs');
   const { messages } = change.info.state;
   if (limit <= 0n || BigInt(messages) <= limit || !enforcesImmediately(change)) return undefined;
   const reason = `max_msgs ${groupDigits(limit)} is below the ${countOf(messages, 'message')} in the stream`;
@@ -212,8 +221,8 @@ function byCount(change: Change): Removed | undefined {
  * Estimates the messages that `max_bytes` removes from their average size, because only the server knows the individual
  * sizes.
  */
-function byBytes(change: Change): Removed | undefined {
-  const limit = integer(change.after, 'max_bytes');
+function countRemovedByMaxBytes(change: StreamUpdateContext): RemovalEstimate | undefined {
+  const limit = integerField(change.after, 'max_bytes');
   const { messages, bytes } = change.info.state;
   if (limit <= 0n || BigInt(bytes) <= limit || !enforcesImmediately(change)) return undefined;
   const reason = `max_bytes ${formatBytes(Number(limit))} is below the stream's size of ${formatBytes(bytes)}`;
@@ -224,9 +233,15 @@ function byBytes(change: Change): Removed | undefined {
   };
 }
 
-async function byAge({ api, info, before, after, goOn: throwIfCanceled }: Change): Promise<Removed | undefined> {
-  const [was, age] = [integer(before, 'max_age'), integer(after, 'max_age')];
-  if (age <= 0n || (was > 0n && age >= was)) return undefined;
+async function countRemovedByMaxAge({
+  api,
+  info,
+  before,
+  after,
+  goOn: throwIfCanceled,
+}: StreamUpdateContext): Promise<RemovalEstimate | undefined> {
+  const [previousLimit, age] = [integerField(before, 'max_age'), integerField(after, 'max_age')];
+  if (age <= 0n || (previousLimit > 0n && age >= previousLimit)) return undefined;
   const oldestKept = Date.now() - Number(age / 1_000_000n);
   const { firstSeq, lastSeq, firstTime, lastTime, messages } = info.state;
   if (Date.parse(firstTime) >= oldestKept) return undefined;
@@ -236,11 +251,11 @@ async function byAge({ api, info, before, after, goOn: throwIfCanceled }: Change
   while (low < high) {
     throwIfCanceled();
     const middle = (low + high) / 2n;
-    const message = await messageFrom(api, name, middle);
+    const message = await findFirstMessageFrom(api, name, middle);
     if (message === undefined || Date.parse(message.time) >= oldestKept) high = middle;
     else low = message.sequence + 1n;
   }
-  const removed = await countBelow(api, info, low);
+  const removed = await countMessagesBelow(api, info, low);
   if (removed.messages === 0) return undefined;
   const reason = `max_age ${formatDuration(age)} is exceeded by ${countOf(Math.min(removed.messages, messages), 'message')}`;
   return { ...removed, reason };
@@ -250,17 +265,23 @@ async function byAge({ api, info, before, after, goOn: throwIfCanceled }: Change
  * Counts the messages removed by a switch to interest retention, which keeps only messages that a consumer still needs.
  * Since 2.14, a stream without consumers keeps none.
  */
-async function byInterest({ api, info, before, after }: Change): Promise<Removed | undefined> {
-  if (text(after, 'retention') !== 'interest' || text(before, 'retention') === 'interest') return undefined;
+async function countRemovedByInterest({
+  api,
+  info,
+  before,
+  after,
+}: StreamUpdateContext): Promise<RemovalEstimate | undefined> {
+  if (stringField(after, 'retention') !== 'interest' || stringField(before, 'retention') === 'interest')
+    return undefined;
   const { messages, consumerCount } = info.state;
   if (consumerCount === 0) {
-    if (!isAtLeast(api.rules.version, 14)) return undefined;
+    if (!isServerVersionAtLeast(api.rules.version, 14)) return undefined;
     return { messages, exact: true, reason: 'with retention "interest", a stream without consumers keeps no messages' };
   }
   const consumers = await api.listConsumers(info.config.name);
   const floors = consumers.map(({ position }) => position.ackFloor.stream);
   const floor = floors.reduce((a, b) => (b < a ? b : a), info.state.lastSeq);
-  const { messages: acknowledged } = await countBelow(api, info, floor + 1n);
+  const { messages: acknowledged } = await countMessagesBelow(api, info, floor + 1n);
   if (acknowledged === 0) return undefined;
   const reason = 'with retention "interest", messages that all consumers have acknowledged are deleted';
   return { messages: acknowledged, exact: false, reason };
@@ -270,30 +291,40 @@ async function byInterest({ api, info, before, after }: Change): Promise<Removed
  * Counts the messages that `max_msgs_per_subject` removes. Before 2.12, a newly added limit takes effect only on a
  * subject's next message or on a server restart.
  */
-async function bySubject({ api, info, before, after, goOn: throwIfCanceled }: Change): Promise<Removed | undefined> {
-  const [was, limit] = [integer(before, 'max_msgs_per_subject'), integer(after, 'max_msgs_per_subject')];
-  if (limit <= 0n || (was > 0n && limit >= was) || BigInt(info.state.messages) <= limit) return undefined;
-  const later = was <= 0n && !isAtLeast(api.rules.version, 12);
-  const totals = await subjectTotals(api, info.config.name, throwIfCanceled);
+async function countRemovedBySubjectLimit({
+  api,
+  info,
+  before,
+  after,
+  goOn: throwIfCanceled,
+}: StreamUpdateContext): Promise<RemovalEstimate | undefined> {
+  const [previousLimit, limit] = [
+    integerField(before, 'max_msgs_per_subject'),
+    integerField(after, 'max_msgs_per_subject'),
+  ];
+  if (limit <= 0n || (previousLimit > 0n && limit >= previousLimit) || BigInt(info.state.messages) <= limit)
+    return undefined;
+  const isDeferred = previousLimit <= 0n && !isServerVersionAtLeast(api.rules.version, 12);
+  const totals = await countMessagesBySubject(api, info.config.name, throwIfCanceled);
   const messages = [...totals.values()].reduce((sum, total) => sum + Math.max(0, total - Number(limit)), 0);
   if (messages === 0) return undefined;
   const subjects = [...totals.values()].filter((total) => total > Number(limit)).length;
-  const when = later ? 'later, when each subject receives its next message or the server restarts: ' : '';
+  const when = isDeferred ? 'later, when each subject receives its next message or the server restarts: ' : '';
   const reason = `${when}max_msgs_per_subject ${groupDigits(limit)} is exceeded on ${countOf(subjects, 'subject')}`;
   return { messages, exact: true, reason };
 }
 
 /** Counts the messages below a sequence. */
-async function countBelow(
+async function countMessagesBelow(
   api: JetStreamApi,
   { config, state }: StreamInfo,
   sequence: bigint,
-): Promise<Omit<Removed, 'reason'>> {
+): Promise<Omit<RemovalEstimate, 'reason'>> {
   if (sequence <= state.firstSeq) return { messages: 0, exact: true };
   const span = Number(sequence - state.firstSeq);
   if (state.numDeleted === 0) return { messages: Math.min(span, state.messages), exact: true };
   if (state.numDeleted <= maxDeletedSequences) {
-    const deleted = await deletedSequences(api, config.name);
+    const deleted = await listDeletedSequences(api, config.name);
     const messages = span - deleted.filter((each) => each < sequence).length;
     return { messages: Math.min(messages, state.messages), exact: true };
   }

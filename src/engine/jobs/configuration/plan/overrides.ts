@@ -1,5 +1,5 @@
 import { findMisspelling } from '../../../config/fields/fieldSpelling';
-import { withoutNull } from '../../../config/fields/withoutNull';
+import { withoutNullFields } from '../../../config/fields/withoutNullFields';
 import { BackupError } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
 
@@ -17,21 +17,21 @@ export interface RestoreOverrides {
  *
  * @throws BackupError `invalidOption`
  */
-export function assertSpelling(option: string, fields: JsonObject | undefined): void {
+export function assertFieldSpelling(option: string, fields: JsonObject | undefined): void {
   const misspelled = findMisspelling('stream', fields ?? {});
   if (misspelled === undefined) return;
-  throw new BackupError('invalidOption', `The option "${option}" ${misspelled.what}`, { option });
+  throw new BackupError('invalidOption', `The option "${option}" ${misspelled.message}`, { option });
 }
 
 /** Applies the overrides to a backup's configuration. */
 export function withOverrides(config: StreamConfig, overrides: RestoreOverrides): StreamConfig {
   const { replicas, cluster, tags } = overrides;
-  const placed = cluster !== undefined || tags !== undefined;
+  const overridesPlacement = cluster !== undefined || tags !== undefined;
   return {
-    ...withoutNull({ ...config, ...overrides.config }),
+    ...withoutNullFields({ ...config, ...overrides.config }),
     name: config.name,
     ...(replicas === undefined ? {} : { num_replicas: replicas }),
-    ...(placed
+    ...(overridesPlacement
       ? {
           placement: {
             ...config.placement,

@@ -1,5 +1,5 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import type { KnownSource } from '../../../backupSet/manifest/knownSource';
+import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { PlannedChange, SourceProblem } from '../../../results/configurationResults';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
@@ -48,7 +48,7 @@ export interface PlannedConfiguration {
 }
 
 /** One source of a plan. */
-export interface PlanSource extends KnownSource {
+export interface PlanSource extends IdentifiedSource {
   /** Requested streams. Undefined means all streams in the source. */
   streams?: string[];
 }
@@ -76,7 +76,7 @@ export interface ConfigurationPlan {
   /** Names of the changed fields, for a plan that applies one change to several streams. */
   changed?: string[];
   updateStreams: boolean;
-  /** Items in the order in which they are sent. See `inSendingOrder`. */
+  /** Items in the order in which they are sent. See `sortIntoSendingOrder`. */
   items: PlannedConfiguration[];
   /** The items that the plan would have with the opposite value of `updateStreams`. */
   switched: PlannedConfiguration[];
@@ -91,7 +91,7 @@ export type ConfigurationPlanEvent = RunEvent<ConfigurationPlan>;
  * Returns the plan with `updateStreams` set to the given value, which determines whether existing items that differ are
  * updated or only reported.
  */
-export function withUpdates(plan: ConfigurationPlan, updateStreams: boolean): ConfigurationPlan {
+export function withUpdateStreams(plan: ConfigurationPlan, updateStreams: boolean): ConfigurationPlan {
   if (plan.updateStreams === updateStreams) return plan;
   return { ...plan, updateStreams, items: plan.switched, switched: plan.items };
 }

@@ -1,18 +1,18 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { knownSource } from '../../../backupSet/manifest/knownSource';
+import { identifySource } from '../../../backupSet/manifest/identifySource';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { BackupError } from '../../../errors';
 import type { AccountInfo, StreamInfo } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { RunProgress } from '../../../progress';
 import { ServerWatch } from '../../run/serverWatch';
-import { knownServer } from '../../run/knownServer';
+import { identifyServer } from '../../run/knownServer';
 import type { ConfigurationPlan, ConfigurationPlanEvent, ConfigurationRequest, PlannedConfiguration } from './plan';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 import { readLivePlanState } from './livePlanState';
-import { assertSpelling, withOverrides } from './overrides';
-import { rejectedChange, type PlannedServer } from './planner';
-import { choicesOf, problemsOf, readConfigurationSource, requestedStreams } from '../read/readSource';
+import { assertFieldSpelling, withOverrides } from './overrides';
+import { createRejectedItem, type PlannedServer } from './planner';
+import { sourceSelectionsOf, toSourceProblems, readConfigurationSource, requestedStreams } from '../read/readSource';
 import { runEvents } from '../../run/runEvents';
 import { assignedStreamsOf } from '../../run/streamAvailability';
 
@@ -38,28 +38,31 @@ export async function createConfigurationPlan(
   signal: AbortSignal,
 ): Promise<ConfigurationPlan> {
   const source = await readConfigurationSource(request, report, signal);
-  const chosen = choose(source.configurations, request);
+  const selected = selectConfigurations(source.configurations, request);
   const watch = await ServerWatch.connect(request, signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
     const [account, listing] = await Promise.all([tryReadAccount(api), api.listStreams()]);
     await api.detectLeaderVersions(listing.streams);
-    const live = await readLivePlanState(api, listing, chosen, report, signal);
+    const live = await readLivePlanState(api, listing, selected, report, signal);
     const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
-    const planned = await planWithAndWithoutUpdates(api, live, createServer, chosen, request, signal);
+    const planned = await planWithAndWithoutUpdates(api, live, createServer, selected, request, signal);
     const absent = planMissingStreams(source.configurations, request);
     return {
       context: request.settings.context,
-      server: knownServer(api, assignedStreamsOf(listing)),
+      server: identifyServer(api, assignedStreamsOf(listing)),
       serverVersion: api.rules.version,
       sources: await Promise.all(
-        choicesOf(request).map(async ({ source, ...requested }) => ({ ...(await knownSource(source)), ...requested })),
+        sourceSelectionsOf(request).map(async ({ source, ...requested }) => ({
+          ...(await identifySource(source)),
+          ...requested,
+        })),
       ),
       updateStreams: request.updateStreams,
       items: [...planned.items, ...absent],
       switched: [...planned.switched, ...absent],
       asked: planned.asked,
-      problems: problemsOf(source),
+      problems: toSourceProblems(source),
     };
   } finally {
     await watch.close();
@@ -89,7 +92,7 @@ export async function tryReadAccount(api: JetStreamApi): Promise<AccountInfo | u
   return await api.accountInfo().catch(() => undefined);
 }
 
-function choose(all: SourceConfiguration[], request: ConfigurationRequest): SourceConfiguration[] {
+function selectConfigurations(all: SourceConfiguration[], request: ConfigurationRequest): SourceConfiguration[] {
   const { file, overrides } = request;
   const streams = requestedStreams(request);
   const requested = streams === undefined ? undefined : new Set(streams);
@@ -99,12 +102,12 @@ function choose(all: SourceConfiguration[], request: ConfigurationRequest): Sour
       `Correct or remove the option.`;
     throw new BackupError('invalidOption', text, { option: 'file' });
   }
-  const chosen = all.filter(
+  const selected = all.filter(
     (each) => (requested === undefined || requested.has(each.stream)) && (file === undefined || each.file === file),
   );
-  if (overrides === undefined) return chosen;
-  assertSpelling('config', overrides.config);
-  return chosen.map((each) =>
+  if (overrides === undefined) return selected;
+  assertFieldSpelling('config', overrides.config);
+  return selected.map((each) =>
     each.kind === 'stream' ? { ...each, config: withOverrides(each.config, overrides) } : each,
   );
 }
@@ -115,11 +118,11 @@ function planMissingStreams(
   request: ConfigurationRequest,
 ): PlannedConfiguration[] {
   const available = new Set(all.map(({ stream }) => stream));
-  return choicesOf(request).flatMap(({ source, streams }) => {
+  return sourceSelectionsOf(request).flatMap(({ source, streams }) => {
     const absent = [...new Set(streams)].filter((stream) => !available.has(stream));
     return absent.sort().map((stream) => {
       const text = `Stream ${stream} is not in ${source}. Correct the name, or choose another source.`;
-      return rejectedChange(stream, new BackupError('streamNotFound', text));
+      return createRejectedItem(stream, new BackupError('streamNotFound', text));
     });
   });
 }

@@ -5,13 +5,13 @@ import type { ConnectionSettings, JsonObject, StreamConfig } from '../../../mode
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { checkStreamNames } from '../../../util/existingName';
 import { ServerWatch } from '../../run/serverWatch';
-import { knownServer } from '../../run/knownServer';
+import { identifyServer } from '../../run/knownServer';
 import type { ConfigurationPlan, ConfigurationPlanEvent, PlannedConfiguration } from './plan';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 import { readLivePlanState } from './livePlanState';
 import { tryReadAccount, buildPlannedServer } from './planSource';
-import { assertSpelling } from './overrides';
-import { rejectedChange } from './planner';
+import { assertFieldSpelling } from './overrides';
+import { createRejectedItem } from './planner';
 import { runEvents } from '../../run/runEvents';
 import { assignedStreamsOf } from '../../run/streamAvailability';
 
@@ -42,7 +42,7 @@ async function createPlan(
   { settings, streams, change, askServer = true }: StreamChangeRequest,
   signal: AbortSignal,
 ): Promise<ConfigurationPlan> {
-  assertChange(change);
+  assertValidChange(change);
   checkStreamNames(streams);
   const watch = await ServerWatch.connect({ settings }, signal);
   try {
@@ -51,24 +51,26 @@ async function createPlan(
     await api.detectLeaderVersions(listing.streams);
     const listed = new Map(listing.streams.map(({ config }) => [config.name, config]));
     const names = [...new Set(streams)].sort();
-    const sources = new Map(names.map((stream) => [stream, changed(stream, listed.get(stream), change)]));
+    const sources = new Map(names.map((stream) => [stream, buildChangedSource(stream, listed.get(stream), change)]));
     const live = await readLivePlanState(api, listing, [...sources.values()], () => undefined, signal);
-    const exists = ({ stream }: StreamSource) => live.streams.has(stream) || live.unread.streams.has(stream);
+    const exists = ({ stream }: StreamSource) => live.streams.has(stream) || live.readErrors.streams.has(stream);
     const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
-    const present = [...sources.values()].filter(exists);
+    const existingSources = [...sources.values()].filter(exists);
     const planned = await planWithAndWithoutUpdates(
       api,
       live,
       createServer,
-      present,
+      existingSources,
       { updateStreams: true, askServer },
       signal,
     );
-    const absent = [...sources.values()].filter((each) => !exists(each)).map(({ stream }) => planMissingStream(stream));
-    const items = [...planned.items, ...absent];
-    const switched = [...planned.switched, ...absent];
+    const missingItems = [...sources.values()]
+      .filter((each) => !exists(each))
+      .map(({ stream }) => planMissingStream(stream));
+    const items = [...planned.items, ...missingItems];
+    const switched = [...planned.switched, ...missingItems];
     const { context } = settings;
-    const server = { server: knownServer(api, assignedStreamsOf(listing)), serverVersion: api.rules.version };
+    const server = { server: identifyServer(api, assignedStreamsOf(listing)), serverVersion: api.rules.version };
     const changes = { sources: [], changed: Object.keys(change), updateStreams: true, problems: [] };
     return { context, ...server, ...changes, items, switched, asked: planned.asked };
   } finally {
@@ -76,20 +78,23 @@ async function createPlan(
   }
 }
 
-function assertChange(change: JsonObject): void {
+function assertValidChange(change: JsonObject): void {
   const fail = (problem: string) => {
     throw new BackupError('invalidOption', `The change ${problem}.`, { option: 'change' });
   };
-  assertSpelling('change', change);
+  assertFieldSpelling('change', change);
   if (Object.keys(change).length === 0) fail('is empty. Specify the fields to change');
   if ('name' in change) fail('must not include "name", because streams cannot be renamed');
 }
 
-function changed(stream: string, config: StreamConfig | undefined, change: JsonObject): StreamSource {
-  const wanted = config === undefined ? { name: stream } : mergeChange(config, change);
-  return { kind: 'stream', stream, config: wanted, file: '', form: 'change' };
+function buildChangedSource(stream: string, config: StreamConfig | undefined, change: JsonObject): StreamSource {
+  const mergedConfig = config === undefined ? { name: stream } : mergeChange(config, change);
+  return { kind: 'stream', stream, config: mergedConfig, file: '', form: 'change' };
 }
 
 function planMissingStream(stream: string): PlannedConfiguration {
-  return rejectedChange(stream, new BackupError('streamNotFound', `Stream ${stream} does not exist on the server.`));
+  return createRejectedItem(
+    stream,
+    new BackupError('streamNotFound', `Stream ${stream} does not exist on the server.`),
+  );
 }

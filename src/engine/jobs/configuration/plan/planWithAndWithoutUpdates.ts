@@ -3,7 +3,7 @@ import { validatePlanOnServer } from './validateOnServer';
 import { entityKey } from '../../../config/names/entityKey';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { LivePlanState } from './livePlanState';
-import { withMessagesAtRisk } from './messagesAtRisk';
+import { annotateMessagesAtRisk } from './messagesAtRisk';
 import type { ConfigurationPlan, ConfigurationRequest, PlannedConfiguration } from './plan';
 import { Planner, type PlannedServer } from './planner';
 
@@ -14,35 +14,35 @@ export type EvaluatedPlan = Pick<ConfigurationPlan, 'items' | 'switched' | 'aske
  * Plans each source twice: with `updateStreams` as requested and with the opposite value. Toggling the option can
  * affect other items, because a stream that is not updated keeps subjects that another stream may need.
  *
- * @param server Creates a new server state for each pass, because a planner records its planned changes in it.
+ * @param createServer Creates a new server state for each pass, because a planner records its planned changes in it.
  * @throws BackupError `cancelled`
  */
 export async function planWithAndWithoutUpdates(
   api: JetStreamApi,
   live: LivePlanState,
-  server: () => Promise<PlannedServer>,
+  createServer: () => Promise<PlannedServer>,
   sources: readonly SourceConfiguration[],
   { updateStreams, askServer = true }: Pick<ConfigurationRequest, 'updateStreams' | 'askServer'>,
   signal: AbortSignal,
 ): Promise<EvaluatedPlan> {
-  const draft = await new Planner(live, await server()).planAll(sources, updateStreams, signal);
+  const draft = await new Planner(live, await createServer()).planAll(sources, updateStreams, signal);
   const withoutValidation = { answers: new Map(), asked: { questions: 0, unasked: [] } };
   const { answers, asked } = askServer ? await validatePlanOnServer(api, draft, signal) : withoutValidation;
   const plan = async (updates: boolean) =>
-    await new Planner(live, await server(), answers).planAll(sources, updates, signal);
+    await new Planner(live, await createServer(), answers).planAll(sources, updates, signal);
   const evaluated = answers.size === 0 ? draft : await plan(updateStreams);
-  const items = await withMessagesAtRisk(api, evaluated, live.streams, signal);
+  const items = await annotateMessagesAtRisk(api, evaluated, live.streams, signal);
   const changed = items.filter(differsFromLive);
   if (changed.length === 0) return { items, switched: items, asked };
-  const counted = new Map(changed.map(({ change }) => [entityKey(change), change]));
-  const others = await plan(!updateStreams);
+  const countedChanges = new Map(changed.map(({ change }) => [entityKey(change), change]));
+  const toggledItems = await plan(!updateStreams);
   // Query the server only once for the messages that a change deletes.
-  const isCounted = (item: PlannedConfiguration) => differsFromLive(item) && counted.has(entityKey(item.change));
-  const uncounted = others.filter((item) => !isCounted(item));
-  for (const { change } of await withMessagesAtRisk(api, uncounted, live.streams, signal))
-    counted.set(entityKey(change), change);
-  const switched = others.map((item) => {
-    const deletes = differsFromLive(item) ? counted.get(entityKey(item.change))?.deletes : undefined;
+  const isCounted = (item: PlannedConfiguration) => differsFromLive(item) && countedChanges.has(entityKey(item.change));
+  const uncounted = toggledItems.filter((item) => !isCounted(item));
+  for (const { change } of await annotateMessagesAtRisk(api, uncounted, live.streams, signal))
+    countedChanges.set(entityKey(change), change);
+  const switched = toggledItems.map((item) => {
+    const deletes = differsFromLive(item) ? countedChanges.get(entityKey(item.change))?.deletes : undefined;
     return deletes === undefined ? item : { ...item, change: { ...item.change, deletes } };
   });
   return { items, switched, asked };

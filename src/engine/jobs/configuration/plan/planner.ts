@@ -12,17 +12,17 @@ import { findConsumerCommand, findStreamCommand } from '../../../config/verdict/
 import type { FieldChange, JudgedBy, PlanAction } from '../../../results/configurationResults';
 import { BackupError, toPlainError } from '../../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
-import { isAtLeast } from '../../../util/serverVersion';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { throwIfAborted } from '../../../util/abort';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
-import { commandError } from './commandChecks';
+import { publishedCommandError } from './commandChecks';
 import type { ServerValidations } from './validateOnServer';
 import type { PlannedConfiguration } from './plan';
 import { entityKey } from '../../../config/names/entityKey';
-import { originsOf, relatedStreamName } from '../../../config/names/feeds';
-import { newestServer, type ServerDefaults } from '../../../config/verdict/formatToMatch';
+import { originStreamNamesOf, relatedStreamName } from '../../../config/names/feeds';
+import { newestServerDefaults, type ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { LivePlanState } from './livePlanState';
-import { inSendingOrder, type OutgoingConfiguration } from './sendingOrder';
+import { sortIntoSendingOrder, type OutgoingConfiguration } from './sendingOrder';
 
 /** The server state that a planner uses. `apiPrefix` comes from the context. */
 export type PlannedServer = RuleContext & { streams: AccountStreams; apiPrefix: string };
@@ -36,7 +36,7 @@ export class Planner {
   /** Consumers as they will be after the items planned so far are applied, by stream and then by name. */
   private readonly consumers: Map<string, Map<string, ConsumerConfig>>;
   /** Names of the streams that the items planned so far create or update. */
-  private readonly changed = new Set<string>();
+  private readonly changedStreams = new Set<string>();
 
   /** @param validations The server's validation results, by {@link entityKey}. */
   constructor(
@@ -60,7 +60,9 @@ export class Planner {
   ): Promise<PlannedConfiguration[]> {
     const yielder = new EventLoopYielder();
     const planned: PlannedConfiguration[] = [];
-    for (const { source } of await inSendingOrder(sources.map((source) => this.toSend(source)))) {
+    for (const { source } of await sortIntoSendingOrder(
+      sources.map((source) => this.toOutgoingConfiguration(source)),
+    )) {
       throwIfAborted(signal, 'Creating the plan');
       await yielder.yieldIfDue();
       planned.push(this.plan(source, updateStreams));
@@ -68,7 +70,9 @@ export class Planner {
     return planned;
   }
 
-  private toSend(source: SourceConfiguration): OutgoingConfiguration & { source: SourceConfiguration } {
+  private toOutgoingConfiguration(
+    source: SourceConfiguration,
+  ): OutgoingConfiguration & { source: SourceConfiguration } {
     const { stream, config: wanted } = source;
     const liveStream = this.live.streams.get(stream)?.config;
     if (source.kind === 'stream')
@@ -85,7 +89,7 @@ export class Planner {
     if (action === 'create' || action === 'update') {
       if (source.kind === 'stream') {
         this.streams.set(planned.wanted as StreamConfig);
-        this.changed.add(source.stream);
+        this.changedStreams.add(source.stream);
       } else this.consumersOf(source.stream).set(source.consumer, source.config);
     }
     return planned;
@@ -105,11 +109,11 @@ export class Planner {
       warnings: source.warnings ?? [],
       ...(source.file === '' ? {} : { file: source.file }),
     };
-    const item = (action: PlanAction, changes: FieldChange[], error?: BackupError): PlannedConfiguration => ({
+    const createItem = (action: PlanAction, changes: FieldChange[], error?: BackupError): PlannedConfiguration => ({
       change: {
         ...base,
         action,
-        judgedBy: this.judgedBy(source, action, changes),
+        judgedBy: this.determineVerdictSource(source, action, changes),
         changes,
         ...(error === undefined ? {} : { error: toPlainError(error) }),
       },
@@ -119,53 +123,57 @@ export class Planner {
       ...(live === undefined ? {} : { live }),
       ...(liveStream === undefined ? {} : { liveStream }),
     });
-    const unread = this.unread(source);
-    if (unread !== undefined) return item('refused', [], unread);
+    const readError = this.findReadError(source);
+    if (readError !== undefined) return createItem('refused', [], readError);
     const command = this.checkNewCommand(source, live);
-    if (command !== undefined) return item('refused', [], command);
-    if (live === undefined) return this.planCreate(source, item);
-    const server = this.serverFor(source);
+    if (command !== undefined) return createItem('refused', [], command);
+    if (live === undefined) return this.planCreate(source, createItem);
+    const server = this.buildRuleContext(source);
     const changes =
       source.kind === 'stream'
         ? evaluateStreamUpdate(live as StreamConfig, source.config, server)
         : evaluateConsumerUpdate(live, source.config, server);
-    if (changes.every(({ verdict }) => verdict === 'ignored')) return item('unchanged', changes);
-    return this.unlessRejected(source, item, updateStreams ? 'update' : 'differs', changes, server);
+    if (changes.every(({ verdict }) => verdict === 'ignored')) return createItem('unchanged', changes);
+    return this.createItemUnlessRejected(source, createItem, updateStreams ? 'update' : 'differs', changes, server);
   }
 
   /**
    * Returns an item with the given action unless a rule or the server rejects it. A server error that is not attributed
    * to a field rejects the entire item.
    */
-  private unlessRejected(
+  private createItemUnlessRejected(
     source: SourceConfiguration,
-    item: (action: PlanAction, changes: FieldChange[], error?: BackupError) => PlannedConfiguration,
+    createItem: (action: PlanAction, changes: FieldChange[], error?: BackupError) => PlannedConfiguration,
     action: PlanAction,
     changes: FieldChange[],
     { answer: validation }: RuleContext,
   ): PlannedConfiguration {
-    if (changes.some(({ verdict }) => verdict === 'refused')) return item('refused', changes);
-    if (validation?.valid !== false || validation.fields.length > 0) return item(action, changes);
-    const serverMessage = `nats-server ${this.server.version} rejects ${nameOfSource(source)}: ${validation.text} (${validation.code}).`;
+    if (changes.some(({ verdict }) => verdict === 'refused')) return createItem('refused', changes);
+    if (validation?.valid !== false || validation.fields.length > 0) return createItem(action, changes);
+    const serverMessage = `nats-server ${this.server.version} rejects ${formatEntityLabel(source)}: ${validation.text} (${validation.code}).`;
     if (validation.changing === true) {
       return withWarning(
-        item(action, changes),
+        createItem(action, changes),
         `${serverMessage} Earlier changes in this plan may resolve this error.`,
       );
     }
     const rejection = new BackupError('serverError', `${serverMessage} Correct its configuration.`, {
       serverCode: validation.code,
     });
-    return item('refused', changes, rejection);
+    return createItem('refused', changes, rejection);
   }
 
-  private judgedBy(source: SourceConfiguration, action: PlanAction, changes: readonly FieldChange[]): JudgedBy {
+  private determineVerdictSource(
+    source: SourceConfiguration,
+    action: PlanAction,
+    changes: readonly FieldChange[],
+  ): JudgedBy {
     const validation = this.validations.get(entityKey(source));
     const rejected = changes.some(({ verdict }) => verdict === 'refused');
     if (action === 'unchanged') return 'rule';
     if (validation !== undefined) return validation.valid && rejected ? 'rule' : 'server';
     // The local rules are complete only for consumers on server 2.9.
-    return action === 'refused' || (source.kind === 'consumer' && !isAtLeast(this.server.version, 10))
+    return action === 'refused' || (source.kind === 'consumer' && !isServerVersionAtLeast(this.server.version, 10))
       ? 'rule'
       : 'unknown';
   }
@@ -177,8 +185,8 @@ export class Planner {
   private validationFor(source: SourceConfiguration): Pick<RuleContext, 'answer'> {
     const validation = this.validations.get(entityKey(source));
     if (validation === undefined) return {};
-    const others = source.kind === 'stream' ? originsOf(source.config) : [source.stream];
-    if (validation.valid || !others.some((name) => this.changed.has(name))) return { answer: validation };
+    const others = source.kind === 'stream' ? originStreamNamesOf(source.config) : [source.stream];
+    if (validation.valid || !others.some((name) => this.changedStreams.has(name))) return { answer: validation };
     return { answer: { ...validation, changing: true } };
   }
 
@@ -187,20 +195,20 @@ export class Planner {
    * does so on the same subject.
    */
   private checkNewCommand(source: SourceConfiguration, live: JsonObject | undefined): BackupError | undefined {
-    const commandOf = source.kind === 'stream' ? findStreamCommand : findConsumerCommand;
-    const command = commandOf(source.config, this.server.apiPrefix);
+    const findCommand = source.kind === 'stream' ? findStreamCommand : findConsumerCommand;
+    const command = findCommand(source.config, this.server.apiPrefix);
     if (command === undefined || command.byMessages) return undefined;
-    if (live !== undefined && commandOf(live, this.server.apiPrefix)?.subject === command.subject) return undefined;
-    const what = nameOfSource(source);
-    return commandError(`${what.charAt(0).toUpperCase()}${what.slice(1)}`, command);
+    if (live !== undefined && findCommand(live, this.server.apiPrefix)?.subject === command.subject) return undefined;
+    const what = formatEntityLabel(source);
+    return publishedCommandError(`${what.charAt(0).toUpperCase()}${what.slice(1)}`, command);
   }
 
   /**
    * Returns the error from reading the live stream or consumer, if any. An unresponsive one cannot be compared, and the
    * server would not accept changes to it.
    */
-  private unread(source: SourceConfiguration): BackupError | undefined {
-    const { streams, consumers, consumer } = this.live.unread;
+  private findReadError(source: SourceConfiguration): BackupError | undefined {
+    const { streams, consumers, consumer } = this.live.readErrors;
     const streamError = streams.get(source.stream);
     if (streamError !== undefined || source.kind === 'stream') return streamError;
     return consumers.get(source.stream) ?? consumer.get(entityKey(source));
@@ -208,27 +216,27 @@ export class Planner {
 
   private planCreate(
     source: SourceConfiguration,
-    item: (action: PlanAction, changes: FieldChange[], error?: BackupError) => PlannedConfiguration,
+    createItem: (action: PlanAction, changes: FieldChange[], error?: BackupError) => PlannedConfiguration,
   ): PlannedConfiguration {
     if (source.kind === 'consumer' && this.streams.find(source.stream) === undefined) {
       const text =
         `Consumer ${source.consumer} requires stream ${source.stream}, which does not exist on the server and is not ` +
         `created by this plan.`;
-      return item('refused', [], new BackupError('streamNotFound', text));
+      return createItem('refused', [], new BackupError('streamNotFound', text));
     }
-    const server = this.serverFor(source);
+    const server = this.buildRuleContext(source);
     const changes = evaluateCreate(source.kind, source.config, server);
-    const planned = this.unlessRejected(source, item, 'create', changes, server);
-    const warning = source.kind === 'consumer' ? this.usualConsumersReached(source.stream, server) : undefined;
+    const planned = this.createItemUnlessRejected(source, createItem, 'create', changes, server);
+    const warning = source.kind === 'consumer' ? this.findConsumerLimitWarning(source.stream, server) : undefined;
     return warning === undefined || planned.change.action === 'refused' ? planned : withWarning(planned, warning);
   }
 
-  private usualConsumersReached(stream: string, server: RuleContext): string | undefined {
+  private findConsumerLimitWarning(stream: string, server: RuleContext): string | undefined {
     const present = (this.live.consumers.get(stream)?.size ?? 0) + (this.live.ephemeral.get(stream)?.length ?? 0);
     return defaultConsumerLimitWarning(server, present, server.consumers?.length ?? 0);
   }
 
-  private serverFor(source: SourceConfiguration): RuleContext {
+  private buildRuleContext(source: SourceConfiguration): RuleContext {
     if (source.kind === 'stream') {
       const consumers = [
         ...this.consumersOf(source.stream).values(),
@@ -264,7 +272,7 @@ export class Planner {
   }
 }
 
-function nameOfSource(source: SourceConfiguration): string {
+function formatEntityLabel(source: SourceConfiguration): string {
   const stream = `stream ${source.stream}`;
   return source.kind === 'stream' ? stream : `consumer ${source.consumer} of ${stream}`;
 }
@@ -274,12 +282,12 @@ function withWarning(planned: PlannedConfiguration, warning: string): PlannedCon
 }
 
 /** Creates a rejected item for a stream that has no configuration to plan with. */
-export function rejectedChange(stream: string, error: BackupError): PlannedConfiguration {
+export function createRejectedItem(stream: string, error: BackupError): PlannedConfiguration {
   const base = { kind: 'stream' as const, stream, judgedBy: 'rule' as const, changes: [], warnings: [] };
   return {
     change: { ...base, action: 'refused', error: toPlainError(error) },
     source: { kind: 'stream', stream, config: { name: stream }, file: '', form: 'change' },
     wanted: { name: stream },
-    server: newestServer,
+    server: newestServerDefaults,
   };
 }

@@ -1,6 +1,6 @@
 import { entityKey } from '../../../config/names/entityKey';
-import { sortByDependencies, originsOf } from '../../../config/names/feeds';
-import { filtersOf } from '../../../config/verdict/consumers/consumerWorkQueue';
+import { sortByDependencies, originStreamNamesOf } from '../../../config/names/feeds';
+import { filterSubjectsOf } from '../../../config/verdict/consumers/consumerWorkQueue';
 import { AccountStreams, reservationOf } from '../../../config/verdict/server/accountStreams';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
@@ -20,7 +20,7 @@ export interface OutgoingConfiguration {
  * precede those that need them, origins precede the streams that mirror or source them, and consumers follow streams.
  * In a cycle, subject dependencies take priority.
  */
-export async function inSendingOrder<T extends OutgoingConfiguration>(all: readonly T[]): Promise<T[]> {
+export async function sortIntoSendingOrder<T extends OutgoingConfiguration>(all: readonly T[]): Promise<T[]> {
   const holders = await findSubjectHolders(all);
   const yielder = new EventLoopYielder();
   const [releasing, remainingStreams, consumers]: [T[], T[], T[]] = [[], [], []];
@@ -29,8 +29,8 @@ export async function inSendingOrder<T extends OutgoingConfiguration>(all: reado
     (each.consumer !== undefined ? consumers : reservationDelta(each) < 0n ? releasing : remainingStreams).push(each);
   }
   const holdersFor = (each: T) => holders.get(entityKey(each)) ?? [];
-  const given = [...releasing, ...remainingStreams, ...consumers];
-  const ordered = sortByDependencies(given, entityKey, (each) => [...holdersFor(each), ...originNames(each)]);
+  const initialOrder = [...releasing, ...remainingStreams, ...consumers];
+  const ordered = sortByDependencies(initialOrder, entityKey, (each) => [...holdersFor(each), ...originNames(each)]);
   await yielder.yieldIfDue();
   return sortByDependencies(ordered, entityKey, holdersFor);
 }
@@ -65,7 +65,7 @@ export function reservationDelta({ consumer, live, wanted }: OutgoingConfigurati
 }
 
 function originNames({ consumer, wanted }: OutgoingConfiguration): string[] {
-  return consumer === undefined ? originsOf(wanted as StreamConfig) : [];
+  return consumer === undefined ? originStreamNamesOf(wanted as StreamConfig) : [];
 }
 
 /**
@@ -73,22 +73,22 @@ function originNames({ consumer, wanted }: OutgoingConfiguration): string[] {
  * overlap (10065, 10100).
  */
 async function findSubjectHolders(all: readonly OutgoingConfiguration[]): Promise<Map<string, string[]>> {
-  const spaces = new Map<string, AccountStreams>();
+  const indexesByScope = new Map<string, AccountStreams>();
   const yielder = new EventLoopYielder();
   for (const each of all) {
-    const space = subjectScopeOf(each);
-    if (space === undefined || each.live === undefined) continue;
+    const scope = subjectScopeOf(each);
+    if (scope === undefined || each.live === undefined) continue;
     await yielder.yieldIfDue();
-    const present = spaces.get(space) ?? new AccountStreams();
-    spaces.set(space, present);
-    present.set(subjectsOf(each, each.live));
+    const subjectIndex = indexesByScope.get(scope) ?? new AccountStreams();
+    indexesByScope.set(scope, subjectIndex);
+    subjectIndex.set(toSubjectConfig(each, each.live));
   }
   const holders = new Map<string, string[]>();
   for (const each of all) {
-    const present = spaces.get(subjectScopeOf(each) ?? '');
-    if (present === undefined || subjectScopeOf(each) === undefined) continue;
+    const subjectIndex = indexesByScope.get(subjectScopeOf(each) ?? '');
+    if (subjectIndex === undefined || subjectScopeOf(each) === undefined) continue;
     await yielder.yieldIfDue();
-    holders.set(entityKey(each), present.overlapping(subjectsOf(each, each.wanted)));
+    holders.set(entityKey(each), subjectIndex.findOverlappingStreams(toSubjectConfig(each, each.wanted)));
   }
   return holders;
 }
@@ -103,8 +103,8 @@ function subjectScopeOf({ stream, consumer, liveStream }: OutgoingConfiguration)
 }
 
 /** Returns a stream's configuration, or models a consumer as a stream whose name is its key. */
-function subjectsOf(each: OutgoingConfiguration, config: JsonObject): StreamConfig {
+function toSubjectConfig(each: OutgoingConfiguration, config: JsonObject): StreamConfig {
   if (each.consumer === undefined) return config as StreamConfig;
-  const filters = filtersOf(config);
+  const filters = filterSubjectsOf(config);
   return { name: entityKey(each), subjects: filters.length === 0 ? ['>'] : filters };
 }

@@ -1,6 +1,6 @@
 import { readConfigurationFile } from '../../../backupSet/configuration/readConfigurationFile';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
-import { differencesOf } from '../../../config/fields/differences';
+import { diffConfigurations } from '../../../config/fields/differences';
 import { BackupError } from '../../../errors';
 import type { JsonObject } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -22,52 +22,52 @@ export async function assertStillAsPlanned(
   const { kind, stream, consumer, action, deletes } = item.change;
   const isConfirmed = confirmed.includes(stream);
   if (deletes !== undefined && !isConfirmed) throw confirmationRequiredError(item, deletes.reason);
-  await assertSameFile(item);
+  await assertFileUnchanged(item);
   if (consumer !== undefined) {
-    assertSame(item, (await api.findConsumer(stream, consumer))?.config);
+    assertLiveConfigUnchanged(item, (await api.findConsumer(stream, consumer))?.config);
     if (action !== 'update' || isConfirmed) return;
     const removed = await countConsumerMessagesAtRisk(api, await api.streamInfo(stream), item);
     if (removed !== undefined) throw confirmationRequiredError(item, removed.reason);
     return;
   }
   const current = await api.findStream(stream);
-  assertSame(item, current?.config);
+  assertLiveConfigUnchanged(item, current?.config);
   if (current === undefined || kind !== 'stream' || action !== 'update' || isConfirmed) return;
   const removed = await countMessagesAtRisk(api, current, item.wanted);
   if (removed !== undefined) throw confirmationRequiredError(item, removed.reason);
 }
 
 /** Returns the label of a planned stream or consumer for use in messages. */
-export function nameOf({ change }: PlannedConfiguration): string {
+export function formatItemLabel({ change }: PlannedConfiguration): string {
   return change.consumer === undefined
     ? `Stream ${change.stream}`
     : `Consumer ${change.consumer} of stream ${change.stream}`;
 }
 
-function assertSame(item: PlannedConfiguration, current: JsonObject | undefined): void {
+function assertLiveConfigUnchanged(item: PlannedConfiguration, current: JsonObject | undefined): void {
   const { live } = item;
-  const same =
+  const isUnchanged =
     current === undefined || live === undefined
       ? current === live
-      : differencesOf(withoutServerMetadata(current), withoutServerMetadata(live)).length === 0;
-  if (same) return;
-  const text = `${nameOf(item)} has changed on the server since the plan was created. Create the plan again.`;
+      : diffConfigurations(withoutServerMetadata(current), withoutServerMetadata(live)).length === 0;
+  if (isUnchanged) return;
+  const text = `${formatItemLabel(item)} has changed on the server since the plan was created. Create the plan again.`;
   throw new BackupError('changedMeanwhile', text);
 }
 
 /** Checks that a plain configuration file has not been edited since the plan was created. */
-async function assertSameFile(item: PlannedConfiguration): Promise<void> {
+async function assertFileUnchanged(item: PlannedConfiguration): Promise<void> {
   const { form, file, sha256 } = item.source;
   if (form !== 'plain' || sha256 === undefined) return;
   const read = await readConfigurationFile(file);
   if ('parsed' in read && read.sha256 === sha256) return;
-  const text = `${nameOf(item)}: ${file} has changed since the plan was created. Create the plan again.`;
+  const text = `${formatItemLabel(item)}: ${file} has changed since the plan was created. Create the plan again.`;
   throw new BackupError('changedMeanwhile', text);
 }
 
 function confirmationRequiredError(item: PlannedConfiguration, reason: string): BackupError {
   const text =
-    `${nameOf(item)} was not updated, because the update would delete messages (${reason}). ` +
+    `${formatItemLabel(item)} was not updated, because the update would delete messages (${reason}). ` +
     `To proceed, confirm with the stream's name.`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

@@ -1,22 +1,22 @@
 import { subjectsOverlap } from '../../../config/names/subjects';
-import { filtersOf } from '../../../config/verdict/consumers/consumerWorkQueue';
+import { filterSubjectsOf } from '../../../config/verdict/consumers/consumerWorkQueue';
 import { predictStoredConsumer } from '../../../config/verdict/consumers/storedConsumer';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
-import { integer } from '../../../config/verdict/server/normalForm';
+import { integerField } from '../../../config/verdict/server/normalForm';
 import type { MessagesAtStake } from '../../../results/configurationResults';
 import type { ConsumerConfig, ConsumerInfo, JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { subjectTotals } from '../../../nats/api/streamDetails';
+import { countMessagesBySubject } from '../../../nats/api/streamDetails';
 import { formatDuration } from '../../../util/formatDuration';
-import { isAtLeast } from '../../../util/serverVersion';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
 
 /** The interest that a consumer loses through an update. */
 interface InterestLoss {
   /** Returns whether the consumer loses interest in this subject. */
-  of: (subject: string) => boolean;
+  losesSubject: (subject: string) => boolean;
   /** Filters that remain after the update. Empty if the server will delete the consumer. */
-  left: string[];
+  remainingFilters: string[];
   reason: string;
 }
 
@@ -44,7 +44,7 @@ export class StreamInterest {
   ): Promise<StreamInterest> {
     throwIfCanceled();
     const consumers = await api.listConsumers(config.name);
-    const totals = await subjectTotals(api, config.name, throwIfCanceled);
+    const totals = await countMessagesBySubject(api, config.name, throwIfCanceled);
     const consumersWithoutAcks = consumers
       .filter((each) => hasAckedNothingFrom(state.firstSeq, each))
       .map(({ name }) => name);
@@ -59,21 +59,26 @@ export class StreamInterest {
    * Returns the messages that a consumer update deletes, and records the update so that later calls take it into
    * account.
    */
-  async applyLoss(consumer: string, { of, left, reason }: InterestLoss): Promise<MessagesAtStake | undefined> {
+  async applyLoss(
+    consumer: string,
+    { losesSubject, remainingFilters, reason }: InterestLoss,
+  ): Promise<MessagesAtStake | undefined> {
     let [messages, exact] = [0, true];
     const yielder = new EventLoopYielder();
     for (const [subject, total] of this.totals) {
       await yielder.yieldIfDue();
-      if (!of(subject)) continue;
-      const taken = { name: consumer, subjects: [subject] };
-      if (this.consumerFilters.overlapWith(taken, ({ name }) => this.consumersWithoutAcks.has(name)) !== undefined)
+      if (!losesSubject(subject)) continue;
+      const subjectQuery = { name: consumer, subjects: [subject] };
+      if (
+        this.consumerFilters.overlapWith(subjectQuery, ({ name }) => this.consumersWithoutAcks.has(name)) !== undefined
+      )
         continue;
       // Only the server knows which of these messages another consumer has acknowledged.
-      if (this.consumerFilters.overlapWith(taken) !== undefined) exact = false;
+      if (this.consumerFilters.overlapWith(subjectQuery) !== undefined) exact = false;
       messages += total;
       this.totals.delete(subject);
     }
-    this.consumerFilters.set(consumerAsStream(consumer, left));
+    this.consumerFilters.set(consumerAsStream(consumer, remainingFilters));
     return messages === 0 ? undefined : { messages, exact, reason };
   }
 }
@@ -91,22 +96,30 @@ export function findInterestLoss(
 ): InterestLoss | undefined {
   const server = { version, clustered: false, streams: new AccountStreams(), stream };
   const after = predictStoredConsumer(desired, live, server).config;
-  const [before, left] = [effectiveFilters(live), effectiveFilters(after)];
+  const [before, remainingFilters] = [effectiveFilters(live), effectiveFilters(after)];
   const matchesAny = (filters: string[]) => (subject: string) =>
     filters.some((filter) => subjectsOverlap(filter, subject));
-  const [was, threshold] = [integer(live, 'inactive_threshold'), integer(after, 'inactive_threshold')];
-  if (threshold > 0n && (was <= 0n || threshold < was)) {
+  const [previousThreshold, threshold] = [
+    integerField(live, 'inactive_threshold'),
+    integerField(after, 'inactive_threshold'),
+  ];
+  if (threshold > 0n && (previousThreshold <= 0n || threshold < previousThreshold)) {
     const when = `later, once consumer ${name} has been inactive for ${formatDuration(threshold)}`;
     const reason = `${when} (inactive_threshold), the server deletes it and the messages that no other consumer needs`;
-    return { of: matchesAny(before), left: [], reason };
+    return { losesSubject: matchesAny(before), remainingFilters: [], reason };
   }
-  if (!isAtLeast(version, 10) || before.every((filter) => left.includes(filter))) return undefined;
-  const reason = `consumer ${name} will match only ${left.join(', ')}, and no other consumer needs the remaining messages`;
-  return { of: (subject) => matchesAny(before)(subject) && !matchesAny(left)(subject), left, reason };
+  if (!isServerVersionAtLeast(version, 10) || before.every((filter) => remainingFilters.includes(filter)))
+    return undefined;
+  const reason = `consumer ${name} will match only ${remainingFilters.join(', ')}, and no other consumer needs the remaining messages`;
+  return {
+    losesSubject: (subject) => matchesAny(before)(subject) && !matchesAny(remainingFilters)(subject),
+    remainingFilters,
+    reason,
+  };
 }
 
 function effectiveFilters(consumer: JsonObject): string[] {
-  const filters = filtersOf(consumer);
+  const filters = filterSubjectsOf(consumer);
   return filters.length === 0 ? ['>'] : filters;
 }
 

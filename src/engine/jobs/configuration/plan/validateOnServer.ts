@@ -1,4 +1,8 @@
-import { configurationToSend, isReadable, type ServerValidation } from '../../../config/verdict/evaluateConfiguration';
+import {
+  configurationToSend,
+  isDecodableByServer,
+  type ServerValidation,
+} from '../../../config/verdict/evaluateConfiguration';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { entityKey } from '../../../config/names/entityKey';
 import type { ConfigurationKind } from '../../../results/configurationResults';
@@ -55,8 +59,8 @@ export async function validatePlanOnServer(
     const { wanted, live } = item;
     const { kind, stream, consumer, changes } = item.change;
     const changed = [...new Set(changes.map(({ field }) => field.split('.')[0] ?? field))];
-    const about = { kind, stream, ...(consumer === undefined ? {} : { consumer }) };
-    requests.push({ ...about, wanted, changed, ...(live === undefined ? {} : { live }) });
+    const entity = { kind, stream, ...(consumer === undefined ? {} : { consumer }) };
+    requests.push({ ...entity, wanted, changed, ...(live === undefined ? {} : { live }) });
   }
   return await validateAllOnServer(api, requests, signal);
 }
@@ -72,17 +76,17 @@ export async function validateAllOnServer(
   requests: readonly ValidationRequest[],
   signal: AbortSignal,
 ): Promise<{ answers: ServerValidations; asked: ValidationSummary }> {
-  const answers = new Map<string, ServerValidation>();
-  const unasked = new Set<string>();
+  const validations = new Map<string, ServerValidation>();
+  const skipReasons = new Set<string>();
   const validator = new ServerValidator(api);
   const validateOne = async (request: ValidationRequest) => {
     throwIfAborted(signal, 'Server validation');
     try {
-      answers.set(entityKey(request), await validator.validate(request));
+      validations.set(entityKey(request), await validator.validate(request));
       return true;
     } catch (error) {
       if (isBackupError(error) && error.code === 'connectionLost') throw error;
-      unasked.add(messageOf(error));
+      skipReasons.add(messageOf(error));
       return false;
     }
   };
@@ -91,7 +95,7 @@ export async function validateAllOnServer(
     if (first !== undefined && (await validateOne(first)))
       await inParallel(others, maxConcurrentValidations, validateOne);
   }
-  return { answers, asked: { questions: validator.requestCount, unasked: [...unasked] } };
+  return { answers: validations, asked: { questions: validator.requestCount, unasked: [...skipReasons] } };
 }
 
 /** Returns whether an item is a creation or update that the server can validate. */
@@ -107,8 +111,8 @@ function shouldValidate(api: JetStreamApi, { change, wanted, liveStream }: Plann
  * `direct`, which no server accepts.
  */
 export function canValidateOnServer({ rules }: JetStreamApi, kind: ConfigurationKind, wanted: JsonObject): boolean {
-  if (!isReadable(kind, wanted, rules.version)) return false;
-  return kind === 'stream' || (rules.consumerActions && wanted['direct'] !== true);
+  if (!isDecodableByServer(kind, wanted, rules.version)) return false;
+  return kind === 'stream' || (rules.supportsConsumerActions && wanted['direct'] !== true);
 }
 
 /** Validates a configuration on the server and, if it is rejected, finds the changed fields that cause the error. */
@@ -135,16 +139,16 @@ export class ServerValidator {
   ): Promise<readonly string[]> {
     const { kind, live, wanted, changed } = request;
     if (live === undefined) return [];
-    const present = configurationToSend(kind, withoutServerMetadata(live), this.api.rules.version);
-    const isSame = async (config: JsonObject) => {
+    const currentConfig = configurationToSend(kind, withoutServerMetadata(live), this.api.rules.version);
+    const causesSameError = async (config: JsonObject) => {
       const validation = await this.send(request, config);
       return !validation.valid && validation.code === code && validation.text === text;
     };
-    if (await isSame(present)) return [];
+    if (await causesSameError(currentConfig)) return [];
     const rejected: string[] = [];
     for (const field of changed) {
       // A field set to undefined is omitted from the request.
-      if (await isSame({ ...present, [field]: wanted[field] })) rejected.push(field);
+      if (await causesSameError({ ...currentConfig, [field]: wanted[field] })) rejected.push(field);
     }
     return rejected;
   }

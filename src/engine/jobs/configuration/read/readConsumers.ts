@@ -29,20 +29,22 @@ export async function readConsumers(
   api: JetStreamApi,
   streams: readonly StreamInfo[],
   signal: AbortSignal,
-  done: (stream: string) => void = () => undefined,
+  onStreamRead: (stream: string) => void = () => undefined,
 ): Promise<LiveStream[]> {
   return await inParallel(streams, maxConcurrentApiRequests, async (info) => {
     throwIfAborted(signal, 'Reading the consumers');
     try {
-      const none: ConsumerListing = { consumers: [], missing: [] };
-      const { consumers, ...rest } = hasNoConsumers(api, info) ? none : await api.consumerListing(info.config.name);
+      const emptyListing: ConsumerListing = { consumers: [], missing: [] };
+      const { consumers, ...rest } = hasNoConsumers(api, info)
+        ? emptyListing
+        : await api.readConsumerListing(info.config.name);
       const isDurable = ({ config }: ConsumerInfo) => config.durable_name !== undefined;
       const ephemeral = consumers.filter((consumer) => !isDurable(consumer));
       return { info, consumers: consumers.filter(isDurable), ephemeral, ...rest };
     } catch (error) {
       return { info, consumers: [], ephemeral: [], missing: [], error: toBackupError(error) };
     } finally {
-      done(info.config.name);
+      onStreamRead(info.config.name);
     }
   });
 }

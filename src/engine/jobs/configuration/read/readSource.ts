@@ -16,32 +16,32 @@ import { RunMeter } from '../../run/runMeter';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
 
 /** A configuration source and the streams to read from it. */
-export interface ConfigurationChoice {
+export interface SourceSelection {
   /** Absolute path of any configuration source. */
   source: string;
   /** Streams to read, with their consumers. Default: all streams in the source. */
   streams?: string[];
 }
 
-export interface ConfigurationSourceRequest extends ConfigurationChoice {
+export interface ConfigurationSourceRequest extends SourceSelection {
   /**
    * Additional sources, which are read as if all were in one folder. Used for a selection of files or for streams from
    * several backup sets.
    */
-  also?: ConfigurationChoice[];
+  also?: SourceSelection[];
   workerFile: string;
 }
 
 const maxConcurrentArchives = 2;
 
 /** Returns the request's main source followed by its additional sources. */
-export function choicesOf({ source, streams, also = [] }: Omit<ConfigurationSourceRequest, 'workerFile'>) {
+export function sourceSelectionsOf({ source, streams, also = [] }: Omit<ConfigurationSourceRequest, 'workerFile'>) {
   return [{ source, ...(streams === undefined ? {} : { streams }) }, ...also];
 }
 
 /** Returns the names of all requested streams, or undefined if any source is requested in full. */
 export function requestedStreams(request: Omit<ConfigurationSourceRequest, 'workerFile'>): string[] | undefined {
-  const requested = choicesOf(request).map(({ streams }) => streams);
+  const requested = sourceSelectionsOf(request).map(({ streams }) => streams);
   return requested.includes(undefined) ? undefined : [...new Set(requested.flatMap((names = []) => names))];
 }
 
@@ -58,12 +58,16 @@ export async function readConfigurationSource(
   report: (progress: RunProgress) => void,
   signal: AbortSignal,
 ): Promise<ConfigurationSource> {
-  const choices = choicesOf(request);
-  if (choices.length === 1) return await readOne(request, report, signal);
+  const choices = sourceSelectionsOf(request);
+  if (choices.length === 1) return await readSingleSource(request, report, signal);
   const found: FoundConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
   for (const { source, streams } of choices) {
-    const read = await readOne({ source, ...(streams && { streams }), workerFile: request.workerFile }, report, signal);
+    const read = await readSingleSource(
+      { source, ...(streams && { streams }), workerFile: request.workerFile },
+      report,
+      signal,
+    );
     found.push(...read.configurations.filter(({ stream }) => streams?.includes(stream) ?? true));
     problems.push(...read.problems);
   }
@@ -80,7 +84,7 @@ function commonAncestor([first = '', ...others]: readonly string[]): string {
   return folder;
 }
 
-async function readOne(
+async function readSingleSource(
   request: Omit<ConfigurationSourceRequest, 'also'>,
   report: (progress: RunProgress) => void,
   signal: AbortSignal,
@@ -104,7 +108,7 @@ async function readOne(
   };
 }
 
-interface ReadArchive {
+interface ArchiveConfigurations {
   found: FoundConfiguration[];
   problems: ConfigurationProblem[];
 }
@@ -114,7 +118,7 @@ async function readArchives(
   workerFile: string,
   report: (progress: RunProgress) => void,
   signal: AbortSignal,
-): Promise<ReadArchive[]> {
+): Promise<ArchiveConfigurations[]> {
   const pool = new WorkerPool(workerFile);
   const meter = new RunMeter(
     'verify',
@@ -126,7 +130,7 @@ async function readArchives(
       const task = { kind: 'verify' as const, archivePath, stream, anyStream: !configurationKnown };
       try {
         const { summary } = await pool.run(task, (progress) => report(meter.report(progress)), signal);
-        return configurationsIn(archive, summary);
+        return extractArchiveConfigurations(archive, summary);
       } catch (error) {
         if (signal.aborted) throw error;
         const problem = { file: archivePath, stream, error: unreadableArchiveError(archive, toBackupError(error)) };
@@ -140,10 +144,10 @@ async function readArchives(
   }
 }
 
-function configurationsIn(
-  { path: file, stream: known, configurationKnown }: ConfigurationArchive,
+function extractArchiveConfigurations(
+  { path: file, stream: knownName, configurationKnown }: ConfigurationArchive,
   summary: ArchiveSummary,
-): ReadArchive {
+): ArchiveConfigurations {
   const { config, consumers } = summary;
   if (!configurationKnown && config === undefined) {
     const text =
@@ -151,8 +155,8 @@ function configurationsIn(
       `Select it together with its backup.json.`;
     return { found: [], problems: [{ file, error: new BackupError('notABackup', text) }] };
   }
-  const stream = configurationKnown ? known : (config?.name ?? known);
-  const own: FoundConfiguration[] =
+  const stream = configurationKnown ? knownName : (config?.name ?? knownName);
+  const streamConfigurations: FoundConfiguration[] =
     configurationKnown || config === undefined ? [] : [{ kind: 'stream', stream, config, file, form: 'archive' }];
   const durables = consumers.filter(
     (each) => each.config.durable_name !== undefined && each.config.durable_name !== '',
@@ -160,19 +164,19 @@ function configurationsIn(
   const found = durables.map(({ name: consumer, config }): FoundConfiguration => {
     return { kind: 'consumer', stream, consumer, config, file, form: 'archive' };
   });
-  return { found: [...own, ...found], problems: [] };
+  return { found: [...streamConfigurations, ...found], problems: [] };
 }
 
 function unreadableArchiveError(
   { path, stream, configurationKnown }: ConfigurationArchive,
   error: BackupError,
 ): BackupError {
-  const lost = configurationKnown ? `the consumers of stream ${stream}` : 'the stream';
-  return new BackupError(error.code, `Cannot read ${lost} from ${path}. ${error.message}`, { cause: error });
+  const unreadablePart = configurationKnown ? `the consumers of stream ${stream}` : 'the stream';
+  return new BackupError(error.code, `Cannot read ${unreadablePart} from ${path}. ${error.message}`, { cause: error });
 }
 
 /** Converts a source's problems to the form used in results. */
-export function problemsOf({ problems }: ConfigurationSource): SourceProblem[] {
+export function toSourceProblems({ problems }: ConfigurationSource): SourceProblem[] {
   return problems.map(({ file, line, error }) => ({
     file,
     ...(line === undefined ? {} : { line }),

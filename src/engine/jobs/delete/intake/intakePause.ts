@@ -6,7 +6,7 @@ import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { findAssignedStream } from '../../run/findAssignedStream';
 import { leaderlessStreamError } from '../../run/streamAvailability';
-import { acceptsPublishes, copiedMessageWarnings, unpausedWarning } from './intakeWarnings';
+import { acceptsPublishes, buildCopiedMessageWarnings, describePauseRejection } from './intakeWarnings';
 
 /**
  * Stops a stream from accepting messages by swapping its subjects for an unused one. Unlike sealing, this can be
@@ -21,7 +21,7 @@ export class IntakePause {
 
   /** @param original The stream's configuration on the server. */
   constructor(readonly original: StreamConfig) {
-    this.warnings = copiedMessageWarnings(original);
+    this.warnings = buildCopiedMessageWarnings(original);
   }
 
   /** The configuration that the stream is expected to have now. */
@@ -45,7 +45,7 @@ export class IntakePause {
       const isRejected = code === 'permissionDenied' || serverCode !== undefined;
       if (isRejected) this.state = 'open';
       if (!isRejected || code === 'streamNotFound' || unavailableCodes.has(serverCode)) throw thrown;
-      this.warnings.push(unpausedWarning(this.original.name, { code: serverCode ?? code }));
+      this.warnings.push(describePauseRejection(this.original.name, { code: serverCode ?? code }));
     }
   }
 }
@@ -64,8 +64,8 @@ const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, 
 export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pausedSubject: string): Promise<boolean> {
   const config = (await findStreamWithLeader(api, original.name))?.config;
   if (config?.subjects?.includes(pausedSubject) !== true) return false;
-  const added = config.subjects.filter((subject) => subject !== pausedSubject);
-  const subjects = [...new Set([...(original.subjects ?? []), ...added])];
+  const addedSubjects = config.subjects.filter((subject) => subject !== pausedSubject);
+  const subjects = [...new Set([...(original.subjects ?? []), ...addedSubjects])];
   await api.updateStream(withoutServerMetadata({ ...config, subjects }));
   return true;
 }
@@ -77,7 +77,7 @@ export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pa
  */
 export async function findStreamWithLeader(api: JetStreamApi, stream: string): Promise<StreamInfo | undefined> {
   const info = await findAssignedStream(api, stream);
-  const noLeader = info && leaderlessStreamError(info);
-  if (noLeader !== undefined) throw noLeader;
+  const leaderlessError = info && leaderlessStreamError(info);
+  if (leaderlessError !== undefined) throw leaderlessError;
   return info;
 }

@@ -1,9 +1,9 @@
 import { createPausedSubject, isPaused, pausedStreamError } from '../../../config/names/pausedSubject';
 import { toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { requestRejection, serverCodes } from '../../../nats/api/apiRequest';
+import { requestExpectingRejection, serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { unusedName } from '../../../nats/connection/readOnly';
+import { generateUnusedName } from '../../../nats/connection/readOnly';
 
 /**
  * Returns the plan's warnings about messages that arrive while a stream is replaced or deleted. Changes nothing.
@@ -16,15 +16,15 @@ export async function planIntakeWarnings(
   operation: 'replace' | 'delete' = 'replace',
 ): Promise<string[]> {
   if (isPaused(config)) return [pausedStreamError(config.name).message];
-  const copied = copiedMessageWarnings(config);
-  if (!acceptsPublishes(config)) return copied;
+  const copyWarnings = buildCopiedMessageWarnings(config);
+  if (!acceptsPublishes(config)) return copyWarnings;
   const rejection = await probePause(api, config);
-  if (rejection !== undefined) return [unpausedWarning(config.name, rejection)];
-  const publishers =
+  if (rejection !== undefined) return [describePauseRejection(config.name, rejection)];
+  const publisherWarning =
     operation === 'replace'
       ? 'Publishers get errors during the replace and must retry.'
       : 'Publishers get errors as soon as the safety backup is complete.';
-  return [...copied, publishers];
+  return [...copyWarnings, publisherWarning];
 }
 
 /** Returns whether clients can publish to the stream. Mirrors have no subjects, and sealed streams reject messages. */
@@ -33,21 +33,23 @@ export function acceptsPublishes({ subjects = [], sealed }: StreamConfig): boole
 }
 
 /** Returns the warning for a mirror or sourcing stream, which keeps copying messages after its subjects are swapped. */
-export function copiedMessageWarnings({ name, mirror, sources = [], sealed }: StreamConfig): string[] {
+export function buildCopiedMessageWarnings({ name, mirror, sources = [], sealed }: StreamConfig): string[] {
   if (sealed === true || (mirror === undefined && sources.length === 0)) return [];
-  return [lateMessageWarning(name, `it copies from ${mirror === undefined ? 'its sources' : 'its origin'} until then`)];
+  return [
+    describeLateMessageRisk(name, `it copies from ${mirror === undefined ? 'its sources' : 'its origin'} until then`),
+  ];
 }
 
 /** Returns the warning for a stream whose subjects cannot be swapped. */
-export function unpausedWarning(stream: string, rejection: { code: string | number }): string {
+export function describePauseRejection(stream: string, rejection: { code: string | number }): string {
   const reason =
     rejection.code === 'permissionDenied'
       ? 'this user may not update the stream to stop publishers'
       : `the server rejects the update that would stop publishers (${rejection.code})`;
-  return lateMessageWarning(stream, reason);
+  return describeLateMessageRisk(stream, reason);
 }
 
-function lateMessageWarning(stream: string, reason: string): string {
+function describeLateMessageRisk(stream: string, reason: string): string {
   return `A message that reaches ${stream} just before it is deleted may be lost, because ${reason}.`;
 }
 
@@ -56,10 +58,15 @@ function lateMessageWarning(stream: string, reason: string): string {
  * This tests both the user's permission and the configuration: 2.9 rejects the swap for most streams with `republish`.
  */
 async function probePause(api: JetStreamApi, config: StreamConfig): Promise<{ code: string | number } | undefined> {
-  const body = { ...config, name: unusedName(), subjects: [createPausedSubject()] };
-  const what = `Checking whether stream ${config.name} can be updated`;
+  const body = { ...config, name: generateUnusedName(), subjects: [createPausedSubject()] };
+  const description = `Checking whether stream ${config.name} can be updated`;
   try {
-    const rejection = await requestRejection(api.connection, ['STREAM', 'UPDATE', config.name], what, body);
+    const rejection = await requestExpectingRejection(
+      api.connection,
+      ['STREAM', 'UPDATE', config.name],
+      description,
+      body,
+    );
     return rejection?.code === serverCodes.streamMismatch ? undefined : rejection;
   } catch (thrown) {
     const error = toBackupError(thrown);

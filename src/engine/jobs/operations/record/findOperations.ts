@@ -1,10 +1,10 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { errorNumber, withFileErrors } from '../../../disk/fileError';
+import { systemErrorCodeOf, withFileErrors } from '../../../disk/fileError';
 import { isAbandoned } from '../../../disk/owner';
 import { ifExists, readJsonObject } from '../../../disk/readJson';
 import { BackupError, toBackupError } from '../../../errors';
-import { isInside } from '../../../util/isInside';
+import { isInsideFolder } from '../../../util/isInsideFolder';
 import { parseRecord, type OperationRecord } from './operationRecord';
 import { operationsFolderName, recordFileName } from './recordedOperation';
 
@@ -29,17 +29,19 @@ const maxRecordBytes = 16 * 1024 * 1024;
 export async function findOperations(location: string): Promise<FoundOperations> {
   const found: FoundOperations = { operations: [], problems: [] };
   const parent = join(location, operationsFolderName);
-  const report = (thrown: unknown) => {
+  const recordProblem = (thrown: unknown) => {
     const { code, message, cause } = toBackupError(thrown);
     // The operation has just ended, or has not written its record yet.
-    if (errorNumber(cause) === 'ENOENT') return;
-    const next = 'Check the stream that the record refers to, then delete the record.';
-    found.problems.push(new BackupError(code, `Cannot read the record of an unfinished operation. ${message} ${next}`));
+    if (systemErrorCodeOf(cause) === 'ENOENT') return;
+    const advice = 'Check the stream that the record refers to, then delete the record.';
+    found.problems.push(
+      new BackupError(code, `Cannot read the record of an unfinished operation. ${message} ${advice}`),
+    );
   };
-  const list = () => ifExists(readdir(parent, { withFileTypes: true }));
-  const entries = (await withFileErrors('list the folder', parent, list).catch(report)) ?? [];
+  const listEntries = () => ifExists(readdir(parent, { withFileTypes: true }));
+  const entries = (await withFileErrors('list the folder', parent, listEntries).catch(recordProblem)) ?? [];
   for (const name of entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).sort()) {
-    await readOperation(join(parent, name)).then((operation) => found.operations.push(operation), report);
+    await readOperation(join(parent, name)).then((operation) => found.operations.push(operation), recordProblem);
   }
   return found;
 }
@@ -49,9 +51,9 @@ export async function findOperations(location: string): Promise<FoundOperations>
  *
  * @throws BackupError if the operation is running or already resolved, or if its record is unreadable.
  */
-export async function readInterrupted(folder: string): Promise<UnfinishedOperation> {
+export async function readInterruptedOperation(folder: string): Promise<UnfinishedOperation> {
   const operation = await readOperation(folder).catch((error: unknown) => {
-    if (errorNumber(toBackupError(error).cause) !== 'ENOENT') throw error;
+    if (systemErrorCodeOf(toBackupError(error).cause) !== 'ENOENT') throw error;
     throw new BackupError('changedMeanwhile', 'This operation has already been resolved.');
   });
   if (!operation.isRunning) return operation;
@@ -70,22 +72,22 @@ async function readOperation(folder: string): Promise<UnfinishedOperation> {
  *
  * @throws BackupError if a record of that location cannot be read, because it may refer to the set
  */
-export async function findOperationNeeding(
+export async function findOperationUsingSet(
   set: string,
   find = findOperations,
 ): Promise<UnfinishedOperation | undefined> {
   const { operations, problems } = await find(dirname(dirname(set)));
   if (problems[0] !== undefined) throw problems[0];
   return operations.find(({ original, replacement }) =>
-    [original?.savedIn, replacement?.source].some((path) => path !== undefined && isInside(set, path)),
+    [original?.savedIn, replacement?.source].some((path) => path !== undefined && isInsideFolder(set, path)),
   );
 }
 
-/** Returns a version of {@link findOperationNeeding} that reads the records of each location only once. */
+/** Returns a version of {@link findOperationUsingSet} that reads the records of each location only once. */
 export function createOperationLookup(): (set: string) => Promise<UnfinishedOperation | undefined> {
   const locations = new Map<string, FoundOperations>();
   return (set) =>
-    findOperationNeeding(set, async (location) => {
+    findOperationUsingSet(set, async (location) => {
       const found = locations.get(location) ?? (await findOperations(location));
       locations.set(location, found);
       return found;

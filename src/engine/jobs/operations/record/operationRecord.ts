@@ -1,9 +1,9 @@
 import { relative, resolve } from 'node:path';
 import { BackupError } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
-import { existingNameProblem } from '../../../util/existingName';
+import { findExistingNameProblem } from '../../../util/existingName';
 import { isObject } from '../../../util/isObject';
-import { isInside } from '../../../util/isInside';
+import { isInsideFolder } from '../../../util/isInsideFolder';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { KnownServer } from '../../run/knownServer';
@@ -46,7 +46,7 @@ export interface Replacement {
   inactive?: boolean;
 }
 
-const format = 1;
+const recordFormatVersion = 1;
 
 /** Maximum number of streams that identify the server. An account can have tens of thousands. */
 const maxKnownStreams = 100;
@@ -54,13 +54,13 @@ const maxKnownStreams = 100;
 /** Returns the text of a record's file. Paths inside `location` are relative, so that the location can be moved. */
 export function serializeRecord(record: OperationRecord, location: string): string {
   const created = [...record.server.created].filter(([name]) => name !== record.stream).slice(0, maxKnownStreams);
-  const stored = mapPaths(record, (path) => (isInside(location, path) ? relative(location, path) : path));
-  return `${stringifyJson({ format, ...stored, server: { ...record.server, created } }, 2)}\n`;
+  const stored = mapPaths(record, (path) => (isInsideFolder(location, path) ? relative(location, path) : path));
+  return `${stringifyJson({ format: recordFormatVersion, ...stored, server: { ...record.server, created } }, 2)}\n`;
 }
 
 /** @throws BackupError `archiveDamaged` if the content of `file` is not a record */
 export function parseRecord(json: JsonObject, location: string, file: string): OperationRecord {
-  if (!isRecord(json)) throw new BackupError('archiveDamaged', `${file} is not a valid operation record.`);
+  if (!isOperationRecord(json)) throw new BackupError('archiveDamaged', `${file} is not a valid operation record.`);
   const stored = json as unknown as OperationRecord;
   const server = { ...stored.server, created: new Map(stored.server.created) };
   return mapPaths({ ...stored, server }, (path) => resolve(location, path));
@@ -75,32 +75,32 @@ function mapPaths(record: OperationRecord, map: (path: string) => string): Opera
   };
 }
 
-function isRecord(json: JsonObject): boolean {
+function isOperationRecord(json: JsonObject): boolean {
   const { kind, stream, server, original, replacement } = json;
-  const isOriginal =
-    hasStrings(original, 'created', 'savedIn', 'pausedSubject') &&
+  const isOriginalValid =
+    hasStringFields(original, 'created', 'savedIn', 'pausedSubject') &&
     isObject(original['config']) &&
-    isStrings(original['config']['subjects'] ?? []);
-  const isReplacement = hasStrings(replacement, 'source', 'stream') && isObject(replacement['overrides']);
+    isStringArray(original['config']['subjects'] ?? []);
+  const isReplacementValid = hasStringFields(replacement, 'source', 'stream') && isObject(replacement['overrides']);
   return (
-    json['format'] === format &&
-    hasStrings(json, 'context', 'startedAt') &&
+    json['format'] === recordFormatVersion &&
+    hasStringFields(json, 'context', 'startedAt') &&
     typeof stream === 'string' &&
-    existingNameProblem(stream) === undefined &&
-    hasStrings(server, 'apiPrefix', 'serverId') &&
-    isStrings(server['addresses']) &&
+    findExistingNameProblem(stream) === undefined &&
+    hasStringFields(server, 'apiPrefix', 'serverId') &&
+    isStringArray(server['addresses']) &&
     Array.isArray(server['created']) &&
-    server['created'].every(isStrings) &&
+    server['created'].every(isStringArray) &&
     (kind === 'delete'
-      ? isOriginal && replacement === undefined
-      : kind === 'replace' && isReplacement && (original === undefined || isOriginal))
+      ? isOriginalValid && replacement === undefined
+      : kind === 'replace' && isReplacementValid && (original === undefined || isOriginalValid))
   );
 }
 
-function hasStrings(value: unknown, ...keys: string[]): value is JsonObject {
+function hasStringFields(value: unknown, ...keys: string[]): value is JsonObject {
   return isObject(value) && keys.every((key) => typeof value[key] === 'string');
 }
 
-function isStrings(value: unknown): boolean {
+function isStringArray(value: unknown): boolean {
   return Array.isArray(value) && value.every((each) => typeof each === 'string');
 }

@@ -13,9 +13,11 @@ export async function findOperationWarnings(
   if (location === undefined) return warnings;
   for (const operation of (await findOperations(location)).operations) {
     if (operation.context !== context) continue;
-    const next = operation.isRunning ? 'Wait for it.' : 'Run "Resolve Unfinished Operation" to finish or roll it back.';
+    const advice = operation.isRunning
+      ? 'Wait for it.'
+      : 'Run "Resolve Unfinished Operation" to finish or roll it back.';
     const { stream } = operation;
-    warnings.set(stream, [...(warnings.get(stream) ?? []), `${describeOperation(operation)} ${next}`]);
+    warnings.set(stream, [...(warnings.get(stream) ?? []), `${describeOperation(operation)} ${advice}`]);
   }
   return warnings;
 }

@@ -2,20 +2,27 @@ import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../results/recoveryResults';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
 import { isOffline } from '../conditions';
-import { evacuate, namelessServers, regainMajority, removeServer, startServers, updateServer } from './serverSteps';
+import {
+  evacuateServerRule,
+  unknownServersPlaceholder,
+  regainQuorumRule,
+  removeServerRule,
+  startServersRule,
+  updateServerRule,
+} from './serverSteps';
 import type { RunbookStep, RunbookStepKind, RunbookState, StepRule } from './step';
 import {
-  addServer,
-  backUp,
-  compare,
-  fromMirror,
-  continueWithRemaining,
-  keepDisks,
-  redoRestore,
-  removePeer,
-  replaceEmptied,
-  restore,
-  saveFirst,
+  addServerRule,
+  backUpHealthyStreamsRule,
+  compareConfigurationRule,
+  recoverFromMirrorRule,
+  resumeWithRemainingReplicasRule,
+  keepDisksRule,
+  redoRestoreRule,
+  removePeerRule,
+  replaceResetStreamsRule,
+  restoreFromBackupRule,
+  backUpDegradedStreamsRule,
 } from './streamSteps';
 
 /** Ordered recovery steps for the observed state of a cluster. */
@@ -28,7 +35,7 @@ export interface Runbook {
 
 export interface RunbookMemory {
   /** Names of all streams or servers that each step has ever applied to. */
-  named: Partial<Record<RunbookStepKind, string[]>>;
+  namesByStepKind: Partial<Record<RunbookStepKind, string[]>>;
   /** Unhealthy streams, including those that are missing from the account and still need to be recovered. */
   streams: StreamRecovery[];
 }
@@ -38,9 +45,25 @@ export interface RunbookMemory {
  * before the server is removed, because they would otherwise restart empty on another server.
  */
 const rules: readonly StepRule[] = [
-  ...[startServers, saveFirst, replaceEmptied, redoRestore, updateServer, evacuate],
-  ...[regainMajority, restore, fromMirror, keepDisks, continueWithRemaining, addServer, removePeer, removeServer],
-  ...[compare, backUp],
+  ...[
+    startServersRule,
+    backUpDegradedStreamsRule,
+    replaceResetStreamsRule,
+    redoRestoreRule,
+    updateServerRule,
+    evacuateServerRule,
+  ],
+  ...[
+    regainQuorumRule,
+    restoreFromBackupRule,
+    recoverFromMirrorRule,
+    keepDisksRule,
+    resumeWithRemainingReplicasRule,
+    addServerRule,
+    removePeerRule,
+    removeServerRule,
+  ],
+  ...[compareConfigurationRule, backUpHealthyStreamsRule],
 ];
 
 /** Steps that require a meta leader. */
@@ -64,23 +87,27 @@ const recoverableVerdicts: readonly StreamRecovery['verdict'][] = [
  *
  * @param before The previous runbook. Its steps that have since been resolved are shown as done.
  */
-export async function runbookOf(report: RecoveryReport, before?: Runbook): Promise<Runbook> {
-  const memory = before?.memory ?? { named: {}, streams: [] };
+export async function buildRunbook(report: RecoveryReport, before?: Runbook): Promise<Runbook> {
+  const memory = before?.memory ?? { namesByStepKind: {}, streams: [] };
   const runbookState = buildRunbookState(report, memory);
-  const named: RunbookMemory['named'] = {};
+  const named: RunbookMemory['namesByStepKind'] = {};
   const steps: RunbookStep[] = [];
   const yielder = new EventLoopYielder();
   for (const rule of rules) {
     await yielder.yieldIfDue();
-    const open = rule.concerns(runbookState);
-    const allNames = [...new Set([...(memory.named[rule.kind] ?? []), ...open])];
+    const open = rule.findAffected(runbookState);
+    const allNames = [...new Set([...(memory.namesByStepKind[rule.kind] ?? []), ...open])];
     named[rule.kind] = allNames;
     await yielder.yieldIfDue();
-    const step = stepOf(rule, open, allNames, runbookState);
+    const step = buildStep(rule, open, allNames, runbookState);
     if (step !== undefined) steps.push(step);
   }
   const unhealthy = [...runbookState.streams.values()].filter(({ verdict }) => verdict !== 'healthy');
-  return { report, steps: withDependencies(steps, runbookState), memory: { named, streams: unhealthy } };
+  return {
+    report,
+    steps: withDependencies(steps, runbookState),
+    memory: { namesByStepKind: named, streams: unhealthy },
+  };
 }
 
 function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): RunbookState {
@@ -98,21 +125,22 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Runbo
     if (sameVerdict === undefined) byVerdict.set(stream.verdict, [stream]);
     else sameVerdict.push(stream);
   }
-  const having: RunbookState['having'] = (...verdicts) => verdicts.flatMap((verdict) => byVerdict.get(verdict) ?? []);
+  const having: RunbookState['streamsWithVerdict'] = (...verdicts) =>
+    verdicts.flatMap((verdict) => byVerdict.get(verdict) ?? []);
   const members = hasMajority ? meta?.peers : undefined;
   const offline = [
     ...servers.filter(({ online }) => !online).map(({ name }) => name),
     ...(meta?.peers?.filter(isOffline).map(({ server }) => server) ?? []),
   ];
   // Streams continue to list a server after it was removed from the cluster.
-  const isCounted = (name: string) => members === undefined || members.some(({ server }) => server === name);
+  const isClusterMember = (name: string) => members === undefined || members.some(({ server }) => server === name);
   return {
     report,
     streams,
-    having,
-    dead: [...new Set(offline)].filter(isCounted).sort(),
-    hasMajority,
-    restored: restoredOf(having(...recoverableVerdicts), servers, memory),
+    streamsWithVerdict: having,
+    deadServers: [...new Set(offline)].filter(isClusterMember).sort(),
+    hasMetaQuorum: hasMajority,
+    restoredStreams: findRestoredStreams(having(...recoverableVerdicts), servers, memory),
     rules: serverRules(report.serverVersion),
   };
 }
@@ -121,31 +149,33 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Runbo
  * Returns the streams that are being restored or were restored. Excludes those whose servers came back online, because
  * they are unchanged.
  */
-function restoredOf(
+function findRestoredStreams(
   lost: readonly StreamRecovery[],
   servers: readonly RecoveryServer[],
-  { named }: RunbookMemory,
+  { namesByStepKind: named }: RunbookMemory,
 ): string[] {
   const isOnline = (name: string) => servers.some((each) => each.name === name && each.online);
-  const isBack = (named.startServers ?? []).every((name) => name === namelessServers || isOnline(name));
+  const areServersBackOnline = (named.startServers ?? []).every(
+    (name) => name === unknownServersPlaceholder || isOnline(name),
+  );
   const before = [
     ...(named.replaceEmptied ?? []),
-    ...(isBack ? [] : [...(named.restore ?? []), ...(named.fromMirror ?? [])]),
+    ...(areServersBackOnline ? [] : [...(named.restore ?? []), ...(named.fromMirror ?? [])]),
   ];
   return [...new Set([...lost.map(({ name }) => name), ...before])];
 }
 
-function stepOf(
+function buildStep(
   rule: StepRule,
   open: string[],
   allNames: readonly string[],
   runbookState: RunbookState,
 ): RunbookStep | undefined {
   const { kind, phase } = rule;
-  const isOpen = new Set(open);
+  const openNames = new Set(open);
   const settled = allNames
-    .filter((name) => !isOpen.has(name))
-    .map((name) => ({ name, as: rule.settled(name, runbookState) }));
+    .filter((name) => !openNames.has(name))
+    .map((name) => ({ name, as: rule.getSettledState(name, runbookState) }));
   const [done, underWay] = (['done', 'underWay'] as const).map((state) =>
     settled.filter(({ as }) => as === state).map(({ name }) => name),
   ) as [string[], string[]];
@@ -164,9 +194,9 @@ function withDependencies(steps: readonly RunbookStep[], runbookState: RunbookSt
       ...(after.get(step.kind) ?? []),
       ...(stepsRequiringQuorum.includes(step.kind) ? ['regainMajority'] : []),
     ];
-    const numbers = steps.flatMap(({ kind, state }, index) =>
+    const blockingStepNumbers = steps.flatMap(({ kind, state }, index) =>
       before.includes(kind) && state !== 'done' ? [index + 1] : [],
     );
-    return numbers.length === 0 ? step : { ...step, state: 'waits', after: numbers };
+    return blockingStepNumbers.length === 0 ? step : { ...step, state: 'waits', after: blockingStepNumbers };
   });
 }

@@ -1,62 +1,64 @@
-import { waitingForRemoval } from './streamSteps';
+import { findStreamsAwaitingServerRemoval } from './streamSteps';
 import { isOffline } from '../conditions';
-import { singularOrPlural, named, type RunbookState, type StepRule } from './step';
+import { singularOrPlural, formatNamesOrCount, type RunbookState, type StepRule } from './step';
 
 /** Placeholder for offline servers whose names are unknown. A lost quorum implies that some are offline. */
-export const namelessServers = 'each unresponsive server';
+export const unknownServersPlaceholder = 'each unresponsive server';
 
 const isOnline = (name: string, { report }: RunbookState) =>
   report.servers.some((server) => server.name === name && server.online);
 
-const offlineServers = ({ dead, hasMajority }: RunbookState) =>
-  hasMajority || dead.length > 0 ? [...dead] : [namelessServers];
+const listOfflineServers = ({ deadServers: dead, hasMetaQuorum: hasMajority }: RunbookState) =>
+  hasMajority || dead.length > 0 ? [...dead] : [unknownServersPlaceholder];
 
-export const startServers: StepRule = {
+export const startServersRule: StepRule = {
   kind: 'startServers',
   phase: 'first',
-  concerns: offlineServers,
-  settled: (name, runbookState) => (isOnline(name, runbookState) ? 'done' : undefined),
-  describe: (names, { report: { quorumOfMeta: meta }, hasMajority }) => {
+  findAffected: listOfflineServers,
+  getSettledState: (name, runbookState) => (isOnline(name, runbookState) ? 'done' : undefined),
+  describe: (names, { report: { quorumOfMeta: meta }, hasMetaQuorum: hasMajority }) => {
     const online = (meta?.size ?? 0) - names.length;
     const missing = (meta?.needed ?? 0) - online;
-    const enough =
+    const quorumNote =
       missing > 0 && missing < names.length ? ` Starting ${missing} of them is enough to restore quorum.` : '';
     return {
       text:
-        `Start ${named(names, 'servers')} if ${singularOrPlural(names, 'its disk is', 'their disks are')} intact. ` +
+        `Start ${formatNamesOrCount(names, 'servers')} if ${singularOrPlural(names, 'its disk is', 'their disks are')} intact. ` +
         'Do not remove any server from the cluster yet.',
       why:
-        `A server that comes back online still has its streams.${hasMajority ? '' : enough} Once a server is removed, ` +
+        `A server that comes back online still has its streams.${hasMajority ? '' : quorumNote} Once a server is removed, ` +
         'any stream that existed only on it is recreated empty on another server, and the data on the old disk is not reused.',
     };
   },
-  describeDone: (names) => `${named(names, 'servers')} ${singularOrPlural(names, 'is', 'are')} responding again.`,
+  describeDone: (names) =>
+    `${formatNamesOrCount(names, 'servers')} ${singularOrPlural(names, 'is', 'are')} responding again.`,
 };
 
-export const updateServer: StepRule = {
+export const updateServerRule: StepRule = {
   kind: 'updateServer',
   phase: 'first',
-  concerns: (runbookState) => runbookState.having('needsNewerServer').map(({ name }) => name),
-  settled: (name, { streams }) => (streams.get(name)?.verdict === 'healthy' ? 'done' : undefined),
+  findAffected: (runbookState) => runbookState.streamsWithVerdict('needsNewerServer').map(({ name }) => name),
+  getSettledState: (name, { streams }) => (streams.get(name)?.verdict === 'healthy' ? 'done' : undefined),
   describe: (names) => ({
-    text: `Update the server that keeps ${named(names)} offline.`,
+    text: `Update the server that keeps ${formatNamesOrCount(names)} offline.`,
     why: `No data is lost. The server is too old for the features that ${singularOrPlural(names, 'the stream uses', 'the streams use')}.`,
   }),
-  describeDone: (names) => `${named(names)} ${singularOrPlural(names, 'is', 'are')} online.`,
+  describeDone: (names) => `${formatNamesOrCount(names)} ${singularOrPlural(names, 'is', 'are')} online.`,
 };
 
 /** Optional step to evacuate a running server that is also about to fail. */
-export const evacuate: StepRule = {
+export const evacuateServerRule: StepRule = {
   kind: 'evacuate',
   phase: 'first',
-  concerns: ({ report, streams, dead, hasMajority, rules }) => {
-    const alive = [...streams.values()].filter(({ peers }) => peers.some((peer) => !isOffline(peer)));
+  findAffected: ({ report, streams, deadServers: dead, hasMetaQuorum: hasMajority, rules }) => {
+    const reachableStreams = [...streams.values()].filter(({ peers }) => peers.some((peer) => !isOffline(peer)));
     // Observed on 2.15.2: if no server is free, the stream loses the replica.
-    const hasSpareServer = alive.length > 0 && alive.every(({ conditions }) => conditions.freeServer.state === 'met');
-    if (!rules.evacuatesServers || !hasMajority || !hasSpareServer || dead.length === 0) return [];
+    const hasSpareServer =
+      reachableStreams.length > 0 && reachableStreams.every(({ conditions }) => conditions.freeServer.state === 'met');
+    if (!rules.supportsServerEvacuation || !hasMajority || !hasSpareServer || dead.length === 0) return [];
     return report.servers.filter(({ online }) => online).map(({ name }) => name);
   },
-  settled: () => undefined,
+  getSettledState: () => undefined,
   describe: () => ({
     text: 'If another server is also about to fail, move its streams to other servers while it is still running.',
     why: 'Run this as a system account user. Wait until the server is empty before you stop it.',
@@ -65,13 +67,13 @@ export const evacuate: StepRule = {
   describeDone: () => '',
 };
 
-export const regainMajority: StepRule = {
+export const regainQuorumRule: StepRule = {
   kind: 'regainMajority',
   phase: 'ifGone',
-  concerns: (runbookState) => (runbookState.hasMajority ? [] : offlineServers(runbookState)),
-  settled: (_, { hasMajority }) => (hasMajority ? 'done' : undefined),
+  findAffected: (runbookState) => (runbookState.hasMetaQuorum ? [] : listOfflineServers(runbookState)),
+  getSettledState: (_, { hasMetaQuorum: hasMajority }) => (hasMajority ? 'done' : undefined),
   describe: (names, { rules, streams, report }) => {
-    if (rules.rescuesMeta) {
+    if (rules.supportsMetaRescue) {
       const online = report.servers.filter((server) => server.online);
       const needed = report.allServers
         ? `${online.length}, the number of responding servers`
@@ -85,7 +87,7 @@ export const regainMajority: StepRule = {
         typed: ['nats server cluster rescue'],
       };
     }
-    const saved = [...streams.values()].flatMap(({ name, lastVerifiedBackup: backup }) =>
+    const restoreTargets = [...streams.values()].flatMap(({ name, lastVerifiedBackup: backup }) =>
       backup === undefined ? [] : [{ stream: name, source: backup.directory }],
     );
     return {
@@ -93,7 +95,9 @@ export const regainMajority: StepRule = {
       why:
         'Without a quorum, nothing can be restored, moved, or removed, and this version of nats-server cannot lower the ' +
         `quorum. Back up any streams that still respond before you stop ${singularOrPlural(names, 'the old server', 'the old servers')}.`,
-      ...(saved.length === 0 ? {} : { commands: [{ id: 'restoreStream', targets: saved, elsewhere: true }] }),
+      ...(restoreTargets.length === 0
+        ? {}
+        : { commands: [{ id: 'restoreStream', targets: restoreTargets, elsewhere: true }] }),
     };
   },
   describeDone: (_, { report }) =>
@@ -102,23 +106,23 @@ export const regainMajority: StepRule = {
       : 'The cluster has a quorum again.',
 };
 
-export const removeServer: StepRule = {
+export const removeServerRule: StepRule = {
   kind: 'removeServer',
   phase: 'ifGone',
-  concerns: ({ dead, report }) => (report.clustered ? [...dead] : []),
-  settled: (name, runbookState) =>
-    runbookState.dead.includes(name) || isOnline(name, runbookState) ? undefined : 'done',
+  findAffected: ({ deadServers: dead, report }) => (report.clustered ? [...dead] : []),
+  getSettledState: (name, runbookState) =>
+    runbookState.deadServers.includes(name) || isOnline(name, runbookState) ? undefined : 'done',
   describe: (names, runbookState) => {
-    const waiting = waitingForRemoval(runbookState);
+    const waiting = findStreamsAwaitingServerRemoval(runbookState);
     const continueText =
-      `After the removal, ${named(waiting)} ${singularOrPlural(waiting, 'resumes', 'resume')} with the remaining replicas ` +
+      `After the removal, ${formatNamesOrCount(waiting)} ${singularOrPlural(waiting, 'resumes', 'resume')} with the remaining replicas ` +
       'and may be missing the latest messages.';
     return {
-      text: `Remove ${named(names, 'servers')} from the cluster.`,
+      text: `Remove ${formatNamesOrCount(names, 'servers')} from the cluster.`,
       why: [
         `Until then, ${singularOrPlural(names, 'it still counts', 'they still count')} toward the quorum size.`,
         ...(waiting.length === 0 ? [] : [continueText]),
-        runbookState.rules.removedServersReturn
+        runbookState.rules.removedServersRejoin
           ? 'Data that exists only on the disk of a removed server is not reused.'
           : 'A removed server can rejoin only under a different name.',
       ].join(' '),
@@ -126,7 +130,7 @@ export const removeServer: StepRule = {
     };
   },
   describeDone: (names) =>
-    `${named(names, 'servers')} ${singularOrPlural(names, 'was', 'were')} removed from the cluster.`,
+    `${formatNamesOrCount(names, 'servers')} ${singularOrPlural(names, 'was', 'were')} removed from the cluster.`,
   after: ({ report }) => [
     ...(['regainMajority', 'restore', 'fromMirror', 'keepDisks', 'goOnWithRest', 'removePeer'] as const),
     // A rescue lasts only a few minutes, which leaves no time to add a server.

@@ -88,13 +88,13 @@ export interface RunbookState {
   report: RecoveryReport;
   /** Streams by name, including those that are missing from the account while they await recovery. */
   streams: ReadonlyMap<string, StreamRecovery>;
-  having: (...verdicts: RecoveryVerdict[]) => StreamRecovery[];
+  streamsWithVerdict: (...verdicts: RecoveryVerdict[]) => StreamRecovery[];
   /** Servers that are cluster members but do not respond. */
-  dead: readonly string[];
+  deadServers: readonly string[];
   /** Whether the meta group has a quorum. */
-  hasMajority: boolean;
+  hasMetaQuorum: boolean;
   /** Streams that are lost or have lost messages, and those that have since been restored. */
-  restored: readonly string[];
+  restoredStreams: readonly string[];
   rules: ServerRules;
 }
 
@@ -103,11 +103,11 @@ export interface StepRule {
   kind: RunbookStepKind;
   phase: RunbookPhase;
   /** Returns the names of the streams or servers that currently need the step. */
-  concerns: (runbookState: RunbookState) => string[];
+  findAffected: (runbookState: RunbookState) => string[];
   /**
    * Returns the state of a stream or server that needed the step earlier, or undefined if another step now covers it.
    */
-  settled: (name: string, runbookState: RunbookState) => 'done' | 'underWay' | undefined;
+  getSettledState: (name: string, runbookState: RunbookState) => 'done' | 'underWay' | undefined;
   describe: (names: readonly string[], runbookState: RunbookState) => RunbookText;
   /** Returns a sentence that describes the completed step. */
   describeDone: (names: readonly string[], runbookState: RunbookState) => string;
@@ -118,8 +118,8 @@ export interface StepRule {
 const maxListedNames = 3;
 
 /** Formats names as `A`, `A and B` or `12 streams`. */
-export function named(names: readonly string[], what = 'streams'): string {
-  if (names.length > maxListedNames) return `${groupDigits(names.length)} ${what}`;
+export function formatNamesOrCount(names: readonly string[], pluralNoun = 'streams'): string {
+  if (names.length > maxListedNames) return `${groupDigits(names.length)} ${pluralNoun}`;
   return joinNames(names);
 }
 

@@ -28,7 +28,7 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
         `nats-server ${rules.version} reads as messages. Restore it to 2.10 or later.`,
     );
   }
-  if (summary.hasGaps === true && !rules.readsGaps) {
+  if (summary.hasGaps === true && !rules.readsPastSequenceGaps) {
     throw createRejection(
       `the archive has gaps where the original server removed deleted messages, and nats-server ` +
         `${rules.version} cannot read the messages after such a gap. Restore it to 2.9.21 or later.`,
@@ -53,7 +53,7 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
  * contain the messages that limits removed. Those that exceed `max_msgs` are removed again. The estimate ignores
  * per-subject limits.
  */
-export function checkIndex(
+export function checkIndexSupport(
   { max_msgs: limit = -1 }: StreamConfig,
   summary: ArchiveSummary,
   rules: ServerRules,

@@ -1,17 +1,21 @@
-import { replicasProblem } from '../../../config/verdict/streams/streamRules';
+import { findReplicaCountProblem } from '../../../config/verdict/streams/streamRules';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { checkCommands, checkRollups, deliveriesToStreams } from '../../configuration/plan/commandChecks';
-import { announcedWarnings } from './announcedWarnings';
-import { checkAge } from './checkAge';
-import { describeOddMessages } from '../../verify/compareArchive';
-import { checkArchive, checkIndex } from './archiveChecks';
+import {
+  assertNoPublishedCommands,
+  assertNoRollupRisk,
+  describeDeliveriesToStreams,
+} from '../../configuration/plan/commandChecks';
+import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
+import { checkMaxAge } from './checkMaxAge';
+import { describeMalformedMessages } from '../../verify/compareArchive';
+import { checkArchive, checkIndexSupport } from './archiveChecks';
 import { checkConfiguration } from './checkConfiguration';
 import { checkMessageIds } from './checkMessageIds';
 import { checkPlacement } from './checkPlacement';
 import { checkQuota } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
-import { removalsByLimits, removalWarnings } from './limitRemovals';
+import { predictLimitRemovals, describeLimitRemovals } from './limitRemovals';
 import { checkMessages } from './messageChecks';
 import type { StreamToRestore, TargetServer } from './targetServer';
 import { countOf } from '../../../util/countOf';
@@ -30,32 +34,32 @@ export async function checkAgainstServer(
   const { config, summary, state, missingConsumers } = stream;
   const consumers = [...summary.consumers, ...missingConsumers];
   checkArchive(config, summary, server.rules);
-  checkCommands(config, consumers, server.apiPrefix);
-  checkRollups(config, consumers, server);
+  assertNoPublishedCommands(config, consumers, server.apiPrefix);
+  assertNoRollupRisk(config, consumers, server);
   checkReplicas(config, server);
   checkSubjects(config, server.streams);
   checkQuota(stream, server);
   checkMessages(stream, server);
   const configWarnings = await checkConfiguration(stream, server);
-  if (summary.messages > 0) checkAge(config, state, server.now);
-  const limited = { summary, sent: config, now: server.now.getTime(), rules: server.rules };
-  const trimming = removalWarnings(limited);
+  if (summary.messages > 0) checkMaxAge(config, state, server.now);
+  const limitedArchive = { summary, sent: config, now: server.now.getTime(), rules: server.rules };
+  const limitWarnings = describeLimitRemovals(limitedArchive);
   const warnings = [
     ...configWarnings,
     ...checkPlacement(config, server),
-    ...deliveriesToStreams(config, consumers, server),
+    ...describeDeliveriesToStreams(config, consumers, server),
     ...checkMessageIds(config, summary, server),
-    ...checkIndex(config, summary, server.rules),
-    ...announcedWarnings(summary, state, removalsByLimits(limited)),
-    ...(summary.oddMessages === undefined ? [] : [`The archive ${describeOddMessages(summary.oddMessages)}`]),
-    ...trimming,
+    ...checkIndexSupport(config, summary, server.rules),
+    ...buildStateMismatchWarnings(summary, state, predictLimitRemovals(limitedArchive)),
+    ...(summary.oddMessages === undefined ? [] : [`The archive ${describeMalformedMessages(summary.oddMessages)}`]),
+    ...limitWarnings,
   ];
-  return { warnings, trimmed: trimming.length > 0 };
+  return { warnings, trimmed: limitWarnings.length > 0 };
 }
 
 function checkReplicas(config: StreamConfig, server: TargetServer): void {
   const replicas = config.num_replicas ?? 1;
-  const problem = replicasProblem(BigInt(replicas), server.clustered);
+  const problem = findReplicaCountProblem(BigInt(replicas), server.clustered);
   if (problem === undefined) return;
   const text = `Stream ${config.name} has ${countOf(replicas, 'replica')}, but ${problem.rule}. Restore it with replicas set to ${problem.allowed}.`;
   throw new BackupError('notSupported', text, { option: 'replicas', serverCode: problem.code });

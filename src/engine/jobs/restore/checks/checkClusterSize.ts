@@ -13,10 +13,10 @@ import { countOf } from '../../../util/countOf';
  */
 export function checkClusterSize(
   { name, num_replicas: replicas = 1, placement }: StreamConfig,
-  { server: { advertisedUrls, clusterName }, isHandledLocally: answersItself }: JetStreamApi,
+  { server: { advertisedUrls, clusterName }, isHandledLocally: isLocal }: JetStreamApi,
   streams: readonly StreamInfo[],
 ): BackupError | undefined {
-  if (advertisedUrls === undefined || !answersItself || replicas <= advertisedUrls) return undefined;
+  if (advertisedUrls === undefined || !isLocal || replicas <= advertisedUrls) return undefined;
   const clusters = [placement?.cluster, ...streams.map(({ cluster }) => cluster?.name)];
   if (clusters.some((each) => each !== undefined && each !== '' && each !== clusterName)) return undefined;
   const peers = streams.flatMap(({ cluster }) => [

@@ -1,4 +1,4 @@
-import { originsOf } from '../../../config/names/feeds';
+import { originStreamNamesOf } from '../../../config/names/feeds';
 import { evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
 import { checkMaxWaitingCrash } from '../../../config/verdict/server/serverCrashRules';
 import type { FieldChange } from '../../../results/configurationResults';
@@ -21,55 +21,57 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
   const consumers: ConsumerConfig[] = [];
   for (const { name, config } of stream.summary.consumers) {
     await yielder.yieldIfDue();
-    const found = evaluateRestore('consumer', config, { ...validationContext, stream: stream.config, consumers });
-    const what = `Consumer ${name} of stream ${stream.config.name}`;
-    const rejected = found.find(({ verdict }) => verdict === 'refused');
-    if (rejected !== undefined) throw consumerRejectedError(what, rejected.reason ?? rejected.field);
-    warnings.push(...likelyRejectionWarnings(what, found));
+    const findings = evaluateRestore('consumer', config, { ...validationContext, stream: stream.config, consumers });
+    const label = `Consumer ${name} of stream ${stream.config.name}`;
+    const rejected = findings.find(({ verdict }) => verdict === 'refused');
+    if (rejected !== undefined) throw consumerRejectedError(label, rejected.reason ?? rejected.field);
+    warnings.push(...describeLikelyRejections(label, findings));
     consumers.push(config);
   }
   // Consumers that are created separately need only this check, because any other problem fails just that consumer.
   for (const { name, config } of stream.missingConsumers) {
-    const ends = checkMaxWaitingCrash(config, validationContext.version);
-    if (ends !== undefined)
-      throw consumerRejectedError(`Consumer ${name} of stream ${stream.config.name}`, ends.reason);
+    const crashRisk = checkMaxWaitingCrash(config, validationContext.version);
+    if (crashRisk !== undefined)
+      throw consumerRejectedError(`Consumer ${name} of stream ${stream.config.name}`, crashRisk.reason);
   }
   return warnings;
 }
 
-function consumerRejectedError(what: string, reason: string): BackupError {
-  const next = 'A restore cannot change consumers. Try a different stream configuration or another server.';
-  return new BackupError('serverError', `${what}: ${reason} ${next}`, { option: 'config' });
+function consumerRejectedError(label: string, reason: string): BackupError {
+  const advice = 'A restore cannot change consumers. Try a different stream configuration or another server.';
+  return new BackupError('serverError', `${label}: ${reason} ${advice}`, { option: 'config' });
 }
 
 function checkStream({ config }: StreamToRestore, server: TargetServer & { version: string }): string[] {
-  const what = `Stream ${config.name}`;
+  const label = `Stream ${config.name}`;
   const validation = server.validations.get(config.name);
-  const found = evaluateRestore('stream', config, {
+  const findings = evaluateRestore('stream', config, {
     ...server,
     ...(validation === undefined ? {} : { answer: validation }),
   });
-  const rejected = found.find(({ verdict }) => verdict === 'refused');
-  const next = 'Use the restore option "config" to set different values.';
+  const rejected = findings.find(({ verdict }) => verdict === 'refused');
+  const advice = 'Use the restore option "config" to set different values.';
   if (rejected !== undefined) {
-    throw new BackupError('serverError', `${what}: ${rejected.reason ?? rejected.field} ${next}`, { option: 'config' });
+    throw new BackupError('serverError', `${label}: ${rejected.reason ?? rejected.field} ${advice}`, {
+      option: 'config',
+    });
   }
-  const warnings = likelyRejectionWarnings(what, found);
+  const warnings = describeLikelyRejections(label, findings);
   if (validation?.valid !== false) return warnings;
-  const rejectionText = `${what}: nats-server ${server.version} rejects its configuration: ${validation.text} (${validation.code}).`;
+  const rejectionText = `${label}: nats-server ${server.version} rejects its configuration: ${validation.text} (${validation.code}).`;
   // The server may accept the configuration once an origin that this plan restores first exists.
-  const hasPendingOrigin = originsOf(config).some(
+  const hasPendingOrigin = originStreamNamesOf(config).some(
     (name) => server.streams.find(name) !== undefined && !server.present.has(name),
   );
   if (hasPendingOrigin) return [...warnings, rejectionText];
-  throw new BackupError('serverError', `${rejectionText} ${next}`, { option: 'config', serverCode: validation.code });
+  throw new BackupError('serverError', `${rejectionText} ${advice}`, { option: 'config', serverCode: validation.code });
 }
 
 /**
  * Returns warnings about likely rejections by a server that is newer than the versions the rules were verified against.
  */
-function likelyRejectionWarnings(what: string, found: readonly FieldChange[]): string[] {
-  return found.flatMap(({ verdict, reason }) =>
-    verdict === 'probablyRefused' && reason !== undefined ? [`${what} will probably be rejected. ${reason}`] : [],
+function describeLikelyRejections(label: string, findings: readonly FieldChange[]): string[] {
+  return findings.flatMap(({ verdict, reason }) =>
+    verdict === 'probablyRefused' && reason !== undefined ? [`${label} will probably be rejected. ${reason}`] : [],
   );
 }

@@ -3,7 +3,7 @@ import { formatDuration } from '../../../util/formatDuration';
 import type { TargetServer } from './targetServer';
 
 /** The server's default for `duplicate_window`, in nanoseconds. */
-const defaultWindow = 120_000_000_000;
+const defaultDuplicateWindowNs = 120_000_000_000;
 
 /** Returns a warning if the server will forget message IDs that are still inside the stream's duplicate window. */
 export function checkMessageIds(
@@ -13,9 +13,9 @@ export function checkMessageIds(
 ): string[] {
   // Clients cannot publish to a mirror.
   if (!rules.v2RestoreForgetsMessageIds || lastMessageIdTime === undefined || config.mirror !== undefined) return [];
-  const window = Number(config['duplicate_window'] ?? 0) || defaultWindow;
-  const end = lastMessageIdTime + window / 1e6;
-  if (end <= now.getTime()) return [];
+  const window = Number(config['duplicate_window'] ?? 0) || defaultDuplicateWindowNs;
+  const windowEnd = lastMessageIdTime + window / 1e6;
+  if (windowEnd <= now.getTime()) return [];
   return [
     `A publisher's retry may be stored twice: the backup has message IDs (Nats-Msg-Id) inside the duplicate window of ` +
       `${formatDuration(window)}, and nats-server ${rules.version} forgets them in a restore. Hold back retries of these ` +

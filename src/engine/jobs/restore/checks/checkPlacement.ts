@@ -10,8 +10,8 @@ import { countOf } from '../../../util/countOf';
 export function replicasByPlacement(streams: readonly StreamConfig[]): ReplicasByPlacement {
   const maxReplicas = new Map<string, number>();
   for (const config of streams) {
-    const where = describeStreamPlacement(config);
-    maxReplicas.set(where, Math.max(maxReplicas.get(where) ?? 0, config.num_replicas ?? 1));
+    const placementText = describeStreamPlacement(config);
+    maxReplicas.set(placementText, Math.max(maxReplicas.get(placementText) ?? 0, config.num_replicas ?? 1));
   }
   return maxReplicas;
 }
@@ -21,11 +21,11 @@ export function replicasByPlacement(streams: readonly StreamConfig[]): ReplicasB
  * whether a cluster has enough matching servers.
  */
 export function checkPlacement(config: StreamConfig, { clustered, placements }: TargetServer): string[] {
-  const where = describeStreamPlacement(config);
+  const placementText = describeStreamPlacement(config);
   const replicas = config.num_replicas ?? 1;
-  if (!clustered || where === '' || (placements.get(where) ?? 0) >= replicas) return [];
+  if (!clustered || placementText === '' || (placements.get(placementText) ?? 0) >= replicas) return [];
   return [
-    `Cannot check in advance whether there ${replicas === 1 ? 'is a server' : `are ${countOf(replicas, 'server')}`}${where}. If not, the cluster ` +
+    `Cannot check in advance whether there ${replicas === 1 ? 'is a server' : `are ${countOf(replicas, 'server')}`}${placementText}. If not, the cluster ` +
       `rejects the stream (10005) before any data is sent. In that case, restore it with other tags or to another cluster.`,
   ];
 }
@@ -36,6 +36,6 @@ export function checkPlacement(config: StreamConfig, { clustered, placements }: 
  */
 export function describeStreamPlacement({ placement }: StreamConfig): string {
   const { cluster = '', tags } = placement ?? {};
-  const tagged = [...(tags ?? [])].sort().join(', ');
-  return `${cluster === '' ? '' : ` in cluster ${cluster}`}${tagged === '' ? '' : ` with tags ${tagged}`}`;
+  const tagList = [...(tags ?? [])].sort().join(', ');
+  return `${cluster === '' ? '' : ` in cluster ${cluster}`}${tagList === '' ? '' : ` with tags ${tagList}`}`;
 }

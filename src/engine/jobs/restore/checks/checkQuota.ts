@@ -1,7 +1,7 @@
-import { integer } from '../../../config/verdict/server/normalForm';
+import { integerField } from '../../../config/verdict/server/normalForm';
 import { BackupError } from '../../../errors';
 import { formatBytes } from '../../../util/formatBytes';
-import { storedBytes } from './storedBytes';
+import { computeStoredBytes } from './storedBytes';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**
@@ -11,11 +11,11 @@ import type { StreamToRestore, TargetServer } from './targetServer';
  * @throws BackupError `serverError`
  */
 export function checkQuota(stream: StreamToRestore, server: TargetServer): void {
-  const { account, planned } = server;
+  const { account, plannedBytes: planned } = server;
   if (account.tiers !== undefined) return;
   const { name, storage } = stream.config;
-  const needed = storedBytes(stream);
-  const [what, code, maxBytes, used, own] =
+  const needed = computeStoredBytes(stream);
+  const [storageLabel, code, maxBytes, used, streamBytes] =
     storage === 'memory'
       ? (['memory', 10028, account.limits.maxMemory, account.memory + planned.memory, needed.memory] as const)
       : (['file storage', 10047, account.limits.maxStorage, account.storage + planned.file, needed.file] as const);
@@ -23,15 +23,18 @@ export function checkQuota(stream: StreamToRestore, server: TargetServer): void 
     new BackupError('serverError', `Stream ${name} ${text}`, { serverCode: code });
   const limit = Number(maxBytes);
   if (limit < 0) return;
-  if (limit === 0) throw createRejection(`needs ${what}, and the account has no ${what}. Raise its limit.`);
-  if (used + own > limit) {
-    const of = `the account uses ${formatBytes(used)} of ${formatBytes(limit)}`;
-    throw createRejection(`needs ${formatBytes(own)} of ${what}; ${of}. Free space or raise the limit.`);
+  if (limit === 0)
+    throw createRejection(`needs ${storageLabel}, and the account has no ${storageLabel}. Raise its limit.`);
+  if (used + streamBytes > limit) {
+    const usageText = `the account uses ${formatBytes(used)} of ${formatBytes(limit)}`;
+    throw createRejection(
+      `needs ${formatBytes(streamBytes)} of ${storageLabel}; ${usageText}. Free space or raise the limit.`,
+    );
   }
-  const reserved = reservedDuringRestore(stream, server);
-  if (reserved + own <= limit) return;
+  const reserved = computeReservedBytes(stream, server);
+  if (reserved + streamBytes <= limit) return;
   throw createRejection(
-    `needs ${formatBytes(own)} of ${what} during the restore, in addition to the ${formatBytes(reserved)} that ` +
+    `needs ${formatBytes(streamBytes)} of ${storageLabel} during the restore, in addition to the ${formatBytes(reserved)} that ` +
       `streams reserve with max_bytes. The account limit is ${formatBytes(limit)}. Lower max_bytes, or raise the limit.`,
   );
 }
@@ -40,12 +43,12 @@ export function checkQuota(stream: StreamToRestore, server: TargetServer): void 
  * Returns the reserved bytes that count against the account's limit during the restore, in addition to the restored
  * messages.
  */
-function reservedDuringRestore({ config, summary }: StreamToRestore, { rules, streams }: TargetServer): number {
+function computeReservedBytes({ config, summary }: StreamToRestore, { rules, streams }: TargetServer): number {
   const inMemory = config.storage === 'memory';
   const others = streams.reservedWithout(config.name).filter((each) => each.inMemory === inMemory);
   const reserved = others.reduce((sum, { bytes, replicas }) => sum + Number(bytes * replicas), 0);
   if (summary.format === 'v2') return reserved;
   if (!rules.restoreCountsMaxBytes) return 0;
-  const own = integer(config, 'max_bytes');
-  return reserved + (own > 0n ? Number(own) * (config.num_replicas ?? 1) : 0);
+  const streamBytes = integerField(config, 'max_bytes');
+  return reserved + (streamBytes > 0n ? Number(streamBytes) * (config.num_replicas ?? 1) : 0);
 }

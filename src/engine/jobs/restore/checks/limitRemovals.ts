@@ -4,11 +4,11 @@ import { formatDuration } from '../../../util/formatDuration';
 import { countOf } from '../../../util/countOf';
 import { groupDigits } from '../../../util/groupDigits';
 
-type Limit = 'max_msgs' | 'max_bytes' | 'max_age' | 'max_msgs_per_subject';
+type LimitField = 'max_msgs' | 'max_bytes' | 'max_age' | 'max_msgs_per_subject';
 
 /** The messages that one limit removes from a stream during its restore or soon afterward. */
 export interface LimitRemoval {
-  field: Limit;
+  field: LimitField;
   /** Description of the limit, such as `max_msgs is 10`. */
   cause: string;
   /** Number of messages removed. An upper bound unless `exact` is true. */
@@ -17,7 +17,7 @@ export interface LimitRemoval {
 }
 
 /** An archive and the configuration that it is restored with. */
-export interface LimitedArchive {
+export interface ArchiveWithLimits {
   summary: Pick<ArchiveSummary, 'messages' | 'bytes' | 'exact' | 'spread'>;
   sent: StreamConfig;
   /** Current time in milliseconds since the Unix epoch: the server's time if known, otherwise this machine's. */
@@ -29,52 +29,52 @@ export interface LimitedArchive {
  * Returns how many messages each configured limit removes, including limits that remove none. Every limit except
  * `max_msgs_per_subject` removes the oldest messages, so their combined effect is the largest of their counts.
  */
-export function removalsByLimits({ summary, sent, now, rules }: LimitedArchive): LimitRemoval[] {
+export function predictLimitRemovals({ summary, sent, now, rules }: ArchiveWithLimits): LimitRemoval[] {
   const { messages, bytes, spread } = summary;
   const parts = spread?.parts ?? [];
   const hasOnePartPerMessage = parts.length === messages && parts.reduce((sum, part) => sum + part.bytes, 0) === bytes;
   const keepsAll = sent.discard === 'new' && rules.discardNewKeepsAll;
   const removals: LimitRemoval[] = [];
-  const add = (field: Limit, count: (limit: number) => number, exact: boolean) => {
-    const limit = limitOf(sent[field]);
+  const addRemoval = (field: LimitField, count: (limit: number) => number, exact: boolean) => {
+    const limit = normalizeLimit(sent[field]);
     if (limit === Infinity) return;
     const text = field === 'max_age' ? formatDuration(sent[field] ?? 0) : groupDigits(limit);
     const removed = Math.min(messages, count(limit));
     removals.push({ field, cause: `${field} is ${text}`, messages: removed, exact: exact || removed === 0 });
   };
   if (!keepsAll) {
-    add('max_msgs', (limit) => Math.max(0, messages - limit), summary.exact);
+    addRemoval('max_msgs', (limit) => Math.max(0, messages - limit), summary.exact);
     // Memory storage counts fewer bytes per message, so the count is not exact there.
-    add(
+    addRemoval(
       'max_bytes',
       (limit) => (bytes <= limit ? 0 : messages - countNewestThatFit(limit, parts)),
       hasOnePartPerMessage && sent.storage !== 'memory',
     );
   }
-  add('max_age', (limit) => countOlderThan(now - limit / 1e6, parts), hasOnePartPerMessage);
+  addRemoval('max_age', (limit) => countOlderThan(now - limit / 1e6, parts), hasOnePartPerMessage);
   const { messages: above, exact } = spread?.abovePerSubject ?? { messages: 0, exact: false };
-  add('max_msgs_per_subject', () => above, exact);
+  addRemoval('max_msgs_per_subject', () => above, exact);
   return removals;
 }
 
 /** Returns a warning for each limit that will remove messages during the restore. */
-export function removalWarnings(archive: LimitedArchive): string[] {
-  const all = countOf(archive.summary.messages, 'message');
-  return removalsByLimits(archive).flatMap(({ field, cause, messages, exact }) => {
+export function describeLimitRemovals(archive: ArchiveWithLimits): string[] {
+  const totalText = countOf(archive.summary.messages, 'message');
+  return predictLimitRemovals(archive).flatMap(({ field, cause, messages, exact }) => {
     if (messages === 0) return [];
     const effect = field === 'max_age' ? 'will be removed immediately as expired' : 'will be removed';
-    const before = archive.summary.exact ? '' : ' Some of them may have been deleted before the backup.';
-    return [`${cause}: ${exact ? '' : 'up to '}${groupDigits(messages)} of ${all} ${effect}.${before}`];
+    const inexactNote = archive.summary.exact ? '' : ' Some of them may have been deleted before the backup.';
+    return [`${cause}: ${exact ? '' : 'up to '}${groupDigits(messages)} of ${totalText} ${effect}.${inexactNote}`];
   });
 }
 
 /** Returns how many of the newest messages fit into `maxBytes` bytes. A part counts only if it fits entirely. */
 function countNewestThatFit(maxBytes: number, parts: readonly MessagePart[]): number {
   let kept = 0;
-  let left = maxBytes;
+  let remainingBytes = maxBytes;
   for (const part of parts.toReversed()) {
-    left -= part.bytes;
-    if (left < 0) break;
+    remainingBytes -= part.bytes;
+    if (remainingBytes < 0) break;
     kept += part.messages;
   }
   return kept;
@@ -87,6 +87,6 @@ function countOlderThan(time: number, parts: readonly MessagePart[]): number {
 }
 
 /** Returns a limit as a number. Servers write 0 or -1 for unlimited, which becomes `Infinity`. */
-function limitOf(limit: Integer | undefined): number {
+function normalizeLimit(limit: Integer | undefined): number {
   return limit === undefined || limit <= 0 ? Infinity : Number(limit);
 }

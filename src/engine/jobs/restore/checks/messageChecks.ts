@@ -1,4 +1,4 @@
-import { integer } from '../../../config/verdict/server/normalForm';
+import { integerField } from '../../../config/verdict/server/normalForm';
 import { BackupError } from '../../../errors';
 import { formatBytes } from '../../../util/formatBytes';
 import { findNotRestorableReason } from '../../run/notRestorable';
@@ -19,13 +19,13 @@ export function checkMessages({ config, summary }: StreamToRestore, { maxPayload
   if (reason !== undefined) throw createRejection(reason);
   if (largest === undefined) return;
   const size = `message ${largest.seq} is ${formatBytes(largest.size)} (${largest.size} bytes)`;
-  const maxMessageSize = integer(config, 'max_msg_size');
+  const maxMessageSize = integerField(config, 'max_msg_size');
   if (maxMessageSize > 0n && BigInt(largest.size) > maxMessageSize) {
-    const next = `Restore the stream with a max_msg_size of ${largest.size} or more.`;
-    throw createRejection(`${size}, but the stream's max_msg_size is ${maxMessageSize}. ${next}`, 'config');
+    const advice = `Restore the stream with a max_msg_size of ${largest.size} or more.`;
+    throw createRejection(`${size}, but the stream's max_msg_size is ${maxMessageSize}. ${advice}`, 'config');
   }
   if (maxPayload !== undefined && largest.size > maxPayload) {
-    const next = `Set max_payload to ${largest.size} or more in the server's configuration.`;
-    throw createRejection(`${size}, but the server accepts at most ${maxPayload} bytes (max_payload). ${next}`);
+    const advice = `Set max_payload to ${largest.size} or more in the server's configuration.`;
+    throw createRejection(`${size}, but the server accepts at most ${maxPayload} bytes (max_payload). ${advice}`);
   }
 }

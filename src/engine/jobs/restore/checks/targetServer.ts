@@ -43,13 +43,13 @@ export interface TargetServer {
   /** Names of the streams that already exist on the server. */
   present: ReadonlySet<string>;
   /** Names of streams that are assigned in the cluster but for which no server responds. */
-  unanswered: ReadonlySet<string>;
+  unresponsiveStreams: ReadonlySet<string>;
   /** Highest replica count per placement among the existing streams. */
   placements: ReplicasByPlacement;
   /** The server's validation replies for the configurations to be sent. */
   validations: ServerValidations;
   /** Storage that the preceding streams of the plan will use. */
-  planned: StoredBytes;
+  plannedBytes: StoredBytes;
   /** Current time on this machine. The server's time is unknown until it has restored a stream. */
   now: Date;
 }

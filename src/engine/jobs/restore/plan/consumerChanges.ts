@@ -3,7 +3,7 @@ import { countOf } from '../../../util/countOf';
 import type { PlannedUpload } from './restorePlan';
 
 /** Maximum number of consumers that one warning names. */
-const maxNamed = 5;
+const maxListedConsumers = 5;
 
 /**
  * Returns the plan's warnings about how a replace affects the consumers of the existing stream.
@@ -20,33 +20,41 @@ export function describeConsumerChanges(
   const moves = consumers.flatMap((live) => {
     const backedUp = saved.get(live.name);
     if (backedUp === undefined) return [];
-    return hasReusedSequences ? describeReset(live, backedUp, summary) : describeMove(live, backedUp, summary);
+    return hasReusedSequences
+      ? describeConsumerReset(live, backedUp, summary)
+      : describeAckFloorMove(live, backedUp, summary);
   });
-  const more = moves.length - maxNamed;
+  const unlistedCount = moves.length - maxListedConsumers;
   return [
-    ...moves.slice(0, maxNamed),
-    ...(more > 0 ? [`The position of ${countOf(more, 'more consumer')} changes too.`] : []),
+    ...moves.slice(0, maxListedConsumers),
+    ...(unlistedCount > 0 ? [`The position of ${countOf(unlistedCount, 'more consumer')} changes too.`] : []),
     ...(missing.length > 0
       ? [
-          `The safety backup, and with it the replace, will fail unless these consumers reply by then: ${listNames(missing)}.`,
+          `The safety backup, and with it the replace, will fail unless these consumers reply by then: ${formatNameList(missing)}.`,
         ]
       : []),
-    ...(deleted.length > 0 ? [`Consumers that are not in the backup will be deleted: ${listNames(deleted)}.`] : []),
+    ...(deleted.length > 0
+      ? [`Consumers that are not in the backup will be deleted: ${formatNameList(deleted)}.`]
+      : []),
   ];
 }
 
 type Archive = PlannedUpload['summary'];
 
-function describeMove({ name, position }: ConsumerInfo, backedUp: ConsumerSnapshot, archive: Archive): string[] {
+function describeAckFloorMove(
+  { name, position }: ConsumerInfo,
+  backedUp: ConsumerSnapshot,
+  archive: Archive,
+): string[] {
   const saved = backedUp.position;
   const [from, to] = [position.ackFloor.stream, saved.ackFloor.stream];
   const move = `from ack floor ${from} to ${to}`;
   if (from < to) {
-    const skipped = countBetween(archive, from, to);
+    const skipped = countMessagesBetween(archive, from, to);
     if (skipped === 0) return [];
     return [`Consumer ${name} moves forward ${move} and skips up to ${countOf(skipped, 'unacknowledged message')}.`];
   }
-  const repeated = countBetween(archive, to, lastAcknowledged(position));
+  const repeated = countMessagesBetween(archive, to, highestAckedSequenceOf(position));
   if (from === to) {
     const isSame = position.delivered.stream === saved.delivered.stream && position.ackPending === saved.ackPending;
     if (isSame || repeated === 0) return [];
@@ -61,7 +69,7 @@ function describeMove({ name, position }: ConsumerInfo, backedUp: ConsumerSnapsh
  * Returns the highest stream sequence that may have been acknowledged. One unacknowledged message holds the ack floor
  * back while later messages are acknowledged.
  */
-function lastAcknowledged({ delivered, ackFloor, ackPending }: ConsumerPosition): bigint {
+function highestAckedSequenceOf({ delivered, ackFloor, ackPending }: ConsumerPosition): bigint {
   return delivered.consumer - ackFloor.consumer > ackPending ? delivered.stream : ackFloor.stream;
 }
 
@@ -69,20 +77,24 @@ function lastAcknowledged({ delivered, ackFloor, ackPending }: ConsumerPosition)
  * Describes a consumer's reset on a stream that reused sequences. The live ack floor refers to different messages, so
  * any of the backup's unacknowledged messages may already have been processed.
  */
-function describeReset({ name, position }: ConsumerInfo, backedUp: ConsumerSnapshot, archive: Archive): string[] {
+function describeConsumerReset(
+  { name, position }: ConsumerInfo,
+  backedUp: ConsumerSnapshot,
+  archive: Archive,
+): string[] {
   const to = backedUp.position.ackFloor.stream;
-  const pending = countBetween(archive, to, archive.lastSeq);
+  const pending = countMessagesBetween(archive, to, archive.lastSeq);
   const effect = pending === 0 ? '' : `: up to ${countOf(pending, 'message')} of the backup may be delivered again`;
   return [`Consumer ${name} is reset from ack floor ${position.ackFloor.stream} to ${to}${effect}.`];
 }
 
 /** Returns an upper bound for the archive's messages with a sequence above `after` and up to `last`. */
-function countBetween({ messages, firstSeq, lastSeq }: Archive, after: bigint, last: bigint): number {
+function countMessagesBetween({ messages, firstSeq, lastSeq }: Archive, after: bigint, last: bigint): number {
   const range = (last < lastSeq ? last : lastSeq) - (after < firstSeq ? firstSeq - 1n : after);
   return Math.max(0, Math.min(messages, Number(range)));
 }
 
-function listNames(names: readonly string[]): string {
-  const named = names.slice(0, maxNamed).join(', ');
-  return names.length > maxNamed ? `${named} and ${names.length - maxNamed} more` : named;
+function formatNameList(names: readonly string[]): string {
+  const named = names.slice(0, maxListedConsumers).join(', ');
+  return names.length > maxListedConsumers ? `${named} and ${names.length - maxListedConsumers} more` : named;
 }

@@ -1,4 +1,4 @@
-import { feedsOf } from '../../../config/names/feeds';
+import { mirrorAndSourcesOf } from '../../../config/names/feeds';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { isObject } from '../../../util/isObject';
 import type { TargetServer } from '../checks/targetServer';
@@ -10,7 +10,7 @@ import type { TargetServer } from '../checks/targetServer';
 export function findConsumingFeeds(config: StreamConfig, { streams }: Pick<TargetServer, 'streams'>): JsonObject[] {
   const isWorkQueue = (feed: JsonObject): boolean =>
     feed['external'] === undefined && streams.find(originOf(feed))?.retention === 'workqueue';
-  return feedsOf(config).filter((feed) => isObject(feed['consumer']) || isWorkQueue(feed));
+  return mirrorAndSourcesOf(config).filter((feed) => isObject(feed['consumer']) || isWorkQueue(feed));
 }
 
 export function describeConsumingFeed({ name }: StreamConfig, feed: JsonObject): string {
@@ -26,7 +26,7 @@ export function describeConsumingFeed({ name }: StreamConfig, feed: JsonObject):
  */
 export function withoutFeeds(config: StreamConfig, feeds: readonly JsonObject[]): StreamConfig {
   if (feeds.length === 0) return config;
-  const kept = feedsOf(config).filter((feed) => !feeds.includes(feed));
+  const kept = mirrorAndSourcesOf(config).filter((feed) => !feeds.includes(feed));
   const fields = Object.entries(config).filter(([field]) => !['mirror', 'mirror_direct', 'sources'].includes(field));
   // A stream has either a mirror or sources, so any feed that is left is a source.
   return { ...Object.fromEntries(fields), name: config.name, ...(kept.length > 0 && { sources: kept }) };

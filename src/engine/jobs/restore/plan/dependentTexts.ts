@@ -13,21 +13,21 @@ export interface OriginReaderPair {
  *
  * @param isExact Whether the reader misses only the sequences that the text names.
  */
-export function describeSkippedMessages(reading: OriginReaderPair, position: bigint, isExact: boolean): string {
-  const { origin, reader } = reading;
-  const more = isExact ? '' : ', and it may miss others too';
-  return `${describeReadPosition(reading, position)}. ${reader} will never receive new messages that ${origin} stores at ${describeMissedRange(reading, position)}${more}.`;
+export function describeSkippedMessages(pair: OriginReaderPair, position: bigint, isExact: boolean): string {
+  const { origin, reader } = pair;
+  const inexactNote = isExact ? '' : ', and it may miss others too';
+  return `${describeReadPosition(pair, position)}. ${reader} will never receive new messages that ${origin} stores at ${describeMissedRange(pair, position)}${inexactNote}.`;
 }
 
 /**
  * Returns the warning for servers on which a reader resumes after the origin's last sequence at the time it reconnects.
  */
-export function adviseWaitingForReader(reading: OriginReaderPair, position: bigint): string {
-  const { origin, reader } = reading;
-  const next = `Do not publish to ${origin} until then.`;
+export function describeReaderResumeRisk(pair: OriginReaderPair, position: bigint): string {
+  const { origin, reader } = pair;
+  const advice = `Do not publish to ${origin} until then.`;
   return (
-    `${describeReadPosition(reading, position)}. ${reader} will never receive messages that ${origin} stores at ` +
-    `${describeMissedRange(reading, position)} before ${reader} resumes reading. ${next}`
+    `${describeReadPosition(pair, position)}. ${reader} will never receive messages that ${origin} stores at ` +
+    `${describeMissedRange(pair, position)} before ${reader} resumes reading. ${advice}`
   );
 }
 

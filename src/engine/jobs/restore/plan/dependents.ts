@@ -1,4 +1,4 @@
-import { originsOf } from '../../../config/names/feeds';
+import { originStreamNamesOf } from '../../../config/names/feeds';
 import { effectiveSubjects } from '../../../config/names/subjects';
 import type { JsonObject, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -14,9 +14,14 @@ import {
   adviseResettingSource,
   adviseStartSequence,
   describeUnknownPosition,
-  adviseWaitingForReader,
+  describeReaderResumeRisk,
 } from './dependentTexts';
-import { unrestoredOriginWarnings, restoredReaderWarnings, readsFromOrigin, sourcesFrom } from './restoredReaders';
+import {
+  buildUnrestoredOriginWarnings,
+  buildRestoredReaderWarnings,
+  readsFromOrigin,
+  findSourcesReadingOrigin,
+} from './restoredReaders';
 import { countOf } from '../../../util/countOf';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
 
@@ -32,40 +37,40 @@ const maxReportedReaders = 5;
  * @param live The streams that exist on the server.
  * @returns The planned streams with the warnings added.
  */
-export async function warnOfDependents(
+export async function addDependentWarnings(
   api: JetStreamApi,
   planned: readonly PlannedStream[],
   before: readonly PlannedStream[],
   live: readonly StreamInfo[],
 ): Promise<PlannedStream[]> {
-  const [earlier, now] = [uploadsOf(before), uploadsOf(planned)];
+  const [earlierUploads, currentUploads] = [uploadsOf(before), uploadsOf(planned)];
   // Filter once, because few streams are readers and each reader is checked against every origin.
-  const [restoredReaders, liveReaders] = [readersOf([...earlier, ...now]), readersOf(live)];
-  const knownNames = new Set([...earlier, ...now, ...live].map(({ config }) => config.name));
+  const [restoredReaders, liveReaders] = [readersOf([...earlierUploads, ...currentUploads]), readersOf(live)];
+  const knownNames = new Set([...earlierUploads, ...currentUploads, ...live].map(({ config }) => config.name));
   const yielder = new EventLoopYielder();
   return await inParallel(planned, maxConcurrentApiRequests, async (stream) => {
     await yielder.yieldIfDue();
     const [upload] = uploadsOf([stream]);
     if (upload === undefined) return stream;
     const warnings = [
-      ...(await liveReaderWarnings(api, upload, liveReaders)),
-      ...restoredReaders.flatMap((reader) => restoredReaderWarnings(api.rules, upload, reader)),
-      ...earlier.flatMap((origin) => restoredReaderWarnings(api.rules, origin, upload)),
-      ...unrestoredOriginWarnings(api.rules, upload, knownNames),
+      ...(await collectLiveReaderWarnings(api, upload, liveReaders)),
+      ...restoredReaders.flatMap((reader) => buildRestoredReaderWarnings(api.rules, upload, reader)),
+      ...earlierUploads.flatMap((origin) => buildRestoredReaderWarnings(api.rules, origin, upload)),
+      ...buildUnrestoredOriginWarnings(api.rules, upload, knownNames),
     ];
     return { ...stream, warnings: [...stream.warnings, ...warnings] };
   });
 }
 
 function readersOf<T extends Pick<StreamInfo, 'config'>>(streams: readonly T[]): T[] {
-  return streams.filter(({ config }) => originsOf(config).length > 0);
+  return streams.filter(({ config }) => originStreamNamesOf(config).length > 0);
 }
 
 function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
   return planned.flatMap(({ action, upload }) => (action === 'restore' && upload !== undefined ? [upload] : []));
 }
 
-async function liveReaderWarnings(
+async function collectLiveReaderWarnings(
   api: JetStreamApi,
   origin: PlannedUpload,
   liveReaders: readonly StreamInfo[],
@@ -73,30 +78,36 @@ async function liveReaderWarnings(
   const readers = liveReaders.filter(({ config }) => readsFromOrigin(config, origin));
   const readerWarnings = await inParallel(readers.slice(0, maxReportedReaders), 1, async (reader) =>
     reader.config.mirror === undefined
-      ? await liveSourceWarnings(api, origin, reader)
-      : liveMirrorWarnings(api.rules, origin, reader),
+      ? await collectLiveSourceWarnings(api, origin, reader)
+      : buildLiveMirrorWarnings(api.rules, origin, reader),
   );
-  const more = readers.length - maxReportedReaders;
+  const unlistedCount = readers.length - maxReportedReaders;
   return [
     ...readerWarnings.flat(),
-    ...(more > 0
-      ? [`${origin.config.name} is read by ${countOf(more, 'more stream')}, which you should also check.`]
+    ...(unlistedCount > 0
+      ? [`${origin.config.name} is read by ${countOf(unlistedCount, 'more stream')}, which you should also check.`]
       : []),
   ];
 }
 
-function liveMirrorWarnings(rules: ServerRules, { config, summary }: PlannedUpload, mirror: StreamInfo): string[] {
+function buildLiveMirrorWarnings(rules: ServerRules, { config, summary }: PlannedUpload, mirror: StreamInfo): string[] {
   const pair = { origin: config.name, reader: mirror.config.name, end: summary.lastSeq };
   const { lastSeq } = mirror.state;
   return lastSeq <= pair.end
     ? []
-    : [`${describeSkippedMessages(pair, lastSeq, rules.mirrorsKeepTheirPlace)} ${adviseRecreatingReader(pair)}`];
+    : [
+        `${describeSkippedMessages(pair, lastSeq, rules.mirrorsKeepPositionAfterRollback)} ${adviseRecreatingReader(pair)}`,
+      ];
 }
 
-async function liveSourceWarnings(api: JetStreamApi, origin: PlannedUpload, reader: StreamInfo): Promise<string[]> {
+async function collectLiveSourceWarnings(
+  api: JetStreamApi,
+  origin: PlannedUpload,
+  reader: StreamInfo,
+): Promise<string[]> {
   const subjects = effectiveSubjects(origin.config);
-  const warnings = await inParallel(sourcesFrom(reader.config, origin), 1, async (source) =>
-    sourceWarnings(
+  const warnings = await inParallel(findSourcesReadingOrigin(reader.config, origin), 1, async (source) =>
+    buildSourceWarnings(
       api.rules,
       origin,
       reader.config.name,
@@ -115,7 +126,7 @@ async function tryReadSourcePosition(api: JetStreamApi, ...args: [StreamInfo, Js
   try {
     return await readSourcePosition(api, ...args);
   } catch (error) {
-    if (api.connection.lost !== undefined) throw error;
+    if (api.connection.lostReason !== undefined) throw error;
     return undefined;
   }
 }
@@ -124,7 +135,7 @@ async function tryReadSourcePosition(api: JetStreamApi, ...args: [StreamInfo, Js
  * Returns the warnings for one source of an existing reader. On 2.15, readers treat an origin restored from a V1
  * archive as the same stream, unless it was recreated after the backup.
  */
-function sourceWarnings(
+function buildSourceWarnings(
   rules: ServerRules,
   { config, summary }: PlannedUpload,
   reader: string,
@@ -133,12 +144,14 @@ function sourceWarnings(
 ): string[] {
   const pair = { origin: config.name, reader, end: summary.lastSeq };
   if (getsNewIdentity(rules, summary)) {
-    const next = (position === undefined || position > pair.end ? pair.end : position) + 1n;
-    const given = bigintOf(source['opt_start_seq']);
-    if (position === 0n || given === next) return [];
-    const what =
-      given > next ? describeSkippedMessages(pair, given - 1n, true) : describeFullRecopy(pair, rules.version);
-    return [`${what} ${adviseStartSequence(pair, next)}`];
+    const requiredStartSeq = (position === undefined || position > pair.end ? pair.end : position) + 1n;
+    const configuredStartSeq = bigintOf(source['opt_start_seq']);
+    if (position === 0n || configuredStartSeq === requiredStartSeq) return [];
+    const problem =
+      configuredStartSeq > requiredStartSeq
+        ? describeSkippedMessages(pair, configuredStartSeq - 1n, true)
+        : describeFullRecopy(pair, rules.version);
+    return [`${problem} ${adviseStartSequence(pair, requiredStartSeq)}`];
   }
   if (position === undefined) {
     return [
@@ -146,14 +159,14 @@ function sourceWarnings(
     ];
   }
   if (position <= pair.end) return [];
-  if (!rules.sourcesSkipReadSequences) return [adviseWaitingForReader(pair, position)];
+  if (!rules.sourcesSkipReadSequences) return [describeReaderResumeRisk(pair, position)];
   return [`${describeSkippedMessages(pair, position, true)} ${adviseResettingSource(pair)}`];
 }
 
 /** Returns whether readers treat the origin as a different stream after its restore. */
 function getsNewIdentity(
-  { identifiesSourcesByCreationTime: sourcesAreKnownByAge }: ServerRules,
+  { identifiesSourcesByCreationTime: usesCreationTime }: ServerRules,
   { format }: PlannedUpload['summary'],
 ): boolean {
-  return sourcesAreKnownByAge && format === 'v2';
+  return usesCreationTime && format === 'v2';
 }

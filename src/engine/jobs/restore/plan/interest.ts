@@ -10,20 +10,24 @@ import type { PlannedUpload } from './restorePlan';
  * In a cluster before 2.15, a snapshot may report fewer consumers than the stream had. Only the backup set's manifest
  * lists them then.
  */
-export function interestRetentionWarnings({ config, summary, source }: PlannedUpload): string[] {
+export function buildInterestRetentionWarnings({ config, summary, source }: PlannedUpload): string[] {
   if (config.retention !== 'interest') return [];
-  const late = source.missingConsumers.map(({ name }) => name);
-  const backedUpCount = summary.consumers.length + late.length;
+  const lateConsumers = source.missingConsumers.map(({ name }) => name);
+  const backedUpCount = summary.consumers.length + lateConsumers.length;
   const originalCount = Math.max(backedUpCount, toStreamState(source.state).consumerCount);
   const prefix = `${config.name} keeps only messages that its consumers still need, but`;
   if (backedUpCount === 0 && summary.messages > 0)
-    return [`${prefix} the backup contains no consumers. ${untilCreated}`];
+    return [`${prefix} the backup contains no consumers. ${waitForConsumersAdvice}`];
   if (originalCount > backedUpCount)
-    return [`${prefix} the backup contains only ${backedUpCount} of ${originalCount} consumers. ${untilCreated}`];
-  if (late.length === 0) return [];
-  return [`${prefix} ${late.join(', ')} can be created only after the messages are restored. ${untilCreated}`];
+    return [
+      `${prefix} the backup contains only ${backedUpCount} of ${originalCount} consumers. ${waitForConsumersAdvice}`,
+    ];
+  if (lateConsumers.length === 0) return [];
+  return [
+    `${prefix} ${lateConsumers.join(', ')} can be created only after the messages are restored. ${waitForConsumersAdvice}`,
+  ];
 }
 
-const untilCreated =
+const waitForConsumersAdvice =
   'Do not publish or acknowledge messages until all consumers exist. A consumer that is created later misses ' +
   'new messages and messages that other consumers have acknowledged.';

@@ -4,21 +4,21 @@ import { countOf } from '../../../util/countOf';
 import { checkPlacement } from '../checks/checkPlacement';
 import type { TargetServer } from '../checks/targetServer';
 import type { ListedAccount } from './listAfterElections';
-import { rejectPlanned, type PlannedStream, type RestoreRequest } from './restorePlan';
+import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
 import type { UnreachableStream } from './streamAvailability';
 
 /**
  * Plans the restore of a stream whose name is listed under `missing`. The name remains in use until the existing stream
  * is deleted, and that stream cannot be backed up first.
  */
-export function planOverMissingStream(
+export function planRestoreOverMissingStream(
   planned: PlannedStream,
   { assumeLost = [] }: Pick<RestoreRequest, 'assumeLost'>,
   { listing, unreachable }: ListedAccount,
   server: TargetServer,
 ): PlannedStream {
   const { name, upload } = planned;
-  const reject = (error: BackupError) => rejectPlanned(planned, error);
+  const reject = (error: BackupError) => rejectPlannedStream(planned, error);
   const reason = Object.entries(listing.keptOffline ?? {}).find(([stream]) => stream === name)?.[1];
   if (reason !== undefined) return reject(keptOfflineError(name, reason));
   const found = unreachable.get(name);
@@ -30,8 +30,8 @@ export function planOverMissingStream(
     const text = `Stream ${name} will not be deleted for a restore that may fail. ${placementWarning}`;
     return reject(new BackupError('serverError', text, { option: 'tags', serverCode: serverCodes.noPeers }));
   }
-  const loss =
-    `The existing stream will be deleted without a safety backup. ${describeEvidence(found)} ` +
+  const lossWarning =
+    `The existing stream will be deleted without a safety backup. ${describeLossEvidence(found)} ` +
     `Messages that are not in the backup are lost permanently, even if its servers return.`;
   return {
     ...planned,
@@ -40,7 +40,7 @@ export function planOverMissingStream(
     unanswered: true,
     lossEvidence: found.kind,
     ...((upload.config.num_replicas ?? 1) > 1 ? { needsPlacementProbe: true } : {}),
-    warnings: [loss, ...planned.warnings],
+    warnings: [lossWarning, ...planned.warnings],
   };
 }
 
@@ -56,7 +56,7 @@ export function keptOfflineError(stream: string, reason: string): BackupError {
 export function notKnownLostError(stream: string, found: UnreachableStream): BackupError {
   const text =
     `Stream ${stream} was not deleted, because it may still hold messages and cannot be backed up. ` +
-    `${describeEvidence(found)} Start its servers and try again. If their data is lost, specify the stream in the option ` +
+    `${describeLossEvidence(found)} Start its servers and try again. If their data is lost, specify the stream in the option ` +
     `"assumeLost" to delete it without a safety backup.`;
   return new BackupError('confirmationRequired', text, { option: 'assumeLost' });
 }
@@ -68,7 +68,7 @@ function nameTakenError(stream: string): BackupError {
   return new BackupError('streamExists', text, { option: 'existing' });
 }
 
-function describeEvidence(found: UnreachableStream): string {
+function describeLossEvidence(found: UnreachableStream): string {
   switch (found.kind) {
     case 'peersOffline':
       return 'The cluster reports all its servers offline (10118).';

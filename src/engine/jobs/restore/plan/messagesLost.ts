@@ -2,9 +2,9 @@ import { isCancelled } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
-import { nextMessage } from '../../../nats/api/storedMessages';
+import { readNextMessage } from '../../../nats/api/storedMessages';
 import { countOf } from '../../../util/countOf';
-import { isServerTime, nanosecondsOf } from '../../../util/serverTime';
+import { isServerTime, parseTimeToNanoseconds } from '../../../util/serverTime';
 import type { PlannedUpload } from './restorePlan';
 
 /** How an existing stream relates to the backup that replaces it. */
@@ -26,12 +26,15 @@ export async function findNewerMessages(
   { summary, source }: PlannedUpload,
 ): Promise<NewerMessages> {
   const { messages, lastSeq, lastTime } = live.state;
-  const [announced, archived] = [timeOf(toStreamState(source.state).lastTime), timeOf(summary.lastTime)];
+  const [announced, archived] = [
+    parseTimeOrZero(toStreamState(source.state).lastTime),
+    parseTimeOrZero(summary.lastTime),
+  ];
   const backupEnd = announced > archived ? announced : archived;
-  if (timeOf(lastTime) <= backupEnd) return { count: 0, hasReusedSequences: lastSeq > summary.lastSeq };
+  if (parseTimeOrZero(lastTime) <= backupEnd) return { count: 0, hasReusedSequences: lastSeq > summary.lastSeq };
   if (messages === 0) return { count: 0, hasReusedSequences: lastSeq <= summary.lastSeq };
   const estimate = lastSeq > summary.lastSeq ? summary.lastSeq + 1n : live.state.firstSeq;
-  const found = await findFirstNewer(api, live, estimate, backupEnd);
+  const found = await findFirstNewerSequence(api, live, estimate, backupEnd);
   const firstNewer = found ?? estimate;
   return {
     count: Math.min(messages, Number(lastSeq - firstNewer) + 1),
@@ -51,35 +54,35 @@ export function describeMessagesLost(
     return `${deleted}. It is a different stream than the one in the backup, so all of them may be lost.`;
   if (count === 0) return `${deleted}. None is newer than the backup.`;
   const newer = count === 1 ? '1 message that is' : `up to ${countOf(count, 'message')} that are`;
-  const reused = hasReusedSequences ? ' It was recreated or rewound after the backup.' : '';
-  const unchecked =
+  const rewoundNote = hasReusedSequences ? ' It was recreated or rewound after the backup.' : '';
+  const estimateNote =
     isEstimate === true ? ' More messages may be lost if the stream was rewound, which could not be checked.' : '';
-  return `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${reused}${unchecked}`;
+  return `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${rewoundNote}${estimateNote}`;
 }
 
 /**
  * Returns the sequence from which all messages are newer than `backupEnd`, or undefined if messages cannot be read. The
  * stream's last message must be newer.
  */
-async function findFirstNewer(
+async function findFirstNewerSequence(
   api: JetStreamApi,
   { config, state }: StreamInfo,
   estimate: bigint,
   backupEnd: bigint,
 ): Promise<bigint | undefined> {
-  if (timeOf(state.firstTime) > backupEnd) return state.firstSeq;
+  if (parseTimeOrZero(state.firstTime) > backupEnd) return state.firstSeq;
   // A reply above max_payload closes a leaf connection (2.11+), so messages are not read across one.
   if (!api.isHandledLocally) return undefined;
   try {
     // Binary search. If the stream continues the backup, the first read is enough.
     let [low, high] = [state.firstSeq, estimate > state.firstSeq ? estimate : state.lastSeq];
     for (let seq = high - 1n; low < high; seq = (low + high) / 2n) {
-      const message = await nextMessage(api, config.name, seq, '>', 0);
-      if (message !== undefined && timeOf(message.time) <= backupEnd) low = message.seq + 1n;
+      const message = await readNextMessage(api, config.name, seq, '>', 0);
+      if (message !== undefined && parseTimeOrZero(message.time) <= backupEnd) low = message.seq + 1n;
       else high = seq;
     }
     // If the backup's last messages were deleted since, the search ends in that gap.
-    return (await nextMessage(api, config.name, low, '>', 0))?.seq ?? low;
+    return (await readNextMessage(api, config.name, low, '>', 0))?.seq ?? low;
   } catch (error) {
     if (isCancelled(error)) throw error;
     // The user may not be allowed to read messages.
@@ -87,6 +90,6 @@ async function findFirstNewer(
   }
 }
 
-function timeOf(time = ''): bigint {
-  return isServerTime(time) ? nanosecondsOf(time) : 0n;
+function parseTimeOrZero(time = ''): bigint {
+  return isServerTime(time) ? parseTimeToNanoseconds(time) : 0n;
 }

@@ -1,12 +1,12 @@
 import type { SourceStream } from '../../../backupSet/read/source';
-import { originsOf, relatedStreamName } from '../../../config/names/feeds';
-import { entityNameProblem } from '../../../config/names/entityName';
+import { originStreamNamesOf, relatedStreamName } from '../../../config/names/feeds';
+import { findEntityNameProblem } from '../../../config/names/entityName';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import type { RestoreRequest } from './restorePlan';
 
 /** New stream names, keyed by the name in the backup. */
-export type NewNames = ReadonlyMap<string, string>;
+export type StreamRenames = ReadonlyMap<string, string>;
 
 /**
  * Resolves the `renameTo` option to a map of new names.
@@ -17,12 +17,12 @@ export type NewNames = ReadonlyMap<string, string>;
 export function resolveNewNames(
   { renameTo, existing }: Pick<RestoreRequest, 'renameTo' | 'existing'>,
   chosen: readonly SourceStream[],
-): NewNames {
+): StreamRenames {
   if (renameTo === undefined) return new Map();
   if (existing === 'update') throw invalidRenameError('cannot be used together with "existing": "update"');
   const names = new Map(typeof renameTo === 'string' ? renameSingleStream(renameTo, chosen) : Object.entries(renameTo));
   for (const [from, to] of names) {
-    const problem = entityNameProblem(to);
+    const problem = findEntityNameProblem(to);
     if (problem !== undefined)
       throw invalidRenameError(
         `renames stream ${from} to ${JSON.stringify(to)}, which is not a valid stream name because it ${problem}`,
@@ -30,8 +30,8 @@ export function resolveNewNames(
     if (!chosen.some(({ name }) => name === from))
       throw invalidRenameError(`refers to stream ${from}, which is not being restored`);
   }
-  const given = chosen.map(({ name }) => names.get(name) ?? name);
-  const duplicate = given.find((name, index) => given.indexOf(name) !== index);
+  const finalNames = chosen.map(({ name }) => names.get(name) ?? name);
+  const duplicate = finalNames.find((name, index) => finalNames.indexOf(name) !== index);
   if (duplicate !== undefined) throw invalidRenameError(`results in two streams named ${duplicate}`);
   return names;
 }
@@ -53,30 +53,30 @@ function invalidRenameError(what: string): BackupError {
  *
  * @param before The configuration in the backup.
  */
-export function renameWarnings(before: StreamConfig, config: StreamConfig, names: NewNames): string[] {
+export function buildRenameWarnings(before: StreamConfig, config: StreamConfig, names: StreamRenames): string[] {
   // A mirror's messages have the subjects of its origin.
   const from = relatedStreamName({ kind: 'stream', config: before }) ?? before.name;
   return [
-    ...(names.has(before.name) ? renamedBucketWarnings(from, config) : []),
-    ...renamedOriginWarnings(config, names),
+    ...(names.has(before.name) ? describeRenamedBucket(from, config) : []),
+    ...describeRenamedOrigins(config, names),
   ];
 }
 
 /** Returns a warning for each renamed origin, because a mirror or sourcing stream keeps reading the old name. */
-function renamedOriginWarnings(config: StreamConfig, names: NewNames): string[] {
-  return [...new Set(originsOf(config))].flatMap((origin) => {
-    const now = names.get(origin) ?? origin;
+function describeRenamedOrigins(config: StreamConfig, names: StreamRenames): string[] {
+  return [...new Set(originStreamNamesOf(config))].flatMap((origin) => {
+    const newName = names.get(origin) ?? origin;
     // A copy that is configured to mirror the original stream is meant to read the old name.
-    if (now === origin || now === config.name) return [];
+    if (newName === origin || newName === config.name) return [];
     const field = config.mirror === undefined ? 'sources' : 'mirror';
     return [
-      `${origin} is restored as ${now}, but ${config.name} still reads ${origin}. To read ${now} instead, restore ` +
+      `${origin} is restored as ${newName}, but ${config.name} still reads ${origin}. To read ${newName} instead, restore ` +
         `${config.name} separately with a different "${field}" in its configuration.`,
     ];
   });
 }
 
-function renamedBucketWarnings(from: string, { name }: StreamConfig): string[] {
+function describeRenamedBucket(from: string, { name }: StreamConfig): string[] {
   if (name === from) return [];
   const [, kind] = /^(KV|OBJ)_/.exec(from) ?? [];
   if (kind === undefined) return [];

@@ -1,6 +1,6 @@
-import { republishedTo } from '../../../config/verdict/server/publishedCommands';
+import { republishSubjectOf } from '../../../config/verdict/server/publishedCommands';
 import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../../model';
-import { inactiveSubject } from '../../../util/inactiveSubject';
+import { inactiveDeliverSubjectOf } from '../../../util/inactiveDeliverSubject';
 import { foldName } from '../../../util/json/repeatedName';
 import type { TargetServer } from '../checks/targetServer';
 import { describeConsumingFeed, findConsumingFeeds, originOf, withoutFeeds } from './consumingFeeds';
@@ -12,7 +12,7 @@ export interface PlannedOutputs extends Pick<PlannedStream, 'outputs' | 'warning
 }
 
 /** Maximum number of push consumers that the warning about an inactive copy names. */
-const maxNamed = 5;
+const maxListedConsumers = 5;
 
 /**
  * Disables the outputs of a stream if the request specifies that. Otherwise warns about each output of a copy, because
@@ -35,7 +35,7 @@ export function planOutputs(
   const active = [...describeActiveOutputs(upload), ...feeds.map((feed) => describeConsumingFeed(config, feed))];
   if (active.length === 0) return { upload, warnings: [] };
   if (!isInactive) return { upload, outputs: 'active', warnings: active };
-  const inactiveUpload = deactivate({ ...upload, config: withoutFeeds(config, feeds) });
+  const inactiveUpload = disableOutputs({ ...upload, config: withoutFeeds(config, feeds) });
   return { upload: inactiveUpload, outputs: 'inactive', warnings: [describeDisabledOutputs(upload, feeds)] };
 }
 
@@ -43,18 +43,18 @@ export function planOutputs(
  * Disables `republish` and schedules, and redirects push consumers. Redirecting instead of omitting the consumers keeps
  * their positions, and keeps an interest stream from dropping messages that no other consumer needs.
  */
-function deactivate(upload: PlannedUpload): PlannedUpload {
+function disableOutputs(upload: PlannedUpload): PlannedUpload {
   const { config, summary, source } = upload;
   const redirect = (consumer: ConsumerSnapshot): ConsumerSnapshot => {
-    const subject = inactiveSubject(config.name, consumer.config);
+    const subject = inactiveDeliverSubjectOf(config.name, consumer.config);
     return subject === undefined ? consumer : { ...consumer, config: { ...consumer.config, deliver_subject: subject } };
   };
-  const kept = Object.entries(config).filter(
+  const keptFields = Object.entries(config).filter(
     ([field]) => !['republish', 'allow_msg_schedules'].includes(foldName(field)),
   );
   return {
     ...upload,
-    config: { ...Object.fromEntries(kept), name: config.name },
+    config: { ...Object.fromEntries(keptFields), name: config.name },
     summary: { ...summary, consumers: summary.consumers.map(redirect) },
     source: { ...source, missingConsumers: source.missingConsumers.map(redirect) },
     ...(pushConsumersOf(summary.consumers).length > 0 ? { redirectsConsumers: true } : {}),
@@ -62,7 +62,7 @@ function deactivate(upload: PlannedUpload): PlannedUpload {
 }
 
 function describeActiveOutputs({ config, summary, source }: PlannedUpload): string[] {
-  const destination = republishedTo(config);
+  const destination = republishSubjectOf(config);
   const consumers = pushConsumersOf([...summary.consumers, ...source.missingConsumers]).map(
     ({ name, subject }) =>
       `Push consumer ${name} of ${config.name} still delivers to ${subject}. Subscribers will receive messages that they ` +
@@ -79,15 +79,15 @@ function describeActiveOutputs({ config, summary, source }: PlannedUpload): stri
 
 function describeDisabledOutputs({ config, summary, source }: PlannedUpload, feeds: readonly JsonObject[]): string {
   const consumers = pushConsumersOf([...summary.consumers, ...source.missingConsumers]);
-  const named = consumers
-    .slice(0, maxNamed)
+  const consumerTexts = consumers
+    .slice(0, maxListedConsumers)
     .map(({ name, subject }) => `push consumer ${name} does not deliver to ${subject}`);
   const disabled = [
-    ...named,
-    ...(consumers.length > maxNamed
-      ? [`the other push consumers (${consumers.length - maxNamed}) do not deliver`]
+    ...consumerTexts,
+    ...(consumers.length > maxListedConsumers
+      ? [`the other push consumers (${consumers.length - maxListedConsumers}) do not deliver`]
       : []),
-    ...(republishedTo(config) === undefined ? [] : ['republish is removed']),
+    ...(republishSubjectOf(config) === undefined ? [] : ['republish is removed']),
     ...(hasSchedules(config) ? ['message schedules are off'] : []),
     ...feeds.map((feed) => `it no longer reads from ${originOf(feed)}`),
   ];

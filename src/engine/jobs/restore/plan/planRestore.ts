@@ -14,36 +14,36 @@ import {
   canValidateOnServer,
   type ServerValidations,
 } from '../../configuration/plan/validateOnServer';
-import { assertSpelling } from '../../configuration/plan/overrides';
+import { assertFieldSpelling } from '../../configuration/plan/overrides';
 import { findOperationWarnings } from '../../operations/record/operationWarnings';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { replicasByPlacement } from '../checks/checkPlacement';
-import { configToSend } from '../checks/configToSend';
-import { storedBytes, sumOfBytes } from '../checks/storedBytes';
+import { buildRestoreConfig } from '../checks/buildRestoreConfig';
+import { computeStoredBytes, addStoredBytes } from '../checks/storedBytes';
 import type { StoredBytes, TargetServer } from '../checks/targetServer';
-import { warnOfDependents } from './dependents';
-import { interestRetentionWarnings } from './interest';
-import { resolveNewNames, renameWarnings, type NewNames } from './newNames';
-import { accountWithout, asReplacement, partitionReplacedStreams } from './replacement';
+import { addDependentWarnings } from './dependents';
+import { buildInterestRetentionWarnings } from './interest';
+import { resolveNewNames, buildRenameWarnings, type StreamRenames } from './newNames';
+import { subtractStreamUsage, planReplacement, partitionReplacedStreams } from './replacement';
 import { listAfterElections } from './listAfterElections';
-import { planOverMissingStream } from './lostStreams';
+import { planRestoreOverMissingStream } from './lostStreams';
 import { planOutputs } from './outputs';
 import {
   chooseStreams,
-  rejectedStream,
+  createRejectedStream,
   type PlanEvent,
   type PlannedStream,
   type PlannedUpload,
   type RestorePlan,
   type RestoreRequest,
 } from './restorePlan';
-import { verifySources, type Verified } from './verifySources';
+import { verifySources, type SourceVerification } from './verifySources';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import type { RunProgress } from '../../../progress';
 import { runEvents } from '../../run/runEvents';
-import { knownServer } from '../../run/knownServer';
+import { identifyServer } from '../../run/knownServer';
 import { planUpdates } from './updateExisting';
-import { statisticsOf } from '../../verify/archiveFigures';
+import { statisticsOfArchive } from '../../verify/archiveStatistics';
 import { assignedStreamsOf } from '../../run/streamAvailability';
 
 /**
@@ -61,16 +61,17 @@ export function planRestore(request: RestoreRequest, signal: AbortSignal): Async
  * Warning for standalone servers. It concerns other clients, because `ServerLock` already serializes the runs on this
  * machine.
  */
-const restoresAlone = 'Do not create or delete streams during the restore. Doing so can crash a standalone server.';
+const standaloneRestoreWarning =
+  'Do not create or delete streams during the restore. Doing so can crash a standalone server.';
 
 type Emit = (event: PlanEvent) => void;
 
 async function createPlan(request: RestoreRequest, emit: Emit, signal: AbortSignal): Promise<RestorePlan> {
-  assertSpelling('config', request.overrides.config);
-  return await withWorkers(request.workerFile, 'verify', (pool) => planWith(pool, request, emit, signal));
+  assertFieldSpelling('config', request.overrides.config);
+  return await withWorkers(request.workerFile, 'verify', (pool) => planWithWorkers(pool, request, emit, signal));
 }
 
-async function planWith(
+async function planWithWorkers(
   pool: WorkerPool,
   request: RestoreRequest,
   emit: Emit,
@@ -78,21 +79,21 @@ async function planWith(
 ): Promise<RestorePlan> {
   const { chosen, absent, warnings, context } = await chooseStreams(request);
   const names = resolveNewNames(request, chosen);
-  const newName = ({ name }: SourceStream) => names.get(name) ?? name;
+  const restoredNameOf = ({ name }: SourceStream) => names.get(name) ?? name;
   const connection = await connectServer(request.settings, { purpose: 'shared', signal });
   try {
     const api = await JetStreamApi.open(connection);
-    const toReplace = new Set(request.existing === 'replace' ? chosen.map(newName) : []);
+    const toReplace = new Set(request.existing === 'replace' ? chosen.map(restoredNameOf) : []);
     const found = await listAfterElections(api, toReplace, signal);
     const { account, listing } = found;
     await api.detectLeaderVersions(listing.streams);
     const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
     const listed = new Set(staying.map(({ config }) => config.name));
     const updates = request.existing === 'update' ? chosen.filter(({ name }) => listed.has(name)) : [];
-    const report = (progress: RunProgress) => emit({ kind: 'progress', progress });
-    const update = updates.length === 0 ? undefined : await planUpdates(request, updates, report, signal);
+    const reportProgress = (progress: RunProgress) => emit({ kind: 'progress', progress });
+    const update = updates.length === 0 ? undefined : await planUpdates(request, updates, reportProgress, signal);
     const toVerify = chosen.filter((source) => !updates.includes(source));
-    if (toVerify.some((source) => !listed.has(newName(source)))) await assertOwnAccount(connection);
+    if (toVerify.some((source) => !listed.has(restoredNameOf(source)))) await assertOwnAccount(connection);
     const verified = await verifySources(toVerify, request, pool, emit, signal);
     const before = uploadsOf(request.before ?? []);
     const server: TargetServer = {
@@ -100,34 +101,40 @@ async function planWith(
       apiPrefix: request.settings.apiPrefix,
       clustered: api.clustered,
       ...(api.isHandledLocally ? { maxPayload: api.server.maxPayload } : {}),
-      account: accountWithout(account, going),
+      account: subtractStreamUsage(account, going),
       // Includes the streams to be replaced, because each one exists until its own replacement starts.
       streams: new AccountStreams([...assignedStreamsOf(listing), ...before].map(({ config }) => config)),
       present: new Set([...listed, ...listing.missing]),
-      unanswered: new Set(listing.missing),
+      unresponsiveStreams: new Set(listing.missing),
       placements: replicasByPlacement(listing.streams.map(({ config }) => config)),
       validations: new Map(),
-      planned: before.map(bytesOf).reduce(sumOfBytes, { file: 0, memory: 0 }),
+      plannedBytes: before.map(storedBytesOf).reduce(addStoredBytes, { file: 0, memory: 0 }),
       now: new Date(),
     };
     const isOwnBackup = context === request.settings.context;
-    const toSend = await mapYielding(verified, (each) => prepare(each, names, request, server, isOwnBackup));
-    const validations = request.askServer === false ? server.validations : await askServer(api, toSend, server, signal);
-    const checked = await planStreams(toSend, request, { ...server, validations });
-    const warned = await warnOfDependents(api, checked, request.before ?? [], staying);
+    const preparedStreams = await mapYielding(verified, (each) =>
+      prepareUpload(each, names, request, server, isOwnBackup),
+    );
+    const validations =
+      request.askServer === false
+        ? server.validations
+        : await validateNewStreamsOnServer(api, preparedStreams, server, signal);
+    const checked = await planStreams(preparedStreams, request, { ...server, validations });
+    const streamsWithWarnings = await addDependentWarnings(api, checked, request.before ?? [], staying);
     const replaced = new Map(going.map((live) => [live.config.name, live]));
-    const planned = await inParallel(warned, maxConcurrentApiRequests, async (stream) => {
+    const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);
-      if (server.unanswered.has(stream.name)) return planOverMissingStream(stream, request, found, server);
-      return live === undefined ? stream : await asReplacement(api, stream, live, listing.streams, request);
+      if (server.unresponsiveStreams.has(stream.name))
+        return planRestoreOverMissingStream(stream, request, found, server);
+      return live === undefined ? stream : await planReplacement(api, stream, live, listing.streams, request);
     });
     const streams = planned.map((stream) => ({ ...stream, warnings: [...warnings, ...stream.warnings] }));
     return {
       context: request.settings.context,
-      server: knownServer(api, listing.streams),
+      server: identifyServer(api, listing.streams),
       source: request.source,
       streams: await withOperationWarnings([...streams, ...(update?.planned ?? []), ...absent], request),
-      ...(api.restoresAlone && uploadsOf(streams).length > 0 ? { caution: restoresAlone } : {}),
+      ...(api.requiresExclusiveRestore && uploadsOf(streams).length > 0 ? { caution: standaloneRestoreWarning } : {}),
       ...(update === undefined ? {} : { configuration: update.configuration }),
     };
   } finally {
@@ -153,12 +160,12 @@ function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
   );
 }
 
-function bytesOf({ summary, config, source }: PlannedUpload): StoredBytes {
-  return storedBytes({ config, summary, state: toStreamState(source.state) });
+function storedBytesOf({ summary, config, source }: PlannedUpload): StoredBytes {
+  return computeStoredBytes({ config, summary, state: toStreamState(source.state) });
 }
 
 /** A stream and the upload that is prepared for it. */
-interface Sendable extends Pick<PlannedStream, 'outputs'> {
+interface PreparedUpload extends Pick<PlannedStream, 'outputs'> {
   name: string;
   renamedFrom?: string;
   upload: PlannedUpload;
@@ -166,35 +173,35 @@ interface Sendable extends Pick<PlannedStream, 'outputs'> {
 }
 
 /** A stream that is ready to upload, or the error that prevents its upload. */
-type Prepared = Sendable | (Pick<Sendable, 'name' | 'renamedFrom'> & { error: BackupError });
+type PreparedStream = PreparedUpload | (Pick<PreparedUpload, 'name' | 'renamedFrom'> & { error: BackupError });
 
-function prepare(
-  verified: Verified,
-  names: NewNames,
+function prepareUpload(
+  verified: SourceVerification,
+  names: StreamRenames,
   request: RestoreRequest,
   server: TargetServer,
   isOwnBackup: boolean,
-): Prepared {
+): PreparedStream {
   const from = 'error' in verified ? verified.name : verified.source.name;
   const name = names.get(from) ?? from;
   const renamed = name === from ? {} : { renamedFrom: from };
   if ('error' in verified) return { name, ...renamed, error: verified.error };
   const { source, found } = verified;
   const { summary, sha256, identity } = found;
-  const { config, warnings } = configToSend({ ...source.config, name }, summary, request.overrides, server);
+  const { config, warnings } = buildRestoreConfig({ ...source.config, name }, summary, request.overrides, server);
   const planned = planOutputs({ source, summary, sha256, identity, config }, request, server, isOwnBackup);
-  const all = [...planned.warnings, ...renameWarnings(source.config, config, names), ...warnings];
-  return { name, ...renamed, ...planned, warnings: all };
+  const allWarnings = [...planned.warnings, ...buildRenameWarnings(source.config, config, names), ...warnings];
+  return { name, ...renamed, ...planned, warnings: allWarnings };
 }
 
 /** Has the server validate the configurations of the streams that do not exist yet. Creates nothing. */
-async function askServer(
+async function validateNewStreamsOnServer(
   api: JetStreamApi,
-  toSend: readonly Prepared[],
+  preparedStreams: readonly PreparedStream[],
   { present }: TargetServer,
   signal: AbortSignal,
 ): Promise<ServerValidations> {
-  const newConfigs = toSend.flatMap((each) =>
+  const newConfigs = preparedStreams.flatMap((each) =>
     'upload' in each && !present.has(each.name) ? [each.upload.config] : [],
   );
   const requests = await mapYielding(newConfigs, (config) => {
@@ -206,12 +213,12 @@ async function askServer(
 
 /** Plans the streams in restore order, so that each is checked against those restored before it. */
 async function planStreams(
-  toSend: readonly Prepared[],
+  preparedStreams: readonly PreparedStream[],
   request: RestoreRequest,
   server: TargetServer,
 ): Promise<PlannedStream[]> {
-  let { planned: bytes } = server;
-  const ordered = sortOriginsFirst(toSend, (each) =>
+  let { plannedBytes: bytes } = server;
+  const ordered = sortOriginsFirst(preparedStreams, (each) =>
     'upload' in each ? each.upload.source.config : { name: each.name },
   );
   const streams: PlannedStream[] = [];
@@ -220,18 +227,18 @@ async function planStreams(
     await yielder.yieldIfDue();
     const planned =
       'error' in each
-        ? { ...each, ...rejectedStream(each.name, each.error) }
-        : await planStream(each, request, { ...server, planned: bytes });
+        ? { ...each, ...createRejectedStream(each.name, each.error) }
+        : await planStream(each, request, { ...server, plannedBytes: bytes });
     streams.push(planned);
     if (planned.action !== 'restore' || planned.upload === undefined) continue;
     server.streams.set(planned.upload.config);
-    bytes = sumOfBytes(bytes, bytesOf(planned.upload));
+    bytes = addStoredBytes(bytes, storedBytesOf(planned.upload));
   }
   return streams;
 }
 
 async function planStream(
-  { warnings, ...stream }: Sendable,
+  { warnings, ...stream }: PreparedUpload,
   request: RestoreRequest,
   server: TargetServer,
 ): Promise<PlannedStream> {
@@ -239,20 +246,20 @@ async function planStream(
   const { summary, source, config } = upload;
   const { missingConsumers } = source;
   const isRestoredBefore = uploadsOf(request.before ?? []).some((each) => each.config.name === name);
-  const exists = isRestoredBefore || (server.present.has(name) && !server.unanswered.has(name));
-  const base = { ...stream, exists, trimmed: false, expected: statisticsOf(summary, missingConsumers.length) };
+  const exists = isRestoredBefore || (server.present.has(name) && !server.unresponsiveStreams.has(name));
+  const base = { ...stream, exists, trimmed: false, expected: statisticsOfArchive(summary, missingConsumers.length) };
   if (exists && request.existing === 'skip') return { ...base, action: 'skip', warnings };
   try {
     if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
     const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
     const check = await checkAgainstServer(toRestore, server);
-    const gap = source.manifestEntry?.error?.message;
+    const backupError = source.manifestEntry?.error?.message;
     const incompleteWarnings =
-      gap === undefined ? [] : [`This backup is incomplete. It was saved with this error: ${gap}`];
-    const atRisk = [incompleteWarnings, interestRetentionWarnings(upload)].flat();
-    return { ...base, ...check, action: 'restore', warnings: [...warnings, ...atRisk, ...check.warnings] };
+      backupError === undefined ? [] : [`This backup is incomplete. It was saved with this error: ${backupError}`];
+    const dataRiskWarnings = [incompleteWarnings, buildInterestRetentionWarnings(upload)].flat();
+    return { ...base, ...check, action: 'restore', warnings: [...warnings, ...dataRiskWarnings, ...check.warnings] };
   } catch (error) {
-    const rejected = rejectedStream(name, toBackupError(error));
+    const rejected = createRejectedStream(name, toBackupError(error));
     return { ...base, ...rejected, exists, expected: base.expected, upload, warnings };
   }
 }

@@ -6,7 +6,7 @@ import { checkClusterSize } from '../checks/checkClusterSize';
 import { describeStreamPlacement } from '../checks/checkPlacement';
 import { describeConsumerChanges } from './consumerChanges';
 import { describeMessagesLost, findNewerMessages } from './messagesLost';
-import { rejectPlanned, type PlannedStream, type RestoreRequest } from './restorePlan';
+import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */
 export function partitionReplacedStreams(
@@ -20,15 +20,15 @@ export function partitionReplacedStreams(
 }
 
 /** Returns the account's usage without these streams. Usage under tiered limits is unknown and is not adjusted. */
-export function accountWithout(account: AccountInfo, streams: readonly StreamInfo[]): AccountInfo {
-  const bytes = (storage: string) =>
+export function subtractStreamUsage(account: AccountInfo, streams: readonly StreamInfo[]): AccountInfo {
+  const usedBytesOf = (storage: string) =>
     streams
       .filter(({ config }) => (config.storage ?? 'file') === storage)
       .reduce((sum, { config, state }) => sum + state.bytes * (config.num_replicas ?? 1), 0);
   return {
     ...account,
-    storage: Math.max(0, account.storage - bytes('file')),
-    memory: Math.max(0, account.memory - bytes('memory')),
+    storage: Math.max(0, account.storage - usedBytesOf('file')),
+    memory: Math.max(0, account.memory - usedBytesOf('memory')),
     streams: account.streams - streams.length,
   };
 }
@@ -38,7 +38,7 @@ export function accountWithout(account: AccountInfo, streams: readonly StreamInf
  *
  * @param listed All listed streams of the account.
  */
-export async function asReplacement(
+export async function planReplacement(
   api: JetStreamApi,
   planned: PlannedStream,
   live: StreamInfo,
@@ -49,30 +49,30 @@ export async function asReplacement(
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
   // The plans that check a safety backup or resolve an interrupted operation handle intake themselves.
   const isInternal = askServer === false && safetyFolder === undefined;
-  if (!isInternal && isPaused(live.config)) return rejectPlanned(planned, pausedStreamError(live.config.name));
-  const isPlacementVerified = !api.clustered || confirmsPlacement(live, upload.config);
-  const tooSmall = isPlacementVerified ? undefined : checkClusterSize(upload.config, api, listed);
-  if (tooSmall !== undefined) return rejectPlanned(planned, tooSmall);
-  const newer = await findNewerMessages(api, live, upload);
-  const consumers = await api.consumerListing(live.config.name);
-  const intake = isInternal ? [] : await planIntakeWarnings(api, live.config);
-  const consumerChanges = describeConsumerChanges(consumers, upload, newer.hasReusedSequences);
-  const hasCosts = newer.count > 0 || newer.hasReusedSequences || consumerChanges.length > 0;
+  if (!isInternal && isPaused(live.config)) return rejectPlannedStream(planned, pausedStreamError(live.config.name));
+  const isPlacementVerified = !api.clustered || fitsExistingPlacement(live, upload.config);
+  const clusterSizeError = isPlacementVerified ? undefined : checkClusterSize(upload.config, api, listed);
+  if (clusterSizeError !== undefined) return rejectPlannedStream(planned, clusterSizeError);
+  const newerMessages = await findNewerMessages(api, live, upload);
+  const consumers = await api.readConsumerListing(live.config.name);
+  const intakeWarnings = isInternal ? [] : await planIntakeWarnings(api, live.config);
+  const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
+  const hasCosts = newerMessages.count > 0 || newerMessages.hasReusedSequences || consumerChanges.length > 0;
   return {
     ...planned,
     ...(hasCosts && { hasCosts }),
     action: 'replace',
     exists: true,
     ...(isPlacementVerified ? {} : { needsPlacementProbe: true }),
-    warnings: [describeMessagesLost(live, newer), ...consumerChanges, ...intake, ...planned.warnings],
+    warnings: [describeMessagesLost(live, newerMessages), ...consumerChanges, ...intakeWarnings, ...planned.warnings],
   };
 }
 
 /** Returns whether the servers that hold the existing stream are enough for the new configuration. */
-function confirmsPlacement({ config, cluster }: StreamInfo, desired: StreamConfig): boolean {
+function fitsExistingPlacement({ config, cluster }: StreamInfo, desired: StreamConfig): boolean {
   const online = 1 + (cluster?.replicas.filter(({ offline }) => !offline).length ?? 0);
   const isSameStorage = (desired.storage ?? 'file') === (config.storage ?? 'file');
-  const isSamePlace =
+  const isSamePlacement =
     describeStreamPlacement(desired) === '' || describeStreamPlacement(desired) === describeStreamPlacement(config);
-  return (desired.num_replicas ?? 1) <= online && isSameStorage && isSamePlace;
+  return (desired.num_replicas ?? 1) <= online && isSameStorage && isSamePlacement;
 }

@@ -9,7 +9,7 @@ import type { StreamFigures, StreamRestoreResult } from '../../../results/runRes
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { KnownServer } from '../../run/knownServer';
-import { emptyStatistics } from '../../verify/archiveFigures';
+import { emptyStatistics } from '../../verify/archiveStatistics';
 import type { LossEvidence } from './streamAvailability';
 
 export interface RestoreRequest {
@@ -137,23 +137,31 @@ export function toReadableSource(source: SourceStream, summary: ArchiveSummary):
   const { archivePath = '' } = source;
   const config = source.config ?? summary.config;
   if (config === undefined) {
-    const next = `Save the configuration next to the archive as stream_${source.name}.json.`;
-    const text = `${archivePath} was created by nats-server 2.15 or later and does not contain the stream's configuration. ${next}`;
+    const advice = `Save the configuration next to the archive as stream_${source.name}.json.`;
+    const text = `${archivePath} was created by nats-server 2.15 or later and does not contain the stream's configuration. ${advice}`;
     throw new BackupError('notABackup', text);
   }
-  return { ...source, name: config.name, archivePath, config, state: source.state ?? stateOf(summary) };
+  return { ...source, name: config.name, archivePath, config, state: source.state ?? buildStateFromSummary(summary) };
 }
 
 /** Builds the stream state that a server would have reported for the archive. */
-function stateOf({ messages, bytes, firstSeq, lastSeq, consumers, firstTime, lastTime }: ArchiveSummary): JsonObject {
-  const none = '0001-01-01T00:00:00Z';
+function buildStateFromSummary({
+  messages,
+  bytes,
+  firstSeq,
+  lastSeq,
+  consumers,
+  firstTime,
+  lastTime,
+}: ArchiveSummary): JsonObject {
+  const zeroTime = '0001-01-01T00:00:00Z';
   return {
     messages,
     bytes,
     first_seq: firstSeq,
-    first_ts: firstTime ?? none,
+    first_ts: firstTime ?? zeroTime,
     last_seq: lastSeq,
-    last_ts: lastTime ?? none,
+    last_ts: lastTime ?? zeroTime,
     consumer_count: consumers.length,
   };
 }
@@ -175,36 +183,37 @@ export interface ChosenStreams {
 export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'streams'>): Promise<ChosenStreams> {
   const source = await inspectSource(request.source);
   const warnings = [
-    ...(source.problem === undefined ? [] : [missingManifestWarning(source.problem)]),
-    ...missingDataWarnings(source.configurationOnly ?? []),
+    ...(source.problem === undefined ? [] : [describeUnreadableManifest(source.problem)]),
+    ...describeMissingData(source.configurationOnly ?? []),
   ];
   const context = source.manifest?.context;
   if (request.streams === undefined && source.streams.length === 0) {
     const text = `${request.source} has no messages to restore. Restore its configuration, or choose another backup.`;
     throw source.problem ?? new BackupError('notABackup', text);
   }
-  if (request.streams === undefined) return { chosen: inOrder(source.streams), absent: [], warnings, context };
+  if (request.streams === undefined)
+    return { chosen: sortInRestoreOrder(source.streams), absent: [], warnings, context };
   const requested = new Set(request.streams);
   const found = source.streams.filter((stream) => requested.has(stream.name));
   for (const stream of found) requested.delete(stream.name);
   const absent = [...requested].map((name) => {
     const availableNames = source.streams.map((stream) => stream.name).join(', ') || 'none';
     if (source.configurationOnly?.includes(name) === true) {
-      const next = 'Restore its configuration instead.';
-      const text = `${request.source} contains only the configuration of stream ${name}, and no data. ${next}`;
-      return rejectedStream(name, new BackupError('notABackup', text));
+      const advice = 'Restore its configuration instead.';
+      const text = `${request.source} contains only the configuration of stream ${name}, and no data. ${advice}`;
+      return createRejectedStream(name, new BackupError('notABackup', text));
     }
     const text = `Stream ${name} is not in ${request.source}. Available streams: ${availableNames}.`;
-    return rejectedStream(name, new BackupError('streamNotFound', text));
+    return createRejectedStream(name, new BackupError('streamNotFound', text));
   });
-  return { chosen: inOrder(found), absent, warnings, context };
+  return { chosen: sortInRestoreOrder(found), absent, warnings, context };
 }
 
 /**
  * Returns the warning for an unreadable manifest. Archives can still be verified on their own, but the information that
  * only the manifest holds is lost.
  */
-function missingManifestWarning(problem: BackupError): string {
+function describeUnreadableManifest(problem: BackupError): string {
   return (
     `The backup set's manifest cannot be read. Any consumers that the snapshot omitted will not be created, and the ` +
     `archive's expected SHA-256 is unknown: ${problem.message}`
@@ -215,16 +224,16 @@ function missingManifestWarning(problem: BackupError): string {
  * Returns the warning for streams that have no data. `nats backup` wrote the data of all streams to the same file, so
  * only the last stream's data remains.
  */
-function missingDataWarnings(streams: readonly string[]): string[] {
+function describeMissingData(streams: readonly string[]): string[] {
   if (streams.length === 0) return [];
-  const named =
+  const streamList =
     streams.length > 10 ? `${streams.slice(0, 10).join(', ')} and ${streams.length - 10} more` : streams.join(', ');
   return [
-    `The backup contains only the configuration of ${named}, without data. Restore the configuration separately.`,
+    `The backup contains only the configuration of ${streamList}, without data. Restore the configuration separately.`,
   ];
 }
 
-export function rejectedStream(name: string, error: BackupError): PlannedStream {
+export function createRejectedStream(name: string, error: BackupError): PlannedStream {
   return {
     name,
     action: 'refused',
@@ -237,12 +246,12 @@ export function rejectedStream(name: string, error: BackupError): PlannedStream 
 }
 
 /** Rejects a planned stream because of an existing stream with the same name. */
-export function rejectPlanned(planned: PlannedStream, error: BackupError): PlannedStream {
+export function rejectPlannedStream(planned: PlannedStream, error: BackupError): PlannedStream {
   return { ...planned, exists: true, action: 'refused', error: toPlainError(error) };
 }
 
 /** Returns the initial result of a planned stream, before anything is restored. */
-export function notRestoredResult(planned: PlannedStream): StreamRestoreResult {
+export function createNotRestoredResult(planned: PlannedStream): StreamRestoreResult {
   return {
     name: planned.renamedFrom ?? planned.name,
     restoredAs: planned.name,
@@ -257,6 +266,6 @@ export function notRestoredResult(planned: PlannedStream): StreamRestoreResult {
   };
 }
 
-function inOrder(streams: readonly SourceStream[]): SourceStream[] {
+function sortInRestoreOrder(streams: readonly SourceStream[]): SourceStream[] {
   return sortOriginsFirst(streams, (stream) => stream.config ?? { name: stream.name });
 }

@@ -1,8 +1,8 @@
-import { originsOf } from '../../../config/names/feeds';
+import { originStreamNamesOf } from '../../../config/names/feeds';
 import type { ArchiveSummary, JsonObject, StreamConfig } from '../../../model';
 import { textOf } from '../../../nats/api/replies';
 import type { ServerRules } from '../../../nats/api/serverRules';
-import { positionInArchive } from '../../../nats/api/sourcePosition';
+import { findArchivedSourcePosition } from '../../../nats/api/sourcePosition';
 import { streamIdentity } from '../../../nats/api/streamIdentity';
 import {
   describeMissingOrigin,
@@ -10,7 +10,7 @@ import {
   describeSkippedMessages,
   adviseConfigurationOnly,
   adviseResettingSourceAfterRestore,
-  adviseWaitingForReader,
+  describeReaderResumeRisk,
 } from './dependentTexts';
 import type { PlannedUpload } from './restorePlan';
 
@@ -18,21 +18,27 @@ import type { PlannedUpload } from './restorePlan';
  * Returns warnings about the messages that a restored mirror or sourcing stream will miss from an origin that is also
  * restored. The two backups are rarely from the same instant.
  */
-export function restoredReaderWarnings(rules: ServerRules, origin: PlannedUpload, reader: PlannedUpload): string[] {
+export function buildRestoredReaderWarnings(
+  rules: ServerRules,
+  origin: PlannedUpload,
+  reader: PlannedUpload,
+): string[] {
   if (!readsFromOrigin(reader.config, origin)) return [];
   const pair = { origin: origin.config.name, reader: reader.config.name, end: origin.summary.lastSeq };
   if (reader.config.mirror !== undefined) {
     const { lastSeq } = reader.summary;
     if (lastSeq <= pair.end) return [];
-    return [`${describeSkippedMessages(pair, lastSeq, rules.mirrorsKeepTheirPlace)} ${adviseConfigurationOnly(pair)}`];
+    return [
+      `${describeSkippedMessages(pair, lastSeq, rules.mirrorsKeepPositionAfterRollback)} ${adviseConfigurationOnly(pair)}`,
+    ];
   }
-  return sourcesFrom(reader.config, origin).flatMap((source) => {
-    const position = positionInArchive(reader.summary, source);
+  return findSourcesReadingOrigin(reader.config, origin).flatMap((source) => {
+    const position = findArchivedSourcePosition(reader.summary, source);
     if (position === undefined || position.seq <= pair.end) return [];
     // A V1 archive restores the origin with the same identity that the reader recorded.
-    const isSame = position.identity === streamIdentity(origin.summary.created ?? '');
-    if (mayRecopySource(rules, reader.summary, source) && !isSame) return [];
-    if (!rules.sourcesSkipReadSequences) return [adviseWaitingForReader(pair, position.seq)];
+    const isSameOrigin = position.identity === streamIdentity(origin.summary.created ?? '');
+    if (mayRecopySource(rules, reader.summary, source) && !isSameOrigin) return [];
+    if (!rules.sourcesSkipReadSequences) return [describeReaderResumeRisk(pair, position.seq)];
     return [`${describeSkippedMessages(pair, position.seq, true)} ${adviseResettingSourceAfterRestore(pair)}`];
   });
 }
@@ -42,7 +48,7 @@ export function restoredReaderWarnings(rules: ServerRules, origin: PlannedUpload
  *
  * @param knownNames Names of the streams that exist or are restored in the same run.
  */
-export function unrestoredOriginWarnings(
+export function buildUnrestoredOriginWarnings(
   rules: ServerRules,
   { config, summary }: PlannedUpload,
   knownNames: ReadonlySet<string>,
@@ -51,7 +57,7 @@ export function unrestoredOriginWarnings(
   const warnings = sources.flatMap((source) => {
     const origin = textOf(source['name']);
     if (source['external'] !== undefined)
-      return [describeExternalOrigin(origin, config.name, positionInArchive(summary, source)?.seq)];
+      return [describeExternalOrigin(origin, config.name, findArchivedSourcePosition(summary, source)?.seq)];
     return knownNames.has(origin) ? [] : [describeMissingOrigin(origin, config.name)];
   });
   return [...new Set(warnings)];
@@ -66,16 +72,19 @@ export function mayRecopySource(rules: ServerRules, summary: ArchiveSummary, sou
   // A source with a dedicated consumer keeps its position.
   if (!rules.identifiesSourcesByCreationTime || summary.format === 'v1' || source['consumer'] !== undefined)
     return false;
-  const position = positionInArchive(summary, source);
+  const position = findArchivedSourcePosition(summary, source);
   // If no message was ever removed, the stream never received one from this source.
   if (position === undefined) return BigInt(summary.messages) < summary.lastSeq;
   return position.identity !== undefined || !position.source.includes(' ');
 }
 
 export function readsFromOrigin(config: StreamConfig, { config: { name } }: PlannedUpload): boolean {
-  return originsOf(config).includes(name);
+  return originStreamNamesOf(config).includes(name);
 }
 
-export function sourcesFrom({ sources = [] }: StreamConfig, { config: { name } }: PlannedUpload): JsonObject[] {
+export function findSourcesReadingOrigin(
+  { sources = [] }: StreamConfig,
+  { config: { name } }: PlannedUpload,
+): JsonObject[] {
   return sources.filter((source) => source['name'] === name && source['external'] === undefined);
 }

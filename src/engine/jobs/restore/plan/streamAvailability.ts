@@ -3,7 +3,7 @@ import type { StreamInfo } from '../../../model';
 import { apiRequest, serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamInfo } from '../../../nats/api/replies';
-import { untilAborted } from '../../../util/abort';
+import { raceWithAbort } from '../../../util/abort';
 import { isMetaLeaderMissing, leaderlessStreamError } from '../../run/streamAvailability';
 import { poll } from '../../../util/retry';
 
@@ -43,18 +43,19 @@ export async function awaitStreamLeader(
   signal: AbortSignal,
   deadline = performance.now() + electionTimeoutMs,
 ): Promise<StreamAvailability> {
-  const what = `Waiting for stream ${stream}`;
-  const found = await poll(() => untilAborted(readAvailability(api, stream), signal, what), {
+  const description = `Waiting for stream ${stream}`;
+  const availability = await poll(() => raceWithAbort(readAvailability(api, stream), signal, description), {
     delayMs: pollIntervalMs,
-    abort: { signal, what },
+    abort: { signal, what: description },
     isDone: (each) => !isUnreachable(each) || performance.now() >= deadline,
   });
-  const isHidden = found.kind === 'available' && (await untilAborted(isUnlisted(api, found.info), signal, what));
-  return isHidden ? { kind: 'unlisted', info: found.info } : found;
+  const isMissingFromListing =
+    availability.kind === 'available' && (await raceWithAbort(isUnlisted(api, availability.info), signal, description));
+  return isMissingFromListing ? { kind: 'unlisted', info: availability.info } : availability;
 }
 
-export function isUnreachable(found: StreamAvailability): found is UnreachableStream {
-  return found.kind !== 'available' && found.kind !== 'deleted' && found.kind !== 'keptOffline';
+export function isUnreachable(availability: StreamAvailability): availability is UnreachableStream {
+  return availability.kind !== 'available' && availability.kind !== 'deleted' && availability.kind !== 'keptOffline';
 }
 
 /**
@@ -71,10 +72,10 @@ export async function readAvailability(api: JetStreamApi, stream: string): Promi
   } catch (thrown) {
     const { code, serverCode, message } = toBackupError(thrown);
     if (serverCode === serverCodes.allPeersOffline) return { kind: 'peersOffline' };
-    if (serverCode === serverCodes.keptOffline) return { kind: 'keptOffline', reason: reasonIn(message) };
+    if (serverCode === serverCodes.keptOffline) return { kind: 'keptOffline', reason: parseOfflineReason(message) };
     if (isMetaLeaderMissing(thrown)) return { kind: 'noReply' };
     if (code !== 'streamNotFound') throw thrown;
-    return await readAssignment(api, stream);
+    return await classifyNotFoundStream(api, stream);
   }
 }
 
@@ -91,10 +92,10 @@ async function isUnlisted(api: JetStreamApi, { config, cluster }: StreamInfo): P
  * Checks the stream names to distinguish a deleted stream from an unresponsive one. A server also replies "not found"
  * for an assigned stream that it is still loading or cannot open.
  */
-async function readAssignment(api: JetStreamApi, stream: string): Promise<StreamAvailability> {
+async function classifyNotFoundStream(api: JetStreamApi, stream: string): Promise<StreamAvailability> {
   return { kind: (await api.streamNames()).includes(stream) ? 'noReply' : 'deleted' };
 }
 
-function reasonIn(message: string): string {
+function parseOfflineReason(message: string): string {
   return /stream is offline: (.*) \(\d+\)\.$/s.exec(message)?.[1] ?? message;
 }

@@ -6,7 +6,7 @@ import type { StreamRestoreResult } from '../../../results/runResults';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { createConfigurationPlan } from '../../configuration/plan/planSource';
 import { type PlannedStream, type RestoreRequest } from './restorePlan';
-import { statisticsOfState, emptyStatistics } from '../../verify/archiveFigures';
+import { statisticsOfState, emptyStatistics } from '../../verify/archiveStatistics';
 
 /**
  * Plans configuration-only restores of existing streams. The result is the same as a configuration restore plan with
@@ -15,21 +15,23 @@ import { statisticsOfState, emptyStatistics } from '../../verify/archiveFigures'
 export async function planUpdates(
   request: RestoreRequest,
   streams: readonly SourceStream[],
-  report: (progress: RunProgress) => void,
+  reportProgress: (progress: RunProgress) => void,
   signal: AbortSignal,
 ): Promise<{ configuration: ConfigurationPlan; planned: PlannedStream[] }> {
   const { settings, source, overrides, workerFile, askServer = true } = request;
   const names = streams.map(({ name }) => name);
   const planRequest = { settings, source, streams: names, overrides, workerFile, askServer, updateStreams: true };
-  const configuration = await createConfigurationPlan(planRequest, report, signal);
-  return { configuration, planned: streams.map((stream) => plannedUpdate(stream, configuration)) };
+  const configuration = await createConfigurationPlan(planRequest, reportProgress, signal);
+  return { configuration, planned: streams.map((stream) => buildPlannedUpdate(stream, configuration)) };
 }
 
-function plannedUpdate({ name, state }: SourceStream, { items }: ConfigurationPlan): PlannedStream {
-  const own = items.map(({ change }) => change).filter(({ stream }) => stream === name);
-  const rejected = own.find(({ action }) => action === 'refused');
-  const changed = own.filter(({ action }) => action === 'create' || action === 'update');
-  const warnings = own.flatMap(({ deletes }) => (deletes === undefined ? [] : [`deletes messages: ${deletes.reason}`]));
+function buildPlannedUpdate({ name, state }: SourceStream, { items }: ConfigurationPlan): PlannedStream {
+  const streamChanges = items.map(({ change }) => change).filter(({ stream }) => stream === name);
+  const rejected = streamChanges.find(({ action }) => action === 'refused');
+  const changed = streamChanges.filter(({ action }) => action === 'create' || action === 'update');
+  const warnings = streamChanges.flatMap(({ deletes }) =>
+    deletes === undefined ? [] : [`deletes messages: ${deletes.reason}`],
+  );
   const isUnchanged = changed.length === 0 && rejected === undefined;
   return {
     name,
@@ -42,10 +44,13 @@ function plannedUpdate({ name, state }: SourceStream, { items }: ConfigurationPl
 }
 
 /** Returns the restore result of a stream whose configuration was to be updated. */
-export function updatedResult(planned: PlannedStream, done: RestoreConfigurationResult): StreamRestoreResult {
+export function buildUpdateResult(
+  planned: PlannedStream,
+  applyResult: RestoreConfigurationResult,
+): StreamRestoreResult {
   const { name, expected } = planned;
-  const applied = done.applied.filter(({ stream }) => stream === name);
-  const failed = done.failed.filter(({ stream }) => stream === name);
+  const applied = applyResult.applied.filter(({ stream }) => stream === name);
+  const failed = applyResult.failed.filter(({ stream }) => stream === name);
   const [first] = failed;
   const differences = applied.flatMap((change) =>
     change.differences.map(({ field, sent, returned }) => ({

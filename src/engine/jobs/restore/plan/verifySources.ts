@@ -5,15 +5,16 @@ import type { VerifyTaskResult } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { withOverrides } from '../../configuration/plan/overrides';
 import { RunMeter } from '../../run/runMeter';
-import { verifyTaskOf } from '../../verify/archiveFigures';
-import { checkAgainstDeclared, checkAgainstFileName } from '../../verify/compareArchive';
+import { buildVerifyTask } from '../../verify/archiveStatistics';
+import { checkAgainstDeclaredState, checkAgainstFileName } from '../../verify/compareArchive';
 import { scheduleVerification } from '../../verify/scheduleVerification';
 import { toReadableSource, type PlanEvent, type ReadableSource, type RestoreRequest } from './restorePlan';
 import { VerificationLog } from '../../../catalog/verificationLog';
 import { recordDamage } from '../../verify/recordVerification';
 
 /** A source stream with its verification result, or the error that prevents restoring it. */
-export type Verified = { source: ReadableSource; found: VerifyTaskResult } | { name: string; error: BackupError };
+export type SourceVerification =
+  { source: ReadableSource; found: VerifyTaskResult } | { name: string; error: BackupError };
 
 /**
  * Verifies each archive to its last record, and counts the messages that the limits of the new configuration would
@@ -28,25 +29,28 @@ export async function verifySources(
   pool: WorkerPool,
   emit: (event: PlanEvent) => void,
   signal: AbortSignal,
-): Promise<Verified[]> {
+): Promise<SourceVerification[]> {
   const meter = new RunMeter(
     'verify',
     chosen.map((source) => [source.name, source.archiveBytes]),
   );
   const verifications = new VerificationLog();
-  const report = (progress: RunProgress) => emit({ kind: 'progress', progress });
-  return await scheduleVerification(chosen, request.parallel, async (source, isSmall): Promise<Verified> => {
+  const reportProgress = (progress: RunProgress) => emit({ kind: 'progress', progress });
+  return await scheduleVerification(chosen, request.parallel, async (source, isSmall): Promise<SourceVerification> => {
     const sent = withOverrides(source.config ?? { name: source.name }, request.overrides);
     try {
-      const task = { ...verifyTaskOf(source), sent, isSmall };
-      return checkVerifiedSource(source, await pool.run(task, (progress) => report(meter.report(progress)), signal));
+      const task = { ...buildVerifyTask(source), sent, isSmall };
+      return checkVerifiedSource(
+        source,
+        await pool.run(task, (progress) => reportProgress(meter.report(progress)), signal),
+      );
     } catch (error) {
       if (isCancelled(error)) throw error;
       const problem = toBackupError(error);
       await recordDamage(source, problem, verifications);
       return { name: source.name, error: problem };
     } finally {
-      report(meter.end(source.name));
+      reportProgress(meter.end(source.name));
     }
   });
 }
@@ -57,8 +61,8 @@ export async function verifySources(
  *
  * @throws BackupError `archiveMismatch`, `notABackup`
  */
-function checkVerifiedSource(source: SourceStream, found: VerifyTaskResult): Verified {
+function checkVerifiedSource(source: SourceStream, found: VerifyTaskResult): SourceVerification {
   checkAgainstFileName(source, found.summary);
-  checkAgainstDeclared(source.name, source.state ?? {}, found.summary);
+  checkAgainstDeclaredState(source.name, source.state ?? {}, found.summary);
   return { source: toReadableSource(source, found.summary), found };
 }

@@ -32,8 +32,8 @@ export function classifyLeftover(
   if (step === undefined || isNameTaken(error.serverCode) || isNameTaken(refusal?.serverCode)) return 'nothing';
   const isRejected = refusal !== undefined || error.code === 'serverError';
   // A user who lacks permission to publish has sent no data.
-  const reached = error.code === 'permissionDenied' && step !== 'asked' ? 'accepted' : step;
-  switch (reached) {
+  const reachedStep = error.code === 'permissionDenied' && step !== 'asked' ? 'accepted' : step;
+  switch (reachedStep) {
     case 'asked':
       return clustered && !isRejected && error.code !== 'permissionDenied' ? 'unproved' : 'nothing';
     case 'accepted':
@@ -51,11 +51,11 @@ export function classifyLeftover(
  * backup. Returns true for an empty stream.
  */
 export function couldBeFromArchive({ messages, firstTime }: StreamState, { source, summary }: PlannedUpload): boolean {
-  const newest = Math.max(timeOf(toStreamState(source.state).lastTime), timeOf(summary.lastTime));
-  return messages === 0 || timeOf(firstTime) <= newest;
+  const newest = Math.max(parseTimeMs(toStreamState(source.state).lastTime), parseTimeMs(summary.lastTime));
+  return messages === 0 || parseTimeMs(firstTime) <= newest;
 }
 
-function timeOf(text = ''): number {
+function parseTimeMs(text = ''): number {
   const time = Date.parse(text);
   return Number.isNaN(time) ? -Infinity : time;
 }

@@ -11,22 +11,22 @@ import { couldBeFromArchive, type PossibleLeftover } from './classifyLeftover';
  * leaves a partial stream that goes live, and a cluster may keep the name assigned although no server responds for it.
  * Deleting the stream removes either leftover. A stream that cannot be attributed to this restore is never deleted.
  *
- * @param left The leftover that the failure can have caused.
+ * @param leftover The leftover that the failure can have caused.
  * @param signal Aborts the requests. The result is then `unknown`.
  */
 export async function cleanUpFailedRestore(
   api: JetStreamApi,
   upload: PlannedUpload,
-  left: PossibleLeftover,
+  leftover: PossibleLeftover,
   confirmed: boolean,
   signal: AbortSignal,
 ): Promise<LeftBehind> {
-  if (left === 'nothing') return left;
+  if (leftover === 'nothing') return leftover;
   const stream = upload.config.name;
   const checkAndCleanUp = async (): Promise<LeftBehind> => {
     const found = await findLeftover(api, stream);
-    if (found === undefined) return left === 'all' ? 'unknown' : 'nothing';
-    const isFromThisRestore = left === 'part' && (found === 'name' || couldBeFromArchive(found.state, upload));
+    if (found === undefined) return leftover === 'all' ? 'unknown' : 'nothing';
+    const isFromThisRestore = leftover === 'part' && (found === 'name' || couldBeFromArchive(found.state, upload));
     if (!isFromThisRestore) return 'unknown';
     if (!confirmed) return found === 'name' ? 'name' : 'partial';
     await deleteIfExists(api, stream);
@@ -66,8 +66,8 @@ async function deleteIfExists(api: JetStreamApi, stream: string): Promise<void> 
 }
 
 /** Describes a leftover for the user, in sentences that follow an error message. */
-export function describeLeftBehind(stream: string, left: LeftBehind): string {
-  switch (left) {
+export function describeLeftBehind(stream: string, leftover: LeftBehind): string {
+  switch (leftover) {
     case 'nothing':
       return 'This restore left nothing on the server.';
     case 'partial':

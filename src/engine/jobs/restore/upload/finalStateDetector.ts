@@ -17,12 +17,12 @@ const bytesRecoveredPerPoll = 10 * 1024 * 1024;
  * is fully recovered.
  */
 export class FinalStateDetector {
-  private readonly needed: number;
+  private readonly requiredIdenticalReplies: number;
   private identicalReplies = 0;
-  private last: string | undefined;
+  private lastFingerprint: string | undefined;
 
   constructor({ format, uncompressedBytes }: Pick<ArchiveSummary, 'format' | 'uncompressedBytes'>) {
-    this.needed =
+    this.requiredIdenticalReplies =
       pollsUntilServerAborts + (format === 'v1' ? Math.floor(uncompressedBytes / bytesRecoveredPerPoll) : 0);
   }
 
@@ -33,8 +33,8 @@ export class FinalStateDetector {
    */
   isFinal(state: StreamState | undefined): boolean {
     const fingerprint = state === undefined ? '' : `${state.messages} ${state.bytes} ${state.lastSeq}`;
-    this.identicalReplies = fingerprint === this.last ? this.identicalReplies + 1 : 1;
-    this.last = fingerprint;
-    return this.identicalReplies >= this.needed;
+    this.identicalReplies = fingerprint === this.lastFingerprint ? this.identicalReplies + 1 : 1;
+    this.lastFingerprint = fingerprint;
+    return this.identicalReplies >= this.requiredIdenticalReplies;
   }
 }

@@ -1,10 +1,10 @@
 import type { ArchiveSummary, ConsumerInfo, StreamState } from '../../../model';
 import type { StreamFigures } from '../../../results/runResults';
-import { removalsByLimits, type LimitedArchive, type LimitRemoval } from '../checks/limitRemovals';
+import { predictLimitRemovals, type ArchiveWithLimits, type LimitRemoval } from '../checks/limitRemovals';
 
 /** The details of a restored stream that can explain why it has fewer messages than its archive. */
-export interface RestoredStream extends LimitedArchive {
-  summary: LimitedArchive['summary'] & Pick<ArchiveSummary, 'format' | 'expiring' | 'firstSeq' | 'consumers'>;
+export interface RestoredStream extends ArchiveWithLimits {
+  summary: ArchiveWithLimits['summary'] & Pick<ArchiveSummary, 'format' | 'expiring' | 'firstSeq' | 'consumers'>;
   consumers: readonly ConsumerInfo[];
 }
 
@@ -15,7 +15,7 @@ export interface RestoredStream extends LimitedArchive {
 export type MessageComparison = { same: true } | { same: false; why?: string };
 
 /** A reason why messages are removed, and the maximum number that it can account for. */
-interface Cause {
+interface RemovalCause {
   maxRemoved: number;
   cause: string;
 }
@@ -26,17 +26,17 @@ export function explainMessageDifference(
   expected: StreamFigures,
   state: StreamState,
 ): MessageComparison {
-  const arrived = Number(state.lastSeq - BigInt(expected.lastSeq));
-  const removedCount = expected.messages + Math.max(0, arrived) - state.messages;
-  if (arrived === 0 && removedCount === 0) return { same: true };
+  const newMessageCount = Number(state.lastSeq - BigInt(expected.lastSeq));
+  const removedCount = expected.messages + Math.max(0, newMessageCount) - state.messages;
+  if (newMessageCount === 0 && removedCount === 0) return { same: true };
   const why = [
-    ...(arrived > 0 ? ['new messages have arrived'] : []),
-    ...(arrived < 0 ? [explainLowerSequence(stream)] : []),
+    ...(newMessageCount > 0 ? ['new messages have arrived'] : []),
+    ...(newMessageCount < 0 ? [explainLowerSequence(stream)] : []),
     ...(removedCount === 0
       ? []
       : [
           removedCount > 0
-            ? explainFewerMessages(causesOf(stream, state, arrived), removedCount)
+            ? explainFewerMessages(listRemovalCauses(stream, state, newMessageCount), removedCount)
             : explainExtraMessages(stream),
         ]),
   ];
@@ -47,7 +47,7 @@ export function explainMessageDifference(
  * Explains missing messages with the first cause that accounts for all of them, or otherwise with all causes combined.
  * Returns undefined if even those are not enough.
  */
-function explainFewerMessages(causes: readonly Cause[], removedCount: number): string | undefined {
+function explainFewerMessages(causes: readonly RemovalCause[], removedCount: number): string | undefined {
   const singleCause = causes.find(({ maxRemoved }) => removedCount <= maxRemoved);
   if (singleCause !== undefined) return singleCause.cause;
   const contributing = causes.filter(({ maxRemoved }) => maxRemoved > 0);
@@ -56,25 +56,28 @@ function explainFewerMessages(causes: readonly Cause[], removedCount: number): s
 }
 
 /** Lists the possible causes of missing messages. Each cause can remove different messages, so their counts add up. */
-function causesOf(stream: RestoredStream, state: StreamState, arrived: number): Cause[] {
+function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessageCount: number): RemovalCause[] {
   const { summary, sent } = stream;
-  const limits = removalsByLimits(stream).map((removal) => ({
+  const limits = predictLimitRemovals(stream).map((removal) => ({
     removal,
     cause: removal.cause,
-    maxRemoved: removal.messages + countEvicted(removal, stream, state, arrived),
+    maxRemoved: removal.messages + countEvicted(removal, stream, state, newMessageCount),
   }));
-  const oldest = limits.filter(({ removal }) => removal.field !== 'max_msgs_per_subject');
+  const oldestFirstLimits = limits.filter(({ removal }) => removal.field !== 'max_msgs_per_subject');
   const perSubject = limits.filter(({ removal }) => removal.field === 'max_msgs_per_subject');
   // Restoring a V2 archive drops messages whose TTL has expired, regardless of the configuration (measured on 2.15.2).
-  const expires = sent['allow_msg_ttl'] === true || summary.format === 'v2';
+  const canExpireByTtl = sent['allow_msg_ttl'] === true || summary.format === 'v2';
   return [
-    ...oldest.sort((a, b) => b.maxRemoved - a.maxRemoved).slice(0, 1),
+    ...oldestFirstLimits.sort((a, b) => b.maxRemoved - a.maxRemoved).slice(0, 1),
     ...perSubject,
-    consumerRemovals(stream),
+    estimateConsumerRemovals(stream),
     // An overdue schedule fires during the restore, and the message that it stores replaces it.
-    { maxRemoved: sent['allow_msg_schedules'] === true ? Math.max(0, arrived) : 0, cause: 'message schedules fired' },
     {
-      maxRemoved: expires ? (summary.expiring ?? 0) : 0,
+      maxRemoved: sent['allow_msg_schedules'] === true ? Math.max(0, newMessageCount) : 0,
+      cause: 'message schedules fired',
+    },
+    {
+      maxRemoved: canExpireByTtl ? (summary.expiring ?? 0) : 0,
       cause: 'per-message TTLs have expired',
     },
   ];
@@ -85,22 +88,22 @@ function countEvicted(
   { field, messages }: LimitRemoval,
   { summary, sent }: RestoredStream,
   state: StreamState,
-  arrived: number,
+  newMessageCount: number,
 ) {
-  if (arrived <= 0) return 0;
-  const all = summary.messages;
+  if (newMessageCount <= 0) return 0;
+  const archivedCount = summary.messages;
   switch (field) {
     case 'max_msgs':
-      return Math.max(0, all + arrived - Number(sent.max_msgs)) - messages;
+      return Math.max(0, archivedCount + newMessageCount - Number(sent.max_msgs)) - messages;
     case 'max_msgs_per_subject':
-      return arrived;
+      return newMessageCount;
     case 'max_age':
       // New messages are younger than every archived message, so they can expire only if all archived messages have.
-      return messages === all ? arrived : 0;
+      return messages === archivedCount ? newMessageCount : 0;
     case 'max_bytes': {
       // The size of the new messages is unknown, but they evict older ones only if the stream is full.
       const largest = Math.max(0, ...(summary.spread?.parts ?? []).map(({ bytes }) => bytes));
-      return state.bytes + largest > Number(sent.max_bytes) ? all + arrived - messages : 0;
+      return state.bytes + largest > Number(sent.max_bytes) ? archivedCount + newMessageCount - messages : 0;
     }
   }
 }
@@ -124,19 +127,22 @@ function explainExtraMessages({ summary }: RestoredStream): string | undefined {
  * are saved last and may have acknowledged messages that the archive still contains. Other messages precede the start
  * of every consumer.
  */
-function consumerRemovals({ summary, sent, consumers }: RestoredStream): Cause {
+function estimateConsumerRemovals({ summary, sent, consumers }: RestoredStream): RemovalCause {
   const saved = new Map(summary.consumers.map(({ name, position }) => [name, position]));
-  let [since, before] = [0, 0];
+  let [consumedSinceRestore, consumedBeforeBackup] = [0, 0];
   if (sent.retention === 'workqueue' || sent.retention === 'interest') {
     for (const { name, position } of consumers) {
-      const was = saved.get(name);
-      since += Number(position.delivered.consumer - (was?.delivered.consumer ?? 0n));
-      const passed = Math.max(0, Number((was?.delivered.stream ?? 0n) - summary.firstSeq) + 1);
-      before += Math.max(passed, was?.ackPending ?? 0);
+      const savedPosition = saved.get(name);
+      consumedSinceRestore += Number(position.delivered.consumer - (savedPosition?.delivered.consumer ?? 0n));
+      const passed = Math.max(0, Number((savedPosition?.delivered.stream ?? 0n) - summary.firstSeq) + 1);
+      consumedBeforeBackup += Math.max(passed, savedPosition?.ackPending ?? 0);
     }
   }
   // A server keeps some messages that no consumer needs until it restarts or restores the stream (measured on 2.14.9
   // and 2.15.2).
-  const cause = since > 0 ? 'messages have been consumed since the restore' : 'no consumer needs the removed messages';
-  return { maxRemoved: since + before, cause };
+  const cause =
+    consumedSinceRestore > 0
+      ? 'messages have been consumed since the restore'
+      : 'no consumer needs the removed messages';
+  return { maxRemoved: consumedSinceRestore + consumedBeforeBackup, cause };
 }

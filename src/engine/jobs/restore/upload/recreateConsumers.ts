@@ -22,26 +22,26 @@ export async function recreateConsumers(
   missing: readonly ConsumerSnapshot[],
 ): Promise<string[]> {
   const notes: string[] = [];
-  const toMove: ConsumerSnapshot[] = [];
+  const consumersToReset: ConsumerSnapshot[] = [];
   for (const consumer of missing) {
-    const which = `Consumer ${consumer.name} of ${stream.name} was not in the archive`;
+    const notePrefix = `Consumer ${consumer.name} of ${stream.name} was not in the archive`;
     const strategy = chooseStrategy(api, stream, consumer);
-    const [config, resumeText] = configFor(consumer, strategy);
+    const [config, resumeText] = buildConsumerConfig(consumer, strategy);
     try {
       await api.createConsumer(stream.name, config);
-      if (strategy === 'move') toMove.push(consumer);
-      notes.push(`${which} and was recreated. It resumes ${resumeText}.`);
+      if (strategy === 'move') consumersToReset.push(consumer);
+      notes.push(`${notePrefix} and was recreated. It resumes ${resumeText}.`);
     } catch (error) {
-      notes.push(`${which} and could not be created: ${messageOf(error)}`);
+      notes.push(`${notePrefix} and could not be created: ${messageOf(error)}`);
     }
   }
-  for (const consumer of toMove) {
+  for (const consumer of consumersToReset) {
     try {
       const { state } = await api.streamInfo(stream.name);
       // No reset is needed if a limit removed the consumer's next messages, because it starts at the first message
       // anyway.
-      if (startOf(consumer) > state.firstSeq) {
-        await api.resetConsumer(stream.name, consumer.name, startOf(consumer));
+      if (resumeSequenceOf(consumer) > state.firstSeq) {
+        await api.resetConsumer(stream.name, consumer.name, resumeSequenceOf(consumer));
       }
     } catch (error) {
       notes.push(
@@ -70,26 +70,26 @@ function chooseStrategy(
   if (configuredStartSequence(config) > position.delivered.stream + 1n) return 'start';
   if (position.delivered.consumer === 0n) return 'asItWas';
   // A push consumer would deliver all its messages before it could be reset.
-  return rules.consumerResets && config['deliver_subject'] === undefined ? 'move' : 'start';
+  return rules.supportsConsumerReset && config['deliver_subject'] === undefined ? 'move' : 'start';
 }
 
 /** Returns the configuration to create a consumer with, and a description of where it resumes. */
-function configFor(consumer: ConsumerSnapshot, strategy: RecreationStrategy): [ConsumerConfig, string] {
+function buildConsumerConfig(consumer: ConsumerSnapshot, strategy: RecreationStrategy): [ConsumerConfig, string] {
   const config = withoutServerMetadata(consumer.config);
-  const start = startOf(consumer);
+  const start = resumeSequenceOf(consumer);
   if (strategy === 'asItWas') return [config, 'at its original start position, because it had not been used'];
   if (strategy === 'move') return [config, `at sequence ${start}`];
-  const rest: JsonObject = { ...config };
-  delete rest['opt_start_time'];
-  delete rest['opt_start_seq'];
+  const configWithoutStart: JsonObject = { ...config };
+  delete configWithoutStart['opt_start_time'];
+  delete configWithoutStart['opt_start_seq'];
   // A work queue rejects a consumer with a start position (10101). It needs none, because acknowledged messages are
   // already removed.
   if (strategy === 'workQueue')
-    return [{ ...rest, deliver_policy: 'all' }, 'with the messages that remain in the work queue'];
-  return [{ ...rest, deliver_policy: 'by_start_sequence', opt_start_seq: start }, `at sequence ${start}`];
+    return [{ ...configWithoutStart, deliver_policy: 'all' }, 'with the messages that remain in the work queue'];
+  return [{ ...configWithoutStart, deliver_policy: 'by_start_sequence', opt_start_seq: start }, `at sequence ${start}`];
 }
 
-function startOf(consumer: ConsumerSnapshot): bigint {
+function resumeSequenceOf(consumer: ConsumerSnapshot): bigint {
   return resumeAfterSequence(consumer) + 1n;
 }
 
@@ -104,8 +104,8 @@ export function resumeAfterSequence({ config, position }: ConsumerSnapshot): big
   // An unused consumer with deliver policy `all` starts at the stream's current first message.
   if (isUnused && (config['deliver_policy'] ?? 'all') === 'all') return 0n;
   const beforeStart = configuredStartSequence(config) - 1n;
-  const done = beforeStart > ackFloor.stream ? beforeStart : ackFloor.stream;
-  return isUnused || done > delivered.stream ? delivered.stream : done;
+  const lastProcessedSeq = beforeStart > ackFloor.stream ? beforeStart : ackFloor.stream;
+  return isUnused || lastProcessedSeq > delivered.stream ? delivered.stream : lastProcessedSeq;
 }
 
 /** Returns the start sequence of a consumer configuration, or 1 if it has none. */

@@ -1,7 +1,7 @@
-import { originsOf } from '../../../config/names/feeds';
+import { originStreamNamesOf } from '../../../config/names/feeds';
 import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool';
 import { Semaphore } from '../../../util/semaphore';
-import { eachInOrder } from '../../run/eachInOrder';
+import { runInDependencyOrder } from '../../run/runInDependencyOrder';
 import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import type { PlannedStream } from '../plan/restorePlan';
 
@@ -21,9 +21,12 @@ const maxPreparedStreams = 16;
  * would otherwise be spent waiting for replies.
  */
 export class RestoreScheduler {
-  private readonly big: Semaphore;
-  private readonly ready = new Semaphore(maxInFlightBytes);
-  private readonly link = new InFlightLimiter({ streams: maxSmallTransfersPerWorker, bytes: maxInFlightBytes });
+  private readonly largeStreamSemaphore: Semaphore;
+  private readonly preparedBytesSemaphore = new Semaphore(maxInFlightBytes);
+  private readonly inFlightLimiter = new InFlightLimiter({
+    streams: maxSmallTransfersPerWorker,
+    bytes: maxInFlightBytes,
+  });
 
   /**
    * @param parallel Maximum number of large streams that are restored concurrently.
@@ -34,7 +37,7 @@ export class RestoreScheduler {
     private readonly isSequential: boolean,
   ) {
     // Allow one uploading stream and one prepared stream, because the read-ahead of a prepared stream uses memory.
-    this.big = new Semaphore(isSequential ? Math.min(parallel, 2) : parallel);
+    this.largeStreamSemaphore = new Semaphore(isSequential ? Math.min(parallel, 2) : parallel);
   }
 
   /**
@@ -42,27 +45,28 @@ export class RestoreScheduler {
    *
    * @param body Returns whether the entire stream reached the server.
    */
-  async each(streams: readonly PlannedStream[], body: (planned: PlannedStream) => Promise<boolean>): Promise<void> {
-    await eachInOrder(
+  async runAll(streams: readonly PlannedStream[], body: (planned: PlannedStream) => Promise<boolean>): Promise<void> {
+    await runInDependencyOrder(
       streams,
       ({ name }) => name,
-      ({ upload }) => (upload === undefined ? [] : originsOf(upload.config)),
+      ({ upload }) => (upload === undefined ? [] : originStreamNamesOf(upload.config)),
       (planned) => this.schedule(planned, () => body(planned)),
     );
   }
 
   private async schedule(planned: PlannedStream, work: () => Promise<boolean>): Promise<void> {
-    const bytes = bytesOf(planned);
-    if (!isSmall(planned)) await this.big.run(work);
-    else if (this.isSequential) await this.ready.run(work, Math.max(maxInFlightBytes / maxPreparedStreams, bytes));
-    else await this.link.run(bytes, work, (hasArrived) => (hasArrived ? bytes : 0));
+    const bytes = archiveBytesOf(planned);
+    if (!isSmallUpload(planned)) await this.largeStreamSemaphore.run(work);
+    else if (this.isSequential)
+      await this.preparedBytesSemaphore.run(work, Math.max(maxInFlightBytes / maxPreparedStreams, bytes));
+    else await this.inFlightLimiter.run(bytes, work, (hasArrived) => (hasArrived ? bytes : 0));
   }
 }
 
-export function isSmall(planned: PlannedStream): boolean {
-  return bytesOf(planned) <= maxSmallStreamBytes;
+export function isSmallUpload(planned: PlannedStream): boolean {
+  return archiveBytesOf(planned) <= maxSmallStreamBytes;
 }
 
-function bytesOf({ upload }: PlannedStream): number {
+function archiveBytesOf({ upload }: PlannedStream): number {
   return upload?.summary.archiveBytes ?? 0;
 }

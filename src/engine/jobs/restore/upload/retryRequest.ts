@@ -1,6 +1,6 @@
 import { BackupError, toBackupError, type ErrorCode } from '../../../errors';
 import type { ServerConnection } from '../../../nats/connection/serverConnection';
-import { untilAborted } from '../../../util/abort';
+import { raceWithAbort } from '../../../util/abort';
 import { withTimeout } from '../../../util/withTimeout';
 import { retry } from '../../../util/retry';
 
@@ -29,7 +29,7 @@ const nonRetryableCodes = new Set<ErrorCode>([
  */
 export async function retryRequest<T>(
   connection: ServerConnection,
-  what: string,
+  description: string,
   signal: AbortSignal,
   sendRequest: () => Promise<T>,
   unreachableTimeoutMs = defaultUnreachableTimeoutMs,
@@ -37,14 +37,16 @@ export async function retryRequest<T>(
   const deadline = performance.now() + retryTimeoutMs;
   let lastPongAt = performance.now();
   const shouldRetry = async (error: unknown) => {
-    if (nonRetryableCodes.has(toBackupError(error).code) || connection.lost !== undefined || signal.aborted)
+    if (nonRetryableCodes.has(toBackupError(error).code) || connection.lostReason !== undefined || signal.aborted)
       return false;
     if (await respondsToPing(connection)) lastPongAt = performance.now();
     const now = performance.now();
     return now <= deadline && now - lastPongAt <= unreachableTimeoutMs;
   };
   const reply = retry(sendRequest, { delayMs: retryDelayMs, shouldRetry });
-  return await untilAborted(reply, signal, what).catch((error: unknown) => Promise.reject(toBackupError(error)));
+  return await raceWithAbort(reply, signal, description).catch((error: unknown) =>
+    Promise.reject(toBackupError(error)),
+  );
 }
 
 async function respondsToPing(connection: ServerConnection): Promise<boolean> {

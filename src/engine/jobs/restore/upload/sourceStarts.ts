@@ -1,7 +1,7 @@
 import type { ArchiveSummary, JsonObject, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { bigintOf, textOf } from '../../../nats/api/replies';
-import { positionInArchive } from '../../../nats/api/sourcePosition';
+import { findArchivedSourcePosition } from '../../../nats/api/sourcePosition';
 import { findFirstSequenceSince, streamIdentity } from '../../../nats/api/streamIdentity';
 import type { Explained, StreamRestoreResult } from '../../../results/runResults';
 import { mayRecopySource } from '../plan/restoredReaders';
@@ -32,11 +32,11 @@ export async function restoreWithSourceStarts(
   const { upload } = planned;
   const starts = upload === undefined ? new Map<number, bigint>() : await findSourceStarts(api, upload);
   if (upload === undefined || starts.size === 0) return await restoreStream(planned);
-  const before = upload.config.sources ?? [];
-  const sources = before.map((source, index) => withStart(source, starts.get(index)));
+  const originalSources = upload.config.sources ?? [];
+  const sources = originalSources.map((source, index) => withStartSequence(source, starts.get(index)));
   const result = await restoreStream({ ...planned, upload: { ...upload, config: { ...upload.config, sources } } });
   if (result.outcome !== 'restored') return result;
-  const explained = [...starts].map(([index, start]) => explain(before[index] ?? {}, start));
+  const explained = [...starts].map(([index, start]) => explainSourceStart(originalSources[index] ?? {}, start));
   return { ...result, explained: [...result.explained, ...explained] };
 }
 
@@ -47,8 +47,8 @@ async function findSourceStarts(api: JetStreamApi, { config, summary }: PlannedU
     if (source['external'] !== undefined || !mayRecopySource(api.rules, summary, source)) continue;
     const origin = await api.findStream(textOf(source['name']));
     const start = origin === undefined ? undefined : await findSourceStart(api, origin, source, summary);
-    const given = source['opt_start_seq'] === undefined ? 1n : bigintOf(source['opt_start_seq']);
-    if (start !== undefined && start !== given) starts.set(index, start);
+    const configuredStartSeq = source['opt_start_seq'] === undefined ? 1n : bigintOf(source['opt_start_seq']);
+    if (start !== undefined && start !== configuredStartSeq) starts.set(index, start);
   }
   return starts;
 }
@@ -60,7 +60,7 @@ async function findSourceStart(
   source: JsonObject,
   summary: ArchiveSummary,
 ): Promise<bigint | undefined> {
-  const position = positionInArchive(summary, source);
+  const position = findArchivedSourcePosition(summary, source);
   const lastTime = textOf(summary.declared?.['last_ts']);
   // Start at the time of the stream's last message, as older servers do automatically.
   if (position === undefined) return await findFirstSequenceSince(api, origin, lastTime);
@@ -73,11 +73,11 @@ async function findSourceStart(
   return firstNew <= seq ? firstNew : seq + 1n;
 }
 
-function withStart(source: JsonObject, start: bigint | undefined): JsonObject {
+function withStartSequence(source: JsonObject, start: bigint | undefined): JsonObject {
   return start === undefined ? source : { ...source, opt_start_seq: start };
 }
 
-function explain(source: JsonObject, start: bigint): Explained {
+function explainSourceStart(source: JsonObject, start: bigint): Explained {
   const name = textOf(source['name']);
   const because =
     `the stream resumes reading ${name} at this sequence instead of copying all of it again; ` +

@@ -8,15 +8,20 @@ import { formatBytes } from '../../../util/formatBytes';
 import { retryRequest } from './retryRequest';
 import { FinalStateDetector } from './finalStateDetector';
 import { describeLeftBehind, cleanUpFailedRestore } from './cleanUpFailedRestore';
-import { readBack, type RestoreSuccessReply } from './readBack';
+import { compareRestoredStream, type RestoreSuccessReply } from './compareRestoredStream';
 import { recreateConsumers } from './recreateConsumers';
-import { notRestoredResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
-import { isSmall } from './restoreScheduler';
+import {
+  createNotRestoredResult,
+  type PlannedStream,
+  type PlannedUpload,
+  type RestoreRequest,
+} from '../plan/restorePlan';
+import { isSmallUpload } from './restoreScheduler';
 import type { RunMeter } from '../../run/runMeter';
 import type { ServerLockHandle } from '../../run/serverLock';
 import type { RestoreTaskResult, RestoreTaskSuccess } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
-import { statisticsOfState } from '../../verify/archiveFigures';
+import { statisticsOfState } from '../../verify/archiveStatistics';
 import { couldBeFromArchive, classifyLeftover } from './classifyLeftover';
 import { countOf } from '../../../util/countOf';
 
@@ -44,8 +49,8 @@ export class StreamRestorer {
     private readonly emit: (event: RunEvent<RestoreResult>) => void,
     private readonly signal: AbortSignal,
   ) {
-    this.querySignal = delaySignal(signal, queryGraceMs);
-    this.cleanupSignal = delaySignal(signal, cleanupGraceMs);
+    this.querySignal = createDelayedSignal(signal, queryGraceMs);
+    this.cleanupSignal = createDelayedSignal(signal, cleanupGraceMs);
   }
 
   /**
@@ -56,33 +61,33 @@ export class StreamRestorer {
    */
   async restore(planned: PlannedStream, lock: ServerLockHandle): Promise<StreamRestoreResult> {
     const { name, upload } = planned;
-    if (upload === undefined) return notRestoredResult(planned);
-    const sent = await this.send(planned, upload, lock);
-    if (sent.error === undefined) {
+    if (upload === undefined) return createNotRestoredResult(planned);
+    const uploadResult = await this.uploadArchive(planned, upload, lock);
+    if (uploadResult.error === undefined) {
       await lock.release();
-      this.reportUpload(name, sent);
-      return await this.compare(planned, upload, sent);
+      this.reportUpload(name, uploadResult);
+      return await this.compareWithBackup(planned, upload, uploadResult);
     }
-    const left = classifyLeftover(sent, upload.summary.format, this.api.clustered);
-    const completedState = left === 'all' ? await this.awaitCompletedRestore(planned, upload) : undefined;
+    const possibleLeftover = classifyLeftover(uploadResult, upload.summary.format, this.api.clustered);
+    const completedState = possibleLeftover === 'all' ? await this.awaitCompletedRestore(planned, upload) : undefined;
     if (completedState !== undefined) {
-      const text = `${sent.error.message} However, the server had already received all of stream ${name} and restored it.`;
+      const text = `${uploadResult.error.message} However, the server had already received all of stream ${name} and restored it.`;
       this.emit({ kind: 'message', level: 'warning', text });
       await lock.release();
-      return await this.compare(planned, upload, { state: completedState, clockAhead: 0 });
+      return await this.compareWithBackup(planned, upload, { state: completedState, clockAhead: 0 });
     }
     const confirmed = this.request.cleanUp.includes(name);
-    const until = confirmed ? this.cleanupSignal : this.querySignal;
-    const leftBehind = await cleanUpFailedRestore(this.api, upload, left, confirmed, until);
-    const error = this.signal.aborted ? canceledError(name) : sent.error;
+    const abortSignal = confirmed ? this.cleanupSignal : this.querySignal;
+    const leftBehind = await cleanUpFailedRestore(this.api, upload, possibleLeftover, confirmed, abortSignal);
+    const error = this.signal.aborted ? canceledError(name) : uploadResult.error;
     // Error messages from the server do not end with a period.
     const reason = /[.!?]$/.test(error.message) ? error.message : `${error.message}.`;
     this.emit({ kind: 'message', level: 'error', text: `${reason} ${describeLeftBehind(name, leftBehind)}` });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
-    return { ...notRestoredResult(planned), outcome, leftBehind, error };
+    return { ...createNotRestoredResult(planned), outcome, leftBehind, error };
   }
 
-  private async send(
+  private async uploadArchive(
     planned: PlannedStream,
     upload: PlannedUpload,
     lock: ServerLockHandle,
@@ -92,10 +97,10 @@ export class StreamRestorer {
     const { archiveBytes, format, index, ahead } = summary;
     const { archivePath, state } = source;
     const { settings, idleTimeoutMs, cleanUp } = this.request;
-    const idle = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
+    const idleTimeoutOption = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
     const abortOptions = cleanUp.includes(stream) ? { abortReplyTimeoutMs: cleanupAbortReplyTimeoutMs } : {};
     const { rules, clustered } = this.api;
-    const to = { settings, serverVersion: rules.version, clustered, stream, config, state };
+    const baseFields = { settings, serverVersion: rules.version, clustered, stream, config, state };
     const changes = {
       ...(index && { index }),
       ...(ahead && { ahead }),
@@ -103,17 +108,19 @@ export class StreamRestorer {
     };
     const renamed = format === 'v1' && source.name !== stream ? { renamed: true as const } : {};
     const archive = { archivePath, format, sha256, identity, archiveBytes, changes, ...renamed };
-    const isExclusive = this.api.restoresAlone;
-    const what = `The restore of stream ${stream}`;
+    const isExclusive = this.api.requiresExclusiveRestore;
+    const description = `The restore of stream ${stream}`;
     try {
-      throwIfAborted(this.signal, what);
+      throwIfAborted(this.signal, description);
       // The plan may be minutes old. A stream that was created since then must not be mistaken for the leftover of a
       // failure.
-      const existing = await retryRequest(this.api.connection, what, this.signal, () => this.api.findStream(stream));
+      const existing = await retryRequest(this.api.connection, description, this.signal, () =>
+        this.api.findStream(stream),
+      );
       if (existing !== undefined) {
         throw new BackupError('streamExists', `Stream ${stream} already exists`, { serverCode: 10058 });
       }
-      throwIfAborted(this.signal, what);
+      throwIfAborted(this.signal, description);
     } catch (error) {
       return { error: toPlainError(error) };
     }
@@ -122,12 +129,12 @@ export class StreamRestorer {
       return await this.pool.run(
         {
           kind: 'restore',
-          ...to,
+          ...baseFields,
           ...archive,
-          ...idle,
+          ...idleTimeoutOption,
           ...abortOptions,
           alone: isExclusive,
-          isSmall: isExclusive || isSmall(planned),
+          isSmall: isExclusive || isSmallUpload(planned),
         },
         (progress) => this.emit({ kind: 'progress', progress: this.meter.report(progress) }),
         this.signal,
@@ -169,30 +176,32 @@ export class StreamRestorer {
    * Recreates missing consumers and compares the restored stream with its backup. The server has already confirmed the
    * restore, so an error during these steps is reported as `notCompared` instead of a failure.
    */
-  private async compare(
+  private async compareWithBackup(
     planned: PlannedStream,
     upload: PlannedUpload,
     answer: RestoreSuccessReply,
   ): Promise<StreamRestoreResult> {
     const { name, renamedFrom = name, expected } = planned;
-    const to = {
+    const baseFields = {
       name: renamedFrom,
       restoredAs: name,
       outcome: 'restored' as const,
       expected,
       leftBehind: 'nothing' as const,
     };
-    const withRetries = <T>(what: string, sendRequest: () => Promise<T>) =>
-      retryRequest(this.api.connection, what, this.signal.aborted ? this.querySignal : this.signal, sendRequest);
+    const withRetries = <T>(description: string, sendRequest: () => Promise<T>) =>
+      retryRequest(this.api.connection, description, this.signal.aborted ? this.querySignal : this.signal, sendRequest);
     try {
       const notes = await withRetries(`Creating the consumers of stream ${name}`, () =>
         recreateConsumers(this.api, upload.config, upload.source.missingConsumers),
       );
       for (const text of notes) this.emit({ kind: 'message', level: 'warning', text });
-      const found = await withRetries(`Comparing stream ${name}`, () => this.readBack(planned, upload, answer));
+      const found = await withRetries(`Comparing stream ${name}`, () =>
+        this.compareAndFixConsumers(planned, upload, answer),
+      );
       const { actual, differences, explained, lost } = found;
       const compared = differences.length === 0 ? ('equal' as const) : ('differs' as const);
-      const result = { ...to, actual, compared, differences, explained };
+      const result = { ...baseFields, actual, compared, differences, explained };
       if (!lost) return result;
       const error = restoredDiffersError(name, answer.state, expected);
       this.emit({ kind: 'message', level: 'error', text: error.message });
@@ -205,7 +214,7 @@ export class StreamRestorer {
       const text = `Stream ${name} was restored, but not compared with the backup. ${notComparedBecause}`;
       this.emit({ kind: 'message', level: 'warning', text });
       const actual = statisticsOfState(answer.state);
-      return { ...to, actual, compared: 'notCompared', notComparedBecause, differences: [], explained: [] };
+      return { ...baseFields, actual, compared: 'notCompared', notComparedBecause, differences: [], explained: [] };
     }
   }
 
@@ -215,13 +224,18 @@ export class StreamRestorer {
    * (seen on 2.9.10). On an interest stream the difference is only reported, because deleting the consumer would remove
    * messages.
    */
-  private async readBack({ name, expected }: PlannedStream, upload: PlannedUpload, answer: RestoreSuccessReply) {
+  private async compareAndFixConsumers(
+    { name, expected }: PlannedStream,
+    upload: PlannedUpload,
+    answer: RestoreSuccessReply,
+  ) {
     const { config } = upload;
     for (let attempt = 1; ; attempt += 1) {
-      const found = await readBack(this.api, expected, upload, answer);
-      if (found.early.length === 0 || config.retention === 'interest' || attempt === maxConsumerAttempts) return found;
-      for (const consumer of found.early) await this.api.deleteConsumer(name, consumer.name);
-      await recreateConsumers(this.api, config, found.early);
+      const found = await compareRestoredStream(this.api, expected, upload, answer);
+      if (found.earlyConsumers.length === 0 || config.retention === 'interest' || attempt === maxConsumerAttempts)
+        return found;
+      for (const consumer of found.earlyConsumers) await this.api.deleteConsumer(name, consumer.name);
+      await recreateConsumers(this.api, config, found.earlyConsumers);
     }
   }
 
@@ -237,10 +251,10 @@ export class StreamRestorer {
 }
 
 /** Returns a signal that is aborted `milliseconds` after `signal`. */
-function delaySignal(signal: AbortSignal, milliseconds: number): AbortSignal {
-  const late = new AbortController();
-  onAbort(signal, () => void setTimeout(() => late.abort(), milliseconds).unref());
-  return late.signal;
+function createDelayedSignal(signal: AbortSignal, milliseconds: number): AbortSignal {
+  const delayedController = new AbortController();
+  onAbort(signal, () => void setTimeout(() => delayedController.abort(), milliseconds).unref());
+  return delayedController.signal;
 }
 
 function canceledError(stream: string): PlainError {

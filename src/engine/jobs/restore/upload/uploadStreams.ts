@@ -9,21 +9,26 @@ import { applyPlan } from '../../configuration/apply';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { assertSameServer } from '../../run/knownServer';
 import { RestoreScheduler } from './restoreScheduler';
-import { notRestoredResult, type PlannedStream, type RestorePlan, type RestoreRequest } from '../plan/restorePlan';
+import {
+  createNotRestoredResult,
+  type PlannedStream,
+  type RestorePlan,
+  type RestoreRequest,
+} from '../plan/restorePlan';
 import { restoreWithSourceStarts } from './sourceStarts';
 import { StreamRestorer } from './streamRestorer';
 import { RunMeter } from '../../run/runMeter';
 import { runEvents } from '../../run/runEvents';
 import { ServerLock } from '../../run/serverLock';
 import { ServerWatch } from '../../run/serverWatch';
-import { updatedResult } from '../plan/updateExisting';
+import { buildUpdateResult } from '../plan/updateExisting';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 
 /**
  * Runs a restore plan. Streams that the plan rejected or skipped are reported as such in the result, and a failed
  * stream does not stop the others. Origins are restored before the streams that mirror or source them.
  *
- * @throws BackupError if the run cannot start, for example `readOnlyContext`, or `changedMeanwhile` if the settings
+ * @throws BackupError if the run cannot start, for example `readOnlyContextError`, or `changedMeanwhile` if the settings
  * connect to a different server than the plan's.
  */
 export function uploadStreams(
@@ -41,9 +46,9 @@ async function runRestore(
   signal: AbortSignal,
 ): Promise<RestoreResult> {
   assertWritable(request.settings);
-  const begin = performance.now();
+  const startTime = performance.now();
   const toRestore = plan.streams.filter((planned) => planned.action === 'restore');
-  const results = new Map(plan.streams.map((planned) => [planned.name, notRestoredResult(planned)]));
+  const results = new Map(plan.streams.map((planned) => [planned.name, createNotRestoredResult(planned)]));
   const recordResult = (result: StreamRestoreResult) => void results.set(result.restoredAs, result);
   if (toRestore.length > 0) {
     await withWorkers(request.workerFile, 'restore', (pool) =>
@@ -56,7 +61,7 @@ async function runRestore(
       results.set(result.name, result);
     }
   }
-  return { streams: [...results.values()], seconds: (performance.now() - begin) / 1000 };
+  return { streams: [...results.values()], seconds: (performance.now() - startTime) / 1000 };
 }
 
 async function restoreAll(
@@ -93,7 +98,7 @@ async function restoreAll(
       const onWait = () => emit({ kind: 'progress', progress: waitProgress() });
       const lock = locks.createHandle(`The restore of stream ${stream}`, onWait);
       const restoreStream = () =>
-        restoreWithSourceStarts(api, planned, (continued) => restorer.restore(continued, lock));
+        restoreWithSourceStarts(api, planned, (adjustedStream) => restorer.restore(adjustedStream, lock));
       const result = await restoreIfReachable(planned, server, emit, restoreStream).finally(() => lock.release());
       const { warnings } = planned;
       recordResult(result.outcome === 'restored' && warnings.length > 0 ? { ...result, warnings } : result);
@@ -104,7 +109,7 @@ async function restoreAll(
     // Any server of a cluster may receive the stream, so the oldest server version determines how much data may be in
     // flight.
     if (api.clustered) await api.detectLeaderVersions((await api.listStreams()).streams);
-    await new RestoreScheduler(request.parallel, api.restoresAlone).each(toRestore, restoreOne);
+    await new RestoreScheduler(request.parallel, api.requiresExclusiveRestore).runAll(toRestore, restoreOne);
   } finally {
     await server.close();
   }
@@ -126,7 +131,7 @@ async function restoreIfReachable(
   } catch (thrown) {
     const error = toPlainError(thrown);
     if (error.code !== 'cancelled') emit({ kind: 'message', level: 'error', text: error.message });
-    return { ...notRestoredResult(planned), outcome: error.code === 'cancelled' ? 'cancelled' : 'failed', error };
+    return { ...createNotRestoredResult(planned), outcome: error.code === 'cancelled' ? 'cancelled' : 'failed', error };
   }
 }
 
@@ -144,12 +149,12 @@ async function applyUpdates(
   try {
     if (undoFolder === undefined)
       throw new BackupError('internal', 'No folder was specified for saving the current configuration.');
-    const done = await applyPlan({ settings, confirmed: cleanUp, undoFolder }, configuration, emit, signal);
-    return planned.map((each) => updatedResult(each, done));
+    const applyResult = await applyPlan({ settings, confirmed: cleanUp, undoFolder }, configuration, emit, signal);
+    return planned.map((each) => buildUpdateResult(each, applyResult));
   } catch (thrown) {
     const error = toPlainError(thrown);
     emit({ kind: 'message', level: 'error', text: error.message });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
-    return planned.map((each) => ({ ...notRestoredResult(each), outcome, error }));
+    return planned.map((each) => ({ ...createNotRestoredResult(each), outcome, error }));
   }
 }

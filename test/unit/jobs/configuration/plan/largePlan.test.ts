@@ -25,26 +25,28 @@ describe(`a plan of ${streams} streams`, () => {
     const desired = config(number, { description: 'reviewed' });
     return { kind: 'stream', stream: desired.name, config: desired, file: `/config/${number}`, form: 'plain' };
   });
-  const planner = (present: StreamInfo[]) => {
+  const createPlanner = (existingStreams: StreamInfo[]) => {
     const consumers = new Map<never, never>();
     const unread = { streams: consumers, consumers, consumer: consumers };
     const known = {
-      streams: new Map(present.map((info) => [info.config.name, info])),
+      streams: new Map(existingStreams.map((info) => [info.config.name, info])),
       consumers,
       ephemeral: consumers,
     };
     return new Planner(
-      { ...known, unread },
-      { ...server, apiPrefix: '$JS.API', streams: new AccountStreams(present.map((info) => info.config)) },
+      { ...known, readErrors: unread },
+      { ...server, apiPrefix: '$JS.API', streams: new AccountStreams(existingStreams.map((info) => info.config)) },
     );
   };
 
   it('is created without blocking the event loop', async () => {
-    for (const [present, action] of [
+    for (const [existingStreams, action] of [
       [[], 'create'],
       [live, 'update'],
     ] as const) {
-      const planned = await assertNonBlocking(action, () => planner([...present]).planAll(sources, true, neverAborted));
+      const planned = await assertNonBlocking(action, () =>
+        createPlanner([...existingStreams]).planAll(sources, true, neverAborted),
+      );
       assert.equal(planned.filter(({ change }) => change.action === action).length, streams);
     }
   });
@@ -58,7 +60,7 @@ describe(`a plan of ${streams} streams`, () => {
 
   it('stops planning when it is canceled', async () => {
     const cancel = new AbortController();
-    const planning = planner([]).planAll(sources, true, cancel.signal);
+    const planning = createPlanner([]).planAll(sources, true, cancel.signal);
     cancel.abort();
     await assert.rejects(planning, { code: 'cancelled' });
   });

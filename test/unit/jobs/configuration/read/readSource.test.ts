@@ -20,9 +20,10 @@ describe('readConfigurationSource with several sources', () => {
       const request = { source: temp('files'), also, workerFile: '' };
       return await readConfigurationSource(request, () => undefined, new AbortController().signal);
     };
-    const names = async (streams: string[]) => (await read(streams)).configurations.map(({ stream }) => stream);
-    assert.deepEqual(await names(['C']), ['A', 'B', 'C']);
-    assert.deepEqual(await names(['B', 'C']), ['A', 'C']);
+    const readStreamNames = async (streams: string[]) =>
+      (await read(streams)).configurations.map(({ stream }) => stream);
+    assert.deepEqual(await readStreamNames(['C']), ['A', 'B', 'C']);
+    assert.deepEqual(await readStreamNames(['B', 'C']), ['A', 'C']);
     const [problem] = (await read(['B'])).problems;
     assert.match(
       problem?.error.message ?? '',

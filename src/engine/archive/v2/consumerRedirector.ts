@@ -1,0 +1,101 @@
+import type { ConsumerConfig } from '../../model';
+import { isObject } from '../../util/isObject';
+import { stringifyJson } from '../../util/json/losslessJson';
+import { archiveTruncatedError } from '../bytes/archiveErrors';
+import { limits, requireWithinLimit } from '../bytes/limits';
+import { parseObject } from '../bytes/metaFile';
+import { VarintReader } from '../bytes/varint';
+import { natsArchiveMagic } from './natsArchive';
+
+/**
+ * Changes the deliver subjects in the uncompressed content of a verified V2 archive. Unlike `readEntries`, it passes the
+ * messages through without parsing them, and buffers at most one consumer.
+ */
+export class ConsumerRedirector {
+  private readonly numbers = new VarintReader();
+  private readonly parts: Buffer[] = [];
+  /** Number of bytes still needed to complete the current entry, if its size is known. */
+  private missingBytes = 0;
+  private hasMagic = false;
+  /** Number of consumer entries still to come. Undefined until `state.json` is read. */
+  private remainingConsumers: number | undefined;
+
+  /**
+   * @param redirect returns a consumer's new deliver subject, or undefined to keep it
+   * @param write receives the new content, in memory that may change afterwards
+   */
+  constructor(
+    private readonly redirect: (config: ConsumerConfig) => string | undefined,
+    private readonly write: (bytes: Uint8Array) => void,
+  ) {}
+
+  /** @throws BackupError `archiveDamaged`, `limitExceeded` */
+  take(bytes: Uint8Array): void {
+    if (this.remainingConsumers === 0) return this.write(bytes);
+    this.parts.push(Buffer.from(bytes));
+    this.missingBytes -= bytes.length;
+    if (this.missingBytes > 0) return;
+    let buffered = Buffer.concat(this.parts.splice(0));
+    while (this.remainingConsumers !== 0) {
+      const consumedBytes = this.hasMagic ? this.copyEntry(buffered) : this.copyMagic(buffered);
+      if (consumedBytes === 0) return void this.parts.push(buffered);
+      buffered = buffered.subarray(consumedBytes);
+    }
+    this.write(buffered);
+  }
+
+  /** @throws BackupError `archiveTruncated` */
+  finish(): void {
+    if (this.remainingConsumers !== 0) throw archiveTruncatedError('it ends before its last consumer');
+  }
+
+  private copyMagic(buffered: Buffer): number {
+    if (buffered.length < natsArchiveMagic.length) return 0;
+    this.write(buffered.subarray(0, natsArchiveMagic.length));
+    this.hasMagic = true;
+    return natsArchiveMagic.length;
+  }
+
+  /** Copies the next entry and returns its size, or 0 if it is incomplete. */
+  private copyEntry(buffered: Buffer): number {
+    const numbers = this.numbers.setInput(buffered, 0, buffered.length);
+    if (!numbers.read()) return 0;
+    const nameSize = requireWithinLimit(numbers.number, limits.entryName, 'the length of a name');
+    // Time, sequence and header size are copied unchanged.
+    if (!numbers.read() || !numbers.read() || !numbers.read()) return 0;
+    const sizeOffset = numbers.position;
+    if (!numbers.read()) return 0;
+    const [nameOffset, dataOffset] = [numbers.position, numbers.position + nameSize];
+    const end = dataOffset + requireWithinLimit(numbers.number, limits.consumer, 'the size of an entry');
+    this.missingBytes = end - buffered.length;
+    if (this.missingBytes > 0) return 0;
+    const data = this.convertEntryData(buffered.subarray(dataOffset, end));
+    [
+      buffered.subarray(0, sizeOffset),
+      encodeVarint(data.length),
+      buffered.subarray(nameOffset, dataOffset),
+      data,
+    ].forEach(this.write);
+    return end;
+  }
+
+  private convertEntryData(data: Uint8Array): Uint8Array {
+    const json = parseObject(data, 'an entry');
+    if (this.remainingConsumers === undefined) {
+      this.remainingConsumers = Number(json['consumer_count'] ?? 0);
+      return data;
+    }
+    this.remainingConsumers -= 1;
+    const config = isObject(json['config']) ? json['config'] : {};
+    const subject = this.redirect(config);
+    if (subject === undefined) return data;
+    return Buffer.from(stringifyJson({ ...json, config: { ...config, deliver_subject: subject } }));
+  }
+}
+
+function encodeVarint(value: number): Uint8Array {
+  const bytes: number[] = [];
+  let rest = value;
+  for (; rest >= 0x80; rest >>>= 7) bytes.push((rest & 0x7f) | 0x80);
+  return Uint8Array.of(...bytes, rest);
+}

@@ -1,0 +1,208 @@
+import { createHash } from 'node:crypto';
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { BackupError } from '../../errors';
+import { ifExists } from '../../disk/readJson';
+import { inParallel } from '../../util/inParallel';
+import { mapYielding, EventLoopYielder } from '../../util/eventLoopYielder';
+import { backupJsonName, configFolder, dataFolder, manifestName } from '../layout/layout';
+import { listFolder } from '../layout/listFolder';
+import { assignStreamNames, parseConfigurationFileName } from '../layout/names';
+import { checkFiles, type FileProblem } from './checkFiles';
+import type { Manifest } from './manifest';
+import { readManifest } from './manifestFile';
+import { groupBy } from '../../util/groupBy';
+
+const maxConcurrentFiles = 16;
+/** Maximum size of a modified file that is hashed to check its content. Most archives are larger. */
+const maxHashedFileBytes = 1024 * 1024;
+/** Timestamp tolerance. Some file systems have a resolution of two seconds. */
+const timestampToleranceMs = 2000;
+/** Files that file managers and users leave in any folder: dotfiles, `Thumbs.db` and `desktop.ini`. */
+const ignoredFileName = /^(\..*|Thumbs\.db|desktop\.ini)$/i;
+
+/** A file of a set that differs from what was backed up. Its path is as in the manifest. */
+export interface ChangedFile extends FileProblem {
+  /** Stream that the file belongs to, if any. */
+  stream?: string;
+}
+
+/** Changes to a set since it was written, as far as they can be detected without reading its archives. */
+export interface SetChanges {
+  /** Fingerprint that changes whenever a file is added, removed or modified. */
+  stamp: string;
+  problems: ChangedFile[];
+  /** Problems that belong to a stream, by stream name. */
+  byStream: ReadonlyMap<string, readonly ChangedFile[]>;
+  /** Files added after the backup, relative to the set's folder. They are harmless. */
+  added: string[];
+  /**
+   * Archives that have the expected size but were not verified since they were last written. Maps each absolute path to
+   * the reason.
+   */
+  unverified: ReadonlyMap<string, string>;
+  /** Returns the stream that a file belongs to, given its path in the manifest. */
+  streamOf: (path: string) => string | undefined;
+}
+
+/**
+ * Compares a set with its manifest by file names, sizes and times. Also hashes small files that were modified after the
+ * backup.
+ *
+ * @param previousChanges Previous result. If nothing has changed, it is returned without reading any file.
+ * @param visit Called with each folder before it is listed.
+ * @throws BackupError `fileAccess`, or any error of {@link readManifest}.
+ */
+export async function detectSetChanges(
+  set: string,
+  previousChanges?: SetChanges,
+  visit?: (folder: string) => void,
+): Promise<SetChanges> {
+  const files = await readFileStates(set, visit);
+  const stamp = await computeFingerprint(files);
+  if (stamp === previousChanges?.stamp) return previousChanges;
+  const manifest = await readManifest(set);
+  const backupEndTime = (files.get(manifestName)?.modified ?? 0) + timestampToleranceMs;
+  const isModifiedAfterBackup = (path: string) => (files.get(path)?.modified ?? 0) > backupEndTime;
+  const found = await checkFiles(set, manifest, {
+    only: ({ path, size }) =>
+      files.get(path)?.size !== size || (size <= maxHashedFileBytes && isModifiedAfterBackup(path)),
+  });
+  const { problems: foreign, added } = await findAdditions(set, manifest, files.keys());
+  const streamOf = createStreamLookup(manifest);
+  const changed = await attachStreamNames(streamOf, found);
+  return {
+    stamp,
+    problems: [...changed, ...foreign],
+    byStream: groupBy(
+      changed.filter(({ stream }) => stream !== undefined),
+      ({ stream = '' }) => stream,
+    ),
+    added,
+    streamOf,
+    unverified: await findUnverifiedArchives(set, manifest, isModifiedAfterBackup),
+  };
+}
+
+interface FileState {
+  size: number;
+  /** Modification time in milliseconds since the Unix epoch. */
+  modified: number;
+  /** Fingerprint of the file. It includes the ctime, which users cannot set. */
+  stamp: string;
+}
+
+/** Returns the state of each file by its path in the set, descending two folder levels. */
+async function readFileStates(set: string, visit?: (folder: string) => void): Promise<Map<string, FileState>> {
+  const listPaths = async (folder: string, depth: number): Promise<string[]> => {
+    visit?.(join(set, folder));
+    const { files, folders, linkedFolders } = await listFolder(join(set, folder));
+    const filePaths = files.map((name) => `${folder}${name}`);
+    if (depth === 0) return filePaths;
+    const names = [...folders, ...linkedFolders];
+    return [
+      ...filePaths,
+      ...(await inParallel(names, maxConcurrentFiles, (name) => listPaths(`${folder}${name}/`, depth - 1))).flat(),
+    ];
+  };
+  const paths = await listPaths('', 2);
+  const states = await inParallel(paths, maxConcurrentFiles, async (path) => {
+    const found = await ifExists(stat(join(set, path)));
+    if (found === undefined) return [];
+    const { size, mtimeMs: modified, ctimeMs, ino } = found;
+    return [[path, { size, modified, stamp: `${ino} ${size} ${modified} ${ctimeMs}` }] as const];
+  });
+  return new Map(states.flat());
+}
+
+async function computeFingerprint(files: ReadonlyMap<string, FileState>): Promise<string> {
+  const hash = createHash('sha256');
+  const yielder = new EventLoopYielder();
+  for (const [path, { stamp }] of files) {
+    await yielder.yieldIfDue();
+    hash.update(`${path}\0${stamp}\n`);
+  }
+  return hash.digest('hex');
+}
+
+/** Returns a function that maps the path of a file in a set to its stream. It builds its index on first use. */
+export function createStreamLookup(manifest: Manifest): SetChanges['streamOf'] {
+  const names = manifest.streams.map(({ name }) => name);
+  let streams: Map<string, string> | undefined;
+  return (path) => {
+    streams ??= new Map([...assignStreamNames(names)].map(([name, part]) => [part, name]));
+    return streams.get(streamPartOfPath(path) ?? '');
+  };
+}
+
+async function attachStreamNames(
+  streamOf: SetChanges['streamOf'],
+  found: readonly FileProblem[],
+): Promise<ChangedFile[]> {
+  if (found.length === 0) return [];
+  // Yield to the event loop first, because building the index is slow for 10,000 streams.
+  await setImmediate();
+  return await mapYielding(found, (each) => {
+    const stream = streamOf(each.path);
+    return stream === undefined ? each : { ...each, stream };
+  });
+}
+
+/** Returns the stream part of a file's path. */
+function streamPartOfPath(path: string): string | undefined {
+  const [folder, name = ''] = path.split('/');
+  if (folder === configFolder) return parseConfigurationFileName(name)?.stream;
+  return folder === dataFolder ? name : undefined;
+}
+
+/**
+ * Finds files that are not in the manifest. An unknown folder in `data` is a problem, because it prevents the NATS CLI
+ * from restoring the account.
+ */
+async function findAdditions(
+  set: string,
+  manifest: Manifest,
+  paths: Iterable<string>,
+): Promise<{ problems: ChangedFile[]; added: string[] }> {
+  const listed = new Set([manifestName, ...manifest.files.map(({ path }) => path)]);
+  const streams = new Set(manifest.streams.map(({ folder }) => folder));
+  const foreign = new Set<string>();
+  const added: string[] = [];
+  const yielder = new EventLoopYielder();
+  for (const path of paths) {
+    await yielder.yieldIfDue();
+    if (listed.has(path) || ignoredFileName.test(path.slice(path.lastIndexOf('/') + 1))) continue;
+    const [top, name, nestedName] = path.split('/');
+    if (top === dataFolder && nestedName !== undefined && !streams.has(name)) foreign.add(`${top}/${name}`);
+    else added.push(path);
+  }
+  const problems = [...foreign].map((path) => {
+    const text = `${join(set, path)} is not in the manifest of its backup set. It was added after the backup.`;
+    return { path, problem: new BackupError('archiveMismatch', text) };
+  });
+  return { problems, added };
+}
+
+async function findUnverifiedArchives(
+  set: string,
+  { streams, files }: Manifest,
+  isModifiedAfterBackup: (path: string) => boolean,
+): Promise<Map<string, string>> {
+  const yielder = new EventLoopYielder();
+  const verified = new Map(streams.map(({ folder, verified }) => [`${dataFolder}/${folder}`, verified]));
+  const unverified = new Map<string, string>();
+  for (const { path, size } of files) {
+    await yielder.yieldIfDue();
+    const folder = path.slice(0, path.lastIndexOf('/'));
+    if (!verified.has(folder) || path === `${folder}/${backupJsonName}`) continue;
+    const reason =
+      size > maxHashedFileBytes && isModifiedAfterBackup(path)
+        ? 'Copied or modified after the backup, and not verified since.'
+        : verified.get(folder) === true
+          ? undefined
+          : 'Not verified.';
+    if (reason !== undefined) unverified.set(join(set, path), reason);
+  }
+  return unverified;
+}

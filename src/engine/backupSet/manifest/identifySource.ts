@@ -1,0 +1,52 @@
+import { stat } from 'node:fs/promises';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { configFolder, dataFolder, manifestName, setFolderName } from '../layout/layout';
+import { readManifest } from './manifestFile';
+import { ifExists } from '../../disk/readJson';
+
+/** Details by which users recognize a backup set. */
+export interface SetIdentity {
+  /** Absolute path of the set's folder. */
+  path: string;
+  /** Name of the context that was backed up. */
+  context: string;
+  /** Start time (RFC 3339, UTC). */
+  started: string;
+  /** Folder name, if the set was renamed. It distinguishes a copy from the original. */
+  renamed?: string;
+}
+
+/** A restore source, with the details by which users recognize it. */
+export interface IdentifiedSource {
+  /** Absolute path of the source. */
+  path: string;
+  /** The set that is or contains the source. Absent for any other folder, and if the manifest is unreadable. */
+  set?: SetIdentity;
+}
+
+/** Number of levels from a set to its deepest file: `data`, a stream's folder, the file. */
+const maxDepthInSet = 3;
+
+/** Identifies the set that is or contains a path. Reads the manifest, because the folder may have been renamed. */
+export async function identifySource(source: string): Promise<IdentifiedSource> {
+  const path = resolve(source);
+  const folder = await findEnclosingSet(path);
+  const manifest = folder === undefined ? undefined : await readManifest(folder).catch(() => undefined);
+  if (folder === undefined || manifest === undefined) return { path };
+  const { context, started } = manifest;
+  const name = basename(folder);
+  const renamed = name.startsWith(setFolderName(new Date(started))) ? {} : { renamed: name };
+  return { path, set: { path: folder, context, started, ...renamed } };
+}
+
+/** Returns the folder with a manifest that is or contains a path. Does not check which program wrote the manifest. */
+export async function findEnclosingSet(source: string): Promise<string | undefined> {
+  const path = resolve(source);
+  let folder = path;
+  for (let level = 0; level <= maxDepthInSet; level += 1, folder = dirname(folder)) {
+    const [part] = relative(folder, path).split(sep);
+    const isInSet = part === '' || part === configFolder || part === dataFolder || part === manifestName;
+    if (isInSet && (await ifExists(stat(join(folder, manifestName)))) !== undefined) return folder;
+  }
+  return undefined;
+}

@@ -1,0 +1,56 @@
+import { isPartial } from './isPartial';
+import type { Manifest, StreamOutcome } from './manifest';
+
+/** Brief summary of a set. */
+export interface SetSummary {
+  context: string;
+  /** Start and end times (RFC 3339, UTC). */
+  started: string;
+  finished: string;
+  serverVersion: string;
+  /** Undefined unless the set is a safety backup. */
+  safety?: Manifest['safety'];
+  /** Present if the backup was taken without consumers. */
+  withoutConsumers?: true;
+  /** Number of requested streams by outcome. */
+  outcomes: Record<StreamOutcome, number>;
+  /** Number of backed-up streams that were verified while they were written. */
+  verified: number;
+  /** Number of streams that were saved only in part. */
+  partial: number;
+  messages: number;
+  bytes: number;
+  archiveBytes: number;
+}
+
+export function summarizeManifest({
+  context,
+  started,
+  finished,
+  server,
+  streams,
+  safety,
+  options,
+}: Manifest): SetSummary {
+  const outcomes = { backedUp: 0, configurationOnly: 0, failed: 0, cancelled: 0 };
+  const summary = { verified: 0, partial: 0, messages: 0, bytes: 0, archiveBytes: 0 };
+  for (const stream of streams) {
+    outcomes[stream.outcome]++;
+    if (isPartial(stream)) summary.partial++;
+    if (stream.outcome !== 'backedUp') continue;
+    if (stream.verified) summary.verified++;
+    summary.messages += stream.messages;
+    summary.bytes += stream.bytes;
+    summary.archiveBytes += stream.archiveBytes;
+  }
+  return {
+    context,
+    started,
+    finished,
+    serverVersion: server.version,
+    outcomes,
+    ...summary,
+    ...(safety && { safety }),
+    ...(options['consumers'] === false && { withoutConsumers: true }),
+  };
+}

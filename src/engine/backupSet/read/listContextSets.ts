@@ -1,0 +1,46 @@
+import { basename, join } from 'node:path';
+import { BackupError } from '../../errors';
+import { isSetFolderName, setFolderName } from '../layout/layout';
+import { listFolderIfExists, type FolderListing } from '../layout/listFolder';
+import { contextFolderName } from '../layout/names';
+import { realPathOf, resolveFolderLinks } from '../layout/resolveFolderLinks';
+
+/**
+ * Returns the absolute paths of a context's timestamp-named sets, newest first. The sets are not opened, so damaged
+ * ones are included. Sets dated in the future are omitted, because they would always be the newest. A linked set is
+ * included unless it is an alias of another set.
+ *
+ * @throws BackupError `fileAccess`
+ */
+export async function listContextSets(backupFolder: string, context: string): Promise<string[]> {
+  const listing = await listFolderIfExists(join(backupFolder, contextFolderName(context)));
+  if (listing === undefined) return [];
+  if ('problem' in listing) throw listing.problem;
+  const now = setFolderName(new Date());
+  return (await findSetNames(listing))
+    .filter((name) => name.slice(0, now.length) <= now)
+    .sort()
+    .reverse()
+    .map((name) => join(listing.path, name));
+}
+
+async function findSetNames(listing: FolderListing): Promise<string[]> {
+  const folder = await realPathOf(listing.path);
+  const names = new Map(listing.folders.filter(isSetFolderName).map((name) => [join(folder, name), name]));
+  for (const { path, target } of await resolveFolderLinks(listing)) {
+    if (isSetFolderName(basename(path)) && !names.has(target)) names.set(target, basename(path));
+  }
+  return [...names.values()];
+}
+
+/**
+ * Returns the newest set from {@link listContextSets}.
+ *
+ * @throws BackupError `notABackup`, `fileAccess`
+ */
+export async function findNewestSet(backupFolder: string, context: string): Promise<string> {
+  const [newest] = await listContextSets(backupFolder, context);
+  if (newest !== undefined) return newest;
+  const text = `${backupFolder} has no backup set for context "${context}". Create a backup, or specify the source.`;
+  throw new BackupError('notABackup', text);
+}

@@ -1,0 +1,54 @@
+import type { ManifestContent } from '../../backupSet/write/writeSet';
+import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, JsonObject, StreamInfo } from '../../model';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { StreamBackupResult } from '../../results/runResults';
+import type { BackupRequest } from './backupRequest';
+
+/** One stream of a run: its result and the additional data for the manifest. */
+export interface StreamBackup {
+  result: StreamBackupResult;
+  /** Stream information. Absent if the stream could not be read. */
+  info?: StreamInfo;
+  /** Live consumers before the snapshot. */
+  consumers?: ConsumerInfo[];
+  /** Names of the consumers that did not respond before the snapshot. */
+  offlineConsumers?: string[];
+  summary?: ArchiveSummary;
+  /** The stream's state at the start of the snapshot, as the catalog stores it. */
+  sample?: JsonObject;
+  missingConsumers: ConsumerSnapshot[];
+}
+
+/** A stream whose configuration and consumers were read. */
+export type ListedStream = StreamBackup & { info: StreamInfo };
+
+/** Builds the manifest of a run. It contains no credentials and identifies the server only by name and version. */
+export function buildBackupManifest(
+  api: JetStreamApi,
+  backups: StreamBackup[],
+  request: BackupRequest,
+  startedAt: Date,
+): ManifestContent {
+  const { serverName, clusterName } = api.server;
+  // If a server other than the connected one handles the API, only its API prefix is known.
+  const name = api.isHandledLocally ? serverName : api.connection.settings.apiPrefix;
+  const cluster = api.isHandledLocally && api.clustered && clusterName !== undefined ? { cluster: clusterName } : {};
+  const { data, consumers, checkMessages, streams, safety } = request;
+  return {
+    tool: { name: 'jetstream-backup', version: request.toolVersion },
+    context: request.settings.context,
+    server: { name, version: api.rules.version, ...cluster },
+    started: startedAt.toISOString(),
+    finished: new Date().toISOString(),
+    options: { data, consumers, checkMessages, ...(streams === undefined ? {} : { streams }) },
+    ...(safety && { safety }),
+    streams: backups.map(({ result, summary, sample, missingConsumers }) => ({
+      ...result,
+      ...(sample && { sample }),
+      missingConsumers,
+      firstSeq: String(summary?.firstSeq ?? 0n),
+      lastSeq: String(summary?.lastSeq ?? 0n),
+      consumers: summary?.consumers.length ?? 0,
+    })),
+  };
+}

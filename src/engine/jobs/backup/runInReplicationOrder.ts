@@ -1,0 +1,36 @@
+import { originStreamNamesOf } from '../../config/names/feeds';
+import type { StreamConfig } from '../../model';
+import { mapYielding } from '../../util/eventLoopYielder';
+import { runInDependencyOrder } from '../run/runInDependencyOrder';
+
+/**
+ * Calls `body` for every stream in order, but for an origin only after its mirrors and sourcing streams are done. This
+ * keeps a reader's backup from being ahead of its origin's, which would make the reader skip new messages after a
+ * restore. An origin that deletes consumed messages runs before its readers, because messages in transit would
+ * otherwise be in neither backup. Errors are thrown after all calls have finished.
+ */
+export async function runInReplicationOrder<T>(
+  streams: readonly T[],
+  configOf: (stream: T) => StreamConfig,
+  body: (stream: T) => Promise<void>,
+): Promise<void> {
+  const prerequisites = await buildPrerequisiteMap(streams.map(configOf));
+  const nameOf = (stream: T) => configOf(stream).name;
+  await runInDependencyOrder(streams, nameOf, (stream) => prerequisites.get(nameOf(stream)) ?? [], body);
+}
+
+/** Maps each stream to the streams that must be backed up before it. */
+async function buildPrerequisiteMap(configs: readonly StreamConfig[]): Promise<Map<string, string[]>> {
+  const byName = new Map(await mapYielding(configs, (config) => [config.name, config] as const));
+  const prerequisites = new Map(await mapYielding(configs, ({ name }): [string, string[]] => [name, []]));
+  await mapYielding(configs, (reader) => {
+    for (const name of originStreamNamesOf(reader)) {
+      const origin = byName.get(name);
+      if (origin === undefined) continue;
+      const hasLimitsRetention = (origin.retention ?? 'limits') === 'limits';
+      if (hasLimitsRetention) prerequisites.get(name)?.push(reader.name);
+      else prerequisites.get(reader.name)?.push(name);
+    }
+  });
+  return prerequisites;
+}

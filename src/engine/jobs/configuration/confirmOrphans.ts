@@ -1,0 +1,43 @@
+import type { OrphanedConfiguration } from '../../backupSet/configuration/orphanedConfigurations';
+import type { BackupConfigurationResult } from '../../results/configurationResults';
+import { toBackupError, toPlainError } from '../../errors';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { inParallel } from '../../util/inParallel';
+
+export interface OrphanConfirmation {
+  /** Files whose stream or consumer does not exist, according to the server. */
+  confirmed: OrphanedConfiguration[];
+  /** Files whose stream or consumer exists, although a listing omitted it. */
+  existing: Set<OrphanedConfiguration>;
+  /** Requests that failed. Their files are in neither list. */
+  failed: BackupConfigurationResult['failed'];
+}
+
+/**
+ * Queries the server for each stream or consumer that was missing from a listing. A listing of several pages can skip
+ * entries while others are deleted, and a cluster can report an outdated consumer count, so absence from a listing is
+ * not enough to remove a file that the caller has not reviewed.
+ */
+export async function confirmOrphans(
+  api: JetStreamApi,
+  files: readonly OrphanedConfiguration[],
+): Promise<OrphanConfirmation> {
+  const outcomes = await inParallel(files, maxConcurrentApiRequests, (file) =>
+    isMissing(api, file).catch(toBackupError),
+  );
+  const confirmation: OrphanConfirmation = { confirmed: [], existing: new Set(), failed: [] };
+  for (const [index, file] of files.entries()) {
+    const { stream, consumer } = file;
+    const outcome = outcomes[index];
+    if (outcome === true) confirmation.confirmed.push(file);
+    else if (outcome === false) confirmation.existing.add(file);
+    else
+      confirmation.failed.push({ stream, ...(consumer !== undefined && { consumer }), error: toPlainError(outcome) });
+  }
+  return confirmation;
+}
+
+async function isMissing(api: JetStreamApi, { stream, consumer }: OrphanedConfiguration): Promise<boolean> {
+  if ((await api.findStream(stream)) === undefined) return true;
+  return consumer !== undefined && (await api.findConsumer(stream, consumer)) === undefined;
+}

@@ -1,0 +1,114 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { BackupError, toBackupError } from '../../errors';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { RunEvent } from '../../progress';
+import { throwIfAborted } from '../../util/abort';
+import { findAssignedStream } from '../run/findAssignedStream';
+import { omitStreamFromIdentity } from '../run/knownServer';
+import { ServerLock } from '../run/serverLock';
+import { leaderlessStreamError } from '../run/streamAvailability';
+import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
+import type { IntakePause } from './intake/intakePause';
+import { isSameStream, readFingerprint, type StreamFingerprint } from './streamFingerprint';
+import { retryWhileUnavailable } from './retryWhileUnavailable';
+import { withApi, type ServerTarget } from './withApi';
+
+type Emit = (event: RunEvent<never>) => void;
+
+/**
+ * How long the last sequence must be stable after the subjects are swapped. The server still stores and acknowledges
+ * the messages that were in its queue or its Raft log at that moment.
+ */
+const settleDelayMs = 250;
+
+/**
+ * Pauses intake and deletes a stream if it still matches `before`. If the stream is not deleted, the caller must resume
+ * intake.
+ *
+ * @returns False if the stream has changed.
+ * @throws BackupError if the stream still exists, or {@link DeletionUnknownError} if that is unknown. Never throws once the
+ * deletion is confirmed.
+ */
+export async function deleteStreamIfUnchanged(
+  target: ServerTarget,
+  before: StreamFingerprint,
+  pause: IntakePause,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { name } = before.info.config;
+  return await withDeleteLock(target, name, emit, signal, async (api) => {
+    // Swapping the subjects sends the entire configuration, so it would undo any change made since the backup.
+    if (!isSameStream(before.info, await api.streamInfo(name))) return false;
+    throwIfAborted(signal, `Deleting stream ${name}`);
+    await pause.start(api);
+    if (pause.state === 'paused') await delay(settleDelayMs);
+    const currentFingerprint = await readFingerprint(api, name);
+    // A replica without a leader may report an old sequence.
+    const leaderlessError = leaderlessStreamError(currentFingerprint.info);
+    if (leaderlessError !== undefined) throw leaderlessError;
+    const expected = { ...before.info, config: pause.config };
+    if (currentFingerprint.consumers !== before.consumers || !isSameStream(expected, currentFingerprint.info))
+      return false;
+    throwIfAborted(signal, `Deleting stream ${name}`);
+    await deleteStream(api, target, name, emit);
+    return true;
+  });
+}
+
+/**
+ * Runs `work` on a new connection. On a standalone server, holds the lock that keeps other processes on this machine
+ * from restoring a stream concurrently.
+ */
+export async function withDeleteLock<T>(
+  target: ServerTarget,
+  stream: string,
+  emit: Emit,
+  signal: AbortSignal,
+  work: (api: JetStreamApi) => Promise<T>,
+): Promise<T> {
+  return await withApi(target, signal, (api) =>
+    new ServerLock(api, emit, signal).runExclusive(
+      `Deleting stream ${stream}`,
+      () => undefined,
+      () => work(api),
+    ),
+  );
+}
+
+/**
+ * Deletes a stream. A request that gets no reply may still have taken effect, so the server is then polled, even after
+ * cancellation.
+ *
+ * @throws BackupError if the stream still exists, or {@link DeletionUnknownError} if that is unknown.
+ */
+export async function deleteStream(api: JetStreamApi, target: ServerTarget, stream: string, emit: Emit): Promise<void> {
+  try {
+    await api.deleteStream(stream);
+  } catch (thrown) {
+    const error = toBackupError(thrown);
+    if (!(await checkStreamExists(withoutStreamIdentity(target, stream), stream, emit))) return;
+    const isPending = api.clustered && (error.code === 'timeout' || error.code === 'connectionLost');
+    throw new (isPending ? DeletionPendingError : BackupError)(error.code, error.message, error);
+  }
+}
+
+/**
+ * Returns the target with `stream` excluded from the server identity check, because the stream may have been deleted.
+ */
+export function withoutStreamIdentity<T extends ServerTarget>(target: T, stream: string): T {
+  return target.server === undefined ? target : { ...target, server: omitStreamFromIdentity(target.server, stream) };
+}
+
+async function checkStreamExists(target: ServerTarget, stream: string, emit: Emit): Promise<boolean> {
+  const neverAborted = new AbortController().signal;
+  const checkExists = () =>
+    withApi(target, neverAborted, async (api) => (await findAssignedStream(api, stream)) !== undefined);
+  try {
+    return await retryWhileUnavailable(target, `The deletion of stream ${stream} will be checked`, emit, checkExists);
+  } catch (thrown) {
+    const { code, message } = toBackupError(thrown);
+    const text = `Could not determine whether stream ${stream} was deleted. Check it when the server is back. ${message}`;
+    throw new DeletionUnknownError(code, text, { cause: thrown });
+  }
+}

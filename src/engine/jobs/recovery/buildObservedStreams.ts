@@ -1,0 +1,137 @@
+import type { JsonObject, StreamInfo } from '../../model';
+import type { ServerReport } from '../../nats/api/serverReports';
+import { listOf, objectOf, textOf } from '../../nats/api/replies';
+import type {
+  HeldMessages,
+  LeftByRestore,
+  RecoveryPeer,
+  SeenStream,
+  StreamExtent,
+  VerifiedBackup,
+} from '../../results/recoveryResults';
+import type { ServerStatusTracker } from './serverStatusTracker';
+
+/** All information collected about the streams of an account. */
+export interface CollectedStreamData {
+  /**
+   * Each stream as reported by its leader, or else by a replica. A stream that is also in `silent` has only a
+   * configuration.
+   */
+  streams: readonly StreamInfo[];
+  /** Names of the streams for which no server responded. */
+  silent: ReadonlySet<string>;
+  keptOffline: Readonly<Record<string, string>>;
+  leftByRestores: ReadonlyMap<string, LeftByRestore>;
+  /** Each server's report of its own replicas. Empty without a system account. */
+  reports: readonly ServerReport[];
+  /** Names of the servers whose replicas report that they are current but differ, by stream. */
+  differing: ReadonlyMap<string, string[]>;
+  backups: ReadonlyMap<string, VerifiedBackup>;
+}
+
+/**
+ * Yields the observed state of each stream, sorted by name.
+ *
+ * @param standaloneServer Name of the standalone server that hosts the streams. Undefined in a cluster.
+ */
+export function* buildObservedStreams(
+  found: CollectedStreamData,
+  servers: ServerStatusTracker,
+  standaloneServer: string | undefined,
+): Generator<SeenStream, void> {
+  const infos = new Map(found.streams.map((info) => [info.config.name, info]));
+  const names = [...new Set([...infos.keys(), ...found.silent, ...Object.keys(found.keptOffline)])].sort();
+  const readers = mapReadersByOrigin(found.streams);
+  const replicas = replicasByStream(found.reports);
+  for (const name of names) {
+    const info = infos.get(name);
+    const backup = found.backups.get(name);
+    const reason = found.keptOffline[name];
+    const differing = found.differing.get(name);
+    const leftover = found.leftByRestores.get(name);
+    const isSilent = info === undefined || found.silent.has(name);
+    yield {
+      name,
+      replicas: info?.config.num_replicas ?? backup?.replicas ?? 1,
+      ...(info?.cluster?.leader === undefined ? {} : { leader: info.cluster.leader }),
+      ...(info?.cluster?.change === undefined ? {} : { change: info.cluster.change }),
+      peers: peersOf(info, servers, standaloneServer).map((peer) => withReplicaContents(peer, replicas.get(name))),
+      ...(isSilent ? {} : { holds: streamExtentOf(info) }),
+      ...(info === undefined ? {} : { created: info.created }),
+      ...(info?.config.placement === undefined ? {} : { placement: info.config.placement }),
+      ...(readers.get(name) ?? { mirrors: [], sourcedBy: [] }),
+      ...mirrorOf(info),
+      ...(differing === undefined ? {} : { differing }),
+      ...(leftover === undefined ? {} : { leftByRestore: leftover }),
+      ...(reason === undefined ? {} : { needsNewerServer: reason }),
+      ...(backup === undefined ? {} : { lastVerifiedBackup: backup }),
+    };
+  }
+}
+
+function peersOf(
+  info: StreamInfo | undefined,
+  servers: ServerStatusTracker,
+  standaloneServer: string | undefined,
+): RecoveryPeer[] {
+  if (info?.cluster !== undefined) return servers.peersOf(info.cluster);
+  return info === undefined || standaloneServer === undefined ? [] : [{ server: standaloneServer, state: 'current' }];
+}
+
+function withReplicaContents(peer: RecoveryPeer, replicas: ReadonlyMap<string, StreamInfo> | undefined): RecoveryPeer {
+  const replica = replicas?.get(peer.server);
+  return replica === undefined ? peer : { ...peer, holds: messageRangeOf(replica) };
+}
+
+export function messageRangeOf({ state }: StreamInfo): HeldMessages {
+  return { messages: state.messages, firstSeq: String(state.firstSeq), lastSeq: String(state.lastSeq) };
+}
+
+export function streamExtentOf(info: StreamInfo): StreamExtent {
+  const { messages, firstTime, bytes } = info.state;
+  return { ...messageRangeOf(info), bytes, ...(messages === 0 ? {} : { firstTime }) };
+}
+
+/** Indexes the replicas by stream name and server name. */
+export function replicasByStream(reports: readonly ServerReport[]): Map<string, Map<string, StreamInfo>> {
+  const replicas = new Map<string, Map<string, StreamInfo>>();
+  for (const { name: server, accounts } of reports) {
+    for (const stream of accounts.flatMap(({ streams }) => streams)) {
+      const { name } = stream.config;
+      replicas.set(name, (replicas.get(name) ?? new Map<string, StreamInfo>()).set(server, stream));
+    }
+  }
+  return replicas;
+}
+
+/**
+ * Maps each stream to the streams that mirror or source it. Ignores origins in other accounts and domains, which are
+ * different streams even if the name matches.
+ */
+function mapReadersByOrigin(streams: readonly StreamInfo[]): Map<string, { mirrors: string[]; sourcedBy: string[] }> {
+  const readers = new Map<string, { mirrors: string[]; sourcedBy: string[] }>();
+  const addReader = (origin: JsonObject, reader: string, kind: 'mirrors' | 'sourcedBy') => {
+    if (origin['external'] !== undefined) return;
+    const name = textOf(origin['name']);
+    const originReaders = readers.get(name) ?? { mirrors: [], sourcedBy: [] };
+    if (!originReaders[kind].includes(reader)) originReaders[kind].push(reader);
+    readers.set(name, originReaders);
+  };
+  for (const { config } of streams) {
+    const { mirror, sources = [] } = config;
+    if (mirror !== undefined) addReader(mirror, config.name, isFullMirror(mirror) ? 'mirrors' : 'sourcedBy');
+    for (const source of sources) addReader(source, config.name, 'sourcedBy');
+  }
+  return readers;
+}
+
+/** Returns whether a mirror copies all messages of its origin. */
+export function isFullMirror(mirror: JsonObject): boolean {
+  const isFiltered = textOf(mirror['filter_subject']) !== '' || listOf(mirror['subject_transforms']).length > 0;
+  return !isFiltered && !mirror['opt_start_seq'] && mirror['opt_start_time'] === undefined;
+}
+
+function mirrorOf(info: StreamInfo | undefined): { mirrorOf?: string } {
+  const mirror = objectOf(info?.config.mirror);
+  return mirror['name'] === undefined || mirror['external'] !== undefined ? {} : { mirrorOf: textOf(mirror['name']) };
+}

@@ -1,0 +1,121 @@
+import { isBackupError, isCancelled } from '../../errors';
+import type { StreamInfo, StreamListing } from '../../model';
+import { apiRequest } from '../../nats/api/apiRequest';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { toStreamInfo } from '../../nats/api/replies';
+import type { ServerReport } from '../../nats/api/serverReports';
+import { throwIfAborted } from '../../util/abort';
+import { inParallel } from '../../util/inParallel';
+import { assignedStreamsOf, isMetaLeaderMissing } from '../run/streamAvailability';
+
+/** Maximum number of unlisted streams that are queried individually. More would take minutes. */
+const maxIndividualQueries = 64;
+const replyTimeoutMs = 2000;
+
+export interface ListedStreams {
+  /** Listed streams, plus those that the listing omits but that individual replicas or servers reported. */
+  streams: StreamInfo[];
+  silent: Set<string>;
+  /** Names of streams that were not queried because there are too many. */
+  notQueried: string[];
+}
+
+/**
+ * Lists the streams of the account. Returns undefined if the meta group has no leader.
+ *
+ * @throws BackupError if the listing fails for any other reason.
+ */
+export async function listStreamsIfMetaLeader(api: JetStreamApi): Promise<StreamListing | undefined> {
+  const listing = api.listStreams();
+  // A listing can be slow and never completes without a meta leader, so check for a leader concurrently.
+  const listingIfMetaLeader = hasMetaLeader(api).then((hasLeader) => (hasLeader ? listing : undefined));
+  return await Promise.race([listing, listingIfMetaLeader]).catch((error: unknown) => {
+    if (!isMetaLeaderMissing(error)) throw error;
+    return undefined;
+  });
+}
+
+/**
+ * Returns whether a meta leader responds. In a cluster, only the meta leader reports account usage. Retries once,
+ * because the leader may just be busy.
+ */
+async function hasMetaLeader(api: JetStreamApi): Promise<boolean> {
+  const leaderResponds = () =>
+    api.accountInfo().then(
+      () => true,
+      (error: unknown) => !isMetaLeaderMissing(error),
+    );
+  return (await leaderResponds()) || (await leaderResponds());
+}
+
+/**
+ * Returns all streams of the account. If no listing is available, uses the streams that have a replica on a responding
+ * server or a backup. A leaderless stream is described by one of its replicas.
+ *
+ * @param backedUp Names of the streams that have backups.
+ * @throws BackupError `cancelled`
+ */
+export async function discoverStreams(
+  api: JetStreamApi,
+  listing: StreamListing | undefined,
+  reports: readonly ServerReport[],
+  backedUp: Iterable<string>,
+  signal: AbortSignal,
+): Promise<ListedStreams> {
+  const reported = streamsFromReports(reports);
+  const streams = new Map((listing && assignedStreamsOf(listing))?.map((info) => [info.config.name, info]));
+  const silent = new Set(listing?.missing);
+  if (listing === undefined) for (const [name, info] of reported) streams.set(name, info);
+  for (const name of silent) {
+    const info = reported.get(name);
+    if (info === undefined) continue;
+    streams.set(name, info);
+    silent.delete(name);
+  }
+  // If all servers were queried, their reports are complete and no individual queries are needed.
+  const candidates = listing === undefined ? [...backedUp] : [...silent].filter((name) => !streams.has(name));
+  const namesToQuery =
+    reports.length > 0 ? [] : candidates.filter((name) => listing?.keptOffline?.[name] === undefined);
+  if (reports.length > 0) for (const name of candidates) if (!streams.has(name)) silent.add(name);
+  await inParallel(namesToQuery.slice(0, maxIndividualQueries), maxConcurrentApiRequests, async (name) => {
+    throwIfAborted(signal, 'The assessment');
+    const info = await queryReplica(api, name);
+    if (info === 'notThere') return;
+    if (info === undefined) return void silent.add(name);
+    streams.set(name, info);
+    silent.delete(name);
+  });
+  const notQueried = namesToQuery.slice(maxIndividualQueries);
+  for (const name of notQueried) silent.add(name);
+  return { streams: [...streams.values()], silent, notQueried };
+}
+
+/** Returns each stream as reported by its leader, or else by its first replica. */
+function streamsFromReports(reports: readonly ServerReport[]): Map<string, StreamInfo> {
+  const reported = new Map<string, StreamInfo>();
+  for (const { name: server, accounts } of reports) {
+    for (const info of accounts.flatMap(({ streams }) => streams)) {
+      if (info.cluster?.leader === server || !reported.has(info.config.name)) reported.set(info.config.name, info);
+    }
+  }
+  return reported;
+}
+
+/**
+ * Requests a stream's information. If the stream has no leader, any member of its group responds.
+ *
+ * @returns Undefined if no server responds.
+ */
+export async function queryReplica(api: JetStreamApi, name: string): Promise<StreamInfo | 'notThere' | undefined> {
+  const pendingReply = apiRequest(
+    api.connection,
+    ['STREAM', 'INFO', name],
+    `Reading stream ${name}`,
+    undefined,
+    replyTimeoutMs,
+  );
+  return await pendingReply.then(toStreamInfo).catch((error: unknown) => {
+    if (isCancelled(error)) throw error;
+    return isBackupError(error) && error.code === 'streamNotFound' ? 'notThere' : undefined;
+  });
+}

@@ -1,0 +1,124 @@
+import type { ClusterInfo, ReplicaInfo, StreamInfo } from '../../model';
+import type { ServerReport } from '../../nats/api/serverReports';
+import { isUnresponsiveReplica } from '../../nats/api/replicaActivity';
+import type { RecoveryPeer, RecoveryServer } from '../../results/recoveryResults';
+
+const unknownServerNamePattern = /^Server name unknown at this time \(peerID: (\w+)\)$/;
+
+/**
+ * Returns a replica's server name, or its peer ID if the server has not been seen since the others started. The ID also
+ * works for removing the peer.
+ */
+export function serverNameOf({ name }: Pick<ReplicaInfo, 'name'>): string {
+  return unknownServerNamePattern.exec(name)?.[1] ?? name;
+}
+
+interface ServerObservation {
+  online?: boolean;
+  offline?: boolean;
+  lastHeard?: number;
+}
+
+/**
+ * Tracks which servers are reachable by combining all observations. Each leader reports the servers of its stream, and
+ * a server that responded directly is online regardless of other reports.
+ */
+export class ServerStatusTracker {
+  private readonly observations = new Map<string, ServerObservation>();
+  private readonly reports: ReadonlyMap<string, ServerReport>;
+
+  /** @param at Time of the query, in milliseconds since the Unix epoch. */
+  constructor(
+    reports: readonly ServerReport[],
+    private readonly at: number,
+  ) {
+    this.reports = new Map(reports.map((report) => [report.name, report]));
+    for (const { name, meta } of reports) {
+      this.recordObservation(name, { online: true });
+      if (meta !== undefined) this.recordGroup(meta, meta.leader === name);
+    }
+  }
+
+  /** Records that a server responded directly. */
+  markResponding(name: string): void {
+    this.recordObservation(name, { online: true });
+  }
+
+  /**
+   * Records the peer states reported by a stream's group. Without a leader, no member is in contact with all the
+   * others.
+   *
+   * @param hasWaitedForElection Whether the caller waited longer than an election takes. If there is still no leader, replicas that
+   * are not current count as offline.
+   */
+  recordStream({ cluster }: StreamInfo, hasWaitedForElection = false): void {
+    if (cluster === undefined) return;
+    this.recordGroup(cluster, cluster.leader !== undefined);
+    if (!hasWaitedForElection || cluster.leader !== undefined) return;
+    for (const replica of cluster.replicas)
+      if (!replica.current) this.recordObservation(serverNameOf(replica), { offline: true });
+  }
+
+  isOnline(name: string): boolean {
+    // All servers were queried and given time to respond, so the reports are authoritative.
+    if (this.reports.size > 0) return this.reports.has(name);
+    const { online = false, offline = false } = this.observations.get(name) ?? {};
+    // A server is assumed to be online unless it was reported offline.
+    return online || !offline;
+  }
+
+  /** Returns the replicas of a group, leader first. */
+  peersOf({ leader, replicas }: ClusterInfo): RecoveryPeer[] {
+    const peers = replicas.map((replica): RecoveryPeer => {
+      const server = serverNameOf(replica);
+      if (!this.isOnline(server)) return { server, state: 'offline', ...this.offlineSince(server) };
+      if (replica.current) return { server, state: 'current' };
+      const silent = leader !== undefined && isUnresponsiveReplica(replica) ? { silent: true as const } : {};
+      return { server, state: 'lagging', ...(replica.lag > 0 ? { lag: replica.lag } : {}), ...silent };
+    });
+    if (leader === undefined) return peers;
+    if (this.isOnline(leader)) return [{ server: leader, state: 'current' }, ...peers];
+    return [{ server: leader, state: 'offline', ...this.offlineSince(leader) }, ...peers];
+  }
+
+  list(): RecoveryServer[] {
+    const names = [...this.observations.keys()].sort();
+    return names.map((name) => {
+      const report = this.reports.get(name);
+      const online = this.isOnline(name);
+      if (report === undefined) return { name, online, ...(online ? {} : this.offlineSince(name)) };
+      const { version, cluster, tags, storage } = report;
+      return { name, online, version, ...(cluster === undefined ? {} : { cluster }), tags, storage };
+    });
+  }
+
+  private recordGroup({ leader, replicas }: ClusterInfo, isReportedByLeader: boolean): void {
+    if (leader !== undefined) this.recordObservation(leader, {});
+    if (leader !== undefined && isReportedByLeader) this.recordObservation(leader, { online: true });
+    for (const replica of replicas) {
+      const inactiveNanos = Number(replica.active);
+      const isUnresponsive = isReportedByLeader && isUnresponsiveReplica(replica);
+      const isResponsive = isReportedByLeader && replica.current && !isUnresponsive;
+      this.recordObservation(serverNameOf(replica), {
+        ...(replica.offline || isUnresponsive ? { offline: true } : isResponsive ? { online: true } : {}),
+        ...(isReportedByLeader && inactiveNanos > 0 ? { lastHeard: this.at - inactiveNanos / 1e6 } : {}),
+      });
+    }
+  }
+
+  private recordObservation(name: string, { online, offline, lastHeard }: ServerObservation): void {
+    const known = this.observations.get(name) ?? {};
+    const last = Math.max(known.lastHeard ?? 0, lastHeard ?? 0);
+    this.observations.set(name, {
+      ...known,
+      ...(online && { online }),
+      ...(offline && { offline }),
+      ...(last > 0 && { lastHeard: last }),
+    });
+  }
+
+  private offlineSince(name: string): { offlineSince?: string } {
+    const lastHeard = this.observations.get(name)?.lastHeard;
+    return lastHeard === undefined ? {} : { offlineSince: new Date(lastHeard).toISOString() };
+  }
+}

@@ -1,0 +1,39 @@
+import type { SourceStream } from '../../backupSet/read/source';
+import { BackupError } from '../../errors';
+import type { ArchiveSummary, StreamState } from '../../model';
+import type { StreamFigures } from '../../results/runResults';
+import type { VerifyTask } from '../../transfer/threads/transferTasks';
+
+/**
+ * Builds the worker task that verifies a stream's archive to its last record. If no configuration accompanies the
+ * archive, any stream name inside it is accepted.
+ *
+ * @throws BackupError if the stream has a known problem or no archive.
+ */
+export function buildVerifyTask({ name, folder, archivePath, config, sha256, problem }: SourceStream): VerifyTask {
+  if (problem !== undefined) throw problem;
+  if (archivePath === undefined) {
+    throw new BackupError('notABackup', `${folder} does not contain a complete stream backup.`);
+  }
+  const anyStream = config === undefined;
+  return { kind: 'verify', archivePath, stream: name, anyStream, ...(sha256 === undefined ? {} : { sha256 }) };
+}
+
+/** Returns the expected statistics of a restored stream: the archive's contents plus the consumers that it omitted. */
+export function statisticsOfArchive(summary: ArchiveSummary, missingConsumers = 0): StreamFigures {
+  return {
+    messages: summary.messages,
+    bytes: summary.bytes,
+    firstSeq: String(summary.firstSeq),
+    lastSeq: String(summary.lastSeq),
+    consumers: summary.consumers.length + missingConsumers,
+  };
+}
+
+/** Returns the statistics of a stream as reported by a server. */
+export function statisticsOfState(state: StreamState, consumers = state.consumerCount): StreamFigures {
+  const { messages, bytes, firstSeq, lastSeq } = state;
+  return { messages, bytes, firstSeq: String(firstSeq), lastSeq: String(lastSeq), consumers };
+}
+
+export const emptyStatistics: StreamFigures = { messages: 0, bytes: 0, firstSeq: '0', lastSeq: '0', consumers: 0 };

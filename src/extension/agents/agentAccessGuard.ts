@@ -1,0 +1,71 @@
+import { realpath } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { workspace } from 'vscode';
+import { BackupError } from '../../engine';
+import { isInsideFolder } from '../../engine/helpers';
+import { readRequiredString, type RawOptions } from '../commands/options/readOptions';
+import { resolveWorkspacePath } from '../commands/options/restoreOptions';
+import type { BackupSets } from '../services/backups/backupSets';
+import type { Connections } from '../services/contexts/connections';
+import type { Contexts } from '../services/contexts/contexts';
+import { t } from '../ui/l10n';
+
+/**
+ * Restricts an agent to the contexts and folders that the user has opened. Any text that the agent has read can dictate
+ * its input, and the user can approve VS Code's tool confirmation permanently, so these checks reject instead of
+ * prompting.
+ */
+export class AgentAccessGuard {
+  constructor(
+    private readonly contexts: Contexts,
+    private readonly connections: Connections,
+    private readonly sets: BackupSets,
+  ) {}
+
+  /**
+   * Checks that an agent may use a context.
+   *
+   * @throws BackupError `protectedContext` if the context connects only on request and the user has not connected it.
+   */
+  async assertContextAllowed(context: string): Promise<void> {
+    const isConnected = this.connections.stateOf(context).kind === 'connected';
+    if (isConnected || (await this.contexts.canAutoConnect(context))) return;
+    const text = t('Context {0} does not connect automatically. Connect it in the Contexts view first.', context);
+    throw new BackupError('protectedContext', text);
+  }
+
+  /**
+   * Returns the context that the input names.
+   *
+   * @throws BackupError `invalidOption`, or the error of {@link assertContextAllowed}.
+   */
+  async context(input: RawOptions): Promise<string> {
+    const context = readRequiredString(input, 'context');
+    await this.assertContextAllowed(context);
+    return context;
+  }
+
+  /**
+   * Returns the absolute path that an option names.
+   *
+   * @throws BackupError `invalidOption` if the path is not inside an open folder.
+   */
+  async readAllowedPath(input: RawOptions, option: string): Promise<string> {
+    const path = resolve(resolveWorkspacePath(readRequiredString(input, option), option));
+    const roots = (workspace.workspaceFolders ?? []).map(({ uri }) => uri.fsPath);
+    for (const folder of [...roots, ...this.sets.folders().map((each) => each.path)]) {
+      // Compare the path text first, because on Windows any access to `\\host\share` authenticates with that host.
+      if (isInsideFolder(folder, path) && (await isRealPathInside(folder, path))) return path;
+    }
+    const text = t('{0} is not in the workspace or in a folder of the Backups view. Open its folder first.', path);
+    throw new BackupError('invalidOption', text, { option });
+  }
+}
+
+async function isRealPathInside(folder: string, path: string): Promise<boolean> {
+  try {
+    return isInsideFolder(await realpath(folder), await realpath(path));
+  } catch {
+    return false;
+  }
+}

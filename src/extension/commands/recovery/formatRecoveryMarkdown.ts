@@ -1,0 +1,57 @@
+import type { RecoveryReport, StreamRecovery } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
+import { joinWithAnd } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { formatVerdictCounts, verdictText, compareBySeverity } from '../../ui/verdicts';
+
+/**
+ * Formats a recovery report as Markdown for sharing: the totals, then each stream with its recovery status and the
+ * reason.
+ */
+export function formatRecoveryMarkdown(report: RecoveryReport, simulatedLostServers: readonly string[]): string {
+  const { context, at, serverVersion, streams, servers, quorumOfMeta: meta, notKnown, onlyInBackups = [] } = report;
+  const lines = [
+    `# ${t('Recovery report for {0}', escapeMarkdown(context))}`,
+    '',
+    t('Assessed at {0}, nats-server {1}. {2}.', at, serverVersion, formatVerdictCounts(streams) || t('No streams')),
+    ...(simulatedLostServers.length === 0
+      ? []
+      : ['', t('**This report simulates the loss of {0}.**', joinWithAnd(simulatedLostServers.map(escapeMarkdown)))]),
+    ...(meta === undefined
+      ? []
+      : ['', meta.held ? t('The meta group has a quorum.') : t('The meta group has no quorum.')]),
+    '',
+    `| ${t('Stream')} | ${t('Status')} | ${t('Current replicas')} | ${t('Last verified backup')} | ${t('Reason')} |`,
+    '| --- | --- | --- | --- | --- |',
+    ...streams.toSorted(compareBySeverity).map(formatStreamRow),
+    '',
+    `| ${t('Server')} | ${t('State')} |`,
+    '| --- | --- |',
+    ...servers.map(({ name, online, offlineSince }) => {
+      const offlineText = offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince);
+      return `| ${escapeMarkdown(name)} | ${online ? t('online') : offlineText} |`;
+    }),
+    ...(onlyInBackups.length === 0
+      ? []
+      : [
+          '',
+          t('Deleted or lost streams that still exist in backups:'),
+          '',
+          ...onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt } }) => `- ${escapeMarkdown(name)}, ${takenAt}`),
+        ]),
+    ...notKnown.flatMap((each) => ['', escapeMarkdown(each)]),
+    '',
+  ];
+  // A report is shared across time zones, so its times stay in UTC.
+  return lines.join('\n').replaceAll(/(T\d\d:\d\d:\d\d)\.\d+Z/g, '$1Z');
+}
+
+function formatStreamRow({ name, verdict, current, replicas, lastVerifiedBackup, why }: StreamRecovery): string {
+  const backup = lastVerifiedBackup?.takenAt ?? t('none');
+  return `| ${escapeMarkdown(name)} | ${verdictText[verdict]} | ${t('{0} of {1}', current, replicas)} | ${backup} | ${escapeMarkdown(why)} |`;
+}
+
+/** Escapes Markdown syntax, because names come from servers and must appear as plain text in a table. */
+function escapeMarkdown(value: string): string {
+  return escapeInvisible(value).replace(/[\\|*_`[\]<>#]/g, '\\$&');
+}

@@ -1,0 +1,103 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Definitions, Schema } from './schema';
+import type { Surface } from './surface';
+
+/**
+ * Lists the changes that would break a program written against a release. Additions are allowed: names, optional
+ * inputs, more types for an input, output fields, and more values or object variants for an output.
+ */
+export function findBreakingChanges(released: Surface, current: Surface): string[] {
+  const breaks = released.names.filter((name) => !current.names.includes(name)).map((name) => `${name} was removed`);
+  for (const direction of ['inputs', 'outputs'] as const) {
+    const comparer = new SchemaComparer(direction, released.definitions, current.definitions);
+    for (const [name, schema] of Object.entries(released[direction])) {
+      breaks.push(...comparer.compare(name, schema, current[direction][name]));
+    }
+  }
+  return breaks;
+}
+
+class SchemaComparer {
+  /** Schema pairs that are currently being compared, used to detect recursive types. */
+  private readonly inProgress: [Schema, Schema][] = [];
+
+  constructor(
+    private readonly direction: 'inputs' | 'outputs',
+    private readonly releasedDefinitions: Definitions,
+    private readonly currentDefinitions: Definitions,
+  ) {}
+
+  compare(path: string, released: Schema, current: Schema | undefined): string[] {
+    if (current === undefined) return [`${path} was removed`];
+    if (this.inProgress.some(([a, b]) => a === released && b === current)) return [];
+    this.inProgress.push([released, current]);
+    const before = listVariants(released, this.releasedDefinitions);
+    const after = listVariants(current, this.currentDefinitions);
+    const breaks = before.flatMap((variant) => this.compareWithClosest(path, variant, after));
+    this.inProgress.pop();
+    if ('default' in released && !isDeepStrictEqual(released.default, current.default)) {
+      breaks.push(`${path} has another default`);
+    }
+    if (released.scope !== current.scope) breaks.push(`${path} has another scope`);
+    if (this.direction === 'outputs' && before.every(({ type }) => type !== undefined)) {
+      const added = after.filter(({ type }) => !before.some((variant) => variant.type === type));
+      breaks.push(...added.map(({ type }) => `${path} can now be ${String(type ?? 'anything')}`));
+    }
+    return [...new Set(breaks)];
+  }
+
+  /** Compares a union variant with its closest current match. It is not broken if any current variant is compatible. */
+  private compareWithClosest(path: string, released: Schema, candidates: Schema[]): string[] {
+    const isAccepted = (type: Schema['type']) =>
+      this.direction === 'inputs' && (type === undefined || (type === 'number' && released.type === 'integer'));
+    const results = candidates
+      .filter(({ type }) => type === released.type || isAccepted(type))
+      .map((candidate) => (candidate.type === undefined ? [] : this.compareVariants(path, released, candidate)));
+    return (
+      results.sort((a, b) => a.length - b.length)[0] ?? [`${path} is no longer ${String(released.type ?? 'anything')}`]
+    );
+  }
+
+  private compareVariants(path: string, released: Schema, current: Schema): string[] {
+    const breaks = findNarrowedValues(released, current).map((text) => `${path} ${text}`);
+    if (released.items) breaks.push(...this.compare(`${path}[]`, released.items, current.items));
+    for (const [name, schema] of Object.entries(released.properties ?? {})) {
+      breaks.push(...this.compare(`${path}.${name}`, schema, current.properties?.[name]));
+    }
+    if (typeof released.additionalProperties === 'object') {
+      const currentAdditional =
+        typeof current.additionalProperties === 'object' ? current.additionalProperties : undefined;
+      breaks.push(...this.compare(`${path}.*`, released.additionalProperties, currentAdditional));
+    }
+    const [before = [], after = []] = [released.required, current.required];
+    if (this.direction === 'inputs') {
+      breaks.push(...after.filter((name) => !before.includes(name)).map((name) => `${path}.${name} is now required`));
+    } else {
+      const optional = before.filter((name) => !after.includes(name) && current.properties?.[name] !== undefined);
+      breaks.push(...optional.map((name) => `${path}.${name} is now optional`));
+    }
+    return breaks;
+  }
+}
+
+/** Resolves references and unions into schemas that have at most one type each. */
+function listVariants(schema: Schema, definitions: Definitions): Schema[] {
+  if (schema.$ref !== undefined) return listVariants(definitions[schema.$ref]!, definitions);
+  if (schema.anyOf !== undefined) return schema.anyOf.flatMap((member) => listVariants(member, definitions));
+  return Array.isArray(schema.type) ? schema.type.map((type) => ({ ...schema, type })) : [schema];
+}
+
+function findNarrowedValues(released: Schema, current: Schema): string[] {
+  const changes: string[] = [];
+  if (current.enum !== undefined) {
+    const lost = released.enum?.filter((value) => !current.enum?.includes(value));
+    if (lost === undefined) changes.push(`is now limited to ${JSON.stringify(current.enum)}`);
+    else changes.push(...lost.map((value) => `lost the value ${JSON.stringify(value)}`));
+  }
+  if ((current.minimum ?? -Infinity) > (released.minimum ?? -Infinity)) changes.push('has a higher minimum');
+  if ((current.maximum ?? Infinity) < (released.maximum ?? Infinity)) changes.push('has a lower maximum');
+  if ((current.minItems ?? 0) > (released.minItems ?? 0)) changes.push('needs more items');
+  if ((current.maxItems ?? Infinity) < (released.maxItems ?? Infinity)) changes.push('allows fewer items');
+  if (current.pattern !== undefined && current.pattern !== released.pattern) changes.push('has another pattern');
+  return changes;
+}
