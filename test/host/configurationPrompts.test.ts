@@ -146,7 +146,7 @@ describe('interactive configuration commands', () => {
     it('reports that a context matches its files', async () => {
       await prompts.run('compareWithLive', { context });
       await prompts.notification(
-        /No difference in configuration: jetstream-backups\/prompted\/config ↔ live in prompted, 3 streams and 2 consumers/,
+        /No difference in configuration: jetstream-backups\/prompted\/config ↔ the server of prompted, 3 streams and 2 consumers/,
       );
     });
 
