@@ -45,7 +45,7 @@ describe('the Backups view in the workbench @full', () => {
     return vscode;
   }
 
-  it('shows all streams of a large set after the first ones', async () => {
+  it('lists all 1,200 streams of a large backup set when the set is expanded', async () => {
     await writeUnflushedSet(
       backups('local', 'large'),
       Array.from({ length: 1200 }, (_, index) => `S${index}`),

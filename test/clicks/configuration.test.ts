@@ -24,7 +24,7 @@ describe('a draft of a stream change @full', () => {
   const lens = (text: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: text }).first();
   const maxMsgsLine = () => vscode.page.locator('.view-line').filter({ hasText: '"max_msgs"' });
 
-  it('can still be planned after Save As and a window reload', async () => {
+  it('still offers a preview of its changes after Save As and a window reload', async () => {
     const planLens = lens('Preview Changes to 2 Streams in local');
     const tab = vscode.page.locator('.tab').filter({ hasText: 'Other.jsonc' });
     await vscode.openContainer('JetStream');

@@ -141,7 +141,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.waitForTreeRowRemoval('Contexts', /^clicked/);
   });
 
-  it('inspects a stream, then deletes its data after typed confirmations @full', async () => {
+  it("shows a stream's details and messages, then deletes a message, a consumer and the stream after typed confirmations @full", async () => {
     await createStreamsOfEveryKind(server.url, shopUser);
     const vscode = await openWorkbench();
     const lens = (title: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();

@@ -38,7 +38,7 @@ describe('protected and read-only contexts @full', () => {
     vscode = cleanUp(await openWithContexts(folder(), contexts, { settings }), (each) => each.close());
   });
 
-  it('do not connect for the tree, a task or a schedule until the user agrees', async () => {
+  it('are not connected to by the Contexts view, a task or a schedule until the user allows it', async () => {
     await expandProtectedContext();
     await vscode.screenshotInBothThemes('protected-context');
     await vscode.open();

@@ -43,7 +43,7 @@ describe('Recovery view in the workbench', () => {
     return vscode;
   }
 
-  it('simulates a server loss, then guides the restore after an actual loss @full', async () => {
+  it('simulates a server loss, then guides the user through a restore after the server stops @full', async () => {
     await withClient(cluster.url, (_, jsm) =>
       jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 }),
     );

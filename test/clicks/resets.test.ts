@@ -41,7 +41,7 @@ describe('Stream resets and pruning in the workbench', () => {
     };
   }
 
-  it('reports wiped streams until one is restored and the other reset is accepted @full', async () => {
+  it('marks a stream as reset until the user restores it or accepts the reset @full', async () => {
     const { url, create: recreateStream, open: openWorkbench, backUp } = await startScenario();
     await recreateStream('ORDERS', 500);
     await recreateStream('EVENTS', 20);
@@ -85,7 +85,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.screenshot('reset-repaired');
   });
 
-  it('remembers damage after a reload, and prunes a linked folder while keeping damaged, less complete and future-dated sets @full', async () => {
+  it('still treats a set as damaged after a reload, and keeps damaged, configuration-only and future-dated sets when it prunes a symlinked folder @full', async () => {
     const { create: recreateStream, open: openWorkbench, backUp } = await startScenario();
     mkdirSync(temp('disk'));
     mkdirSync(backupFolder(), { recursive: true });

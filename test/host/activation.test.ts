@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { extensions } from 'vscode';
 
 describe('the extension', () => {
-  it('is installed as a bundle and activates', async () => {
+  it('is installed with its bundled entry point and can be activated', async () => {
     const extension = extensions.getExtension('jetstream-backup.jetstream-backup');
     assert.ok(extension, 'the extension is not installed');
     assert.ok(existsSync(`${extension.extensionPath}/dist/extension.js`), `no bundle in ${extension.extensionPath}`);

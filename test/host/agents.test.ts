@@ -97,7 +97,7 @@ describe('language model tools', () => {
     }
   });
 
-  it('name the invalid input in their error', async () => {
+  it('include the path in the error if the source is invalid', async () => {
     await assert.rejects(invokeTool('verify', { source: '/nothing/here' }), /nothing/);
   });
 });

@@ -34,7 +34,7 @@ describe('automation', () => {
     const getConfiguration = () => workspace.getConfiguration('jetstream');
     after(() => schedule({ hours: 0 }));
 
-    it('creates the set that is due and stays in the user settings until it is removed', async () => {
+    it('creates a backup set when one is due, and is stored in the user settings until it is removed', async () => {
       await schedule({ hours: 6, directory: folder() });
       assert.deepEqual(getConfiguration().inspect('schedules')?.globalValue, {
         [context]: { hours: 6, directory: folder(), data: true },

@@ -38,7 +38,7 @@ describe('the prompts of a backup', () => {
     await command;
   });
 
-  it('back up the picked streams of the picked context', async () => {
+  it('back up the streams that the user selects from the chosen context', async () => {
     const command = prompts.run('backupStream');
     await prompts.pick('west');
     await prompts.pick('B');

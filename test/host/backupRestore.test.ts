@@ -29,7 +29,7 @@ describe('the backup and restore commands', () => {
     });
 
   for (const progress of ['notification', 'log']) {
-    it(`restore a deleted stream with progress style ${progress}`, async () => {
+    it(`restore a deleted stream if the "progress" setting is ${progress}`, async () => {
       await workspace.getConfiguration('jetstream').update('progress', progress, true);
       const before = await readStream(server.url, 'ORDERS');
       const created = await backup({ context: 'host', streams: ['ORDERS'] });
@@ -48,7 +48,7 @@ describe('the backup and restore commands', () => {
     });
   }
 
-  it('back up only an account\'s configuration by default, and its messages with "data"', async () => {
+  it('back up only an account\'s configuration by default, and also its messages if "data" is true', async () => {
     const backUpAccount = (options: object) =>
       commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
     const configurationOnlyResult = await backUpAccount({ context: 'host' });
@@ -61,7 +61,7 @@ describe('the backup and restore commands', () => {
     assert.ok(withData.streams.every(({ outcome, verified }) => outcome === 'backedUp' && verified));
   });
 
-  it('fail or skip a stream that already exists', async () => {
+  it('reject restoring an existing stream, or skip it if "existing" is "skip"', async () => {
     const created = await backup({ context: 'host', streams: 'EVENTS' });
     const rejected = await restore({ context: 'host', source: created.directory });
     assert.equal(rejected.streams[0]?.outcome, 'failed');

@@ -42,7 +42,7 @@ describe('commands on the rows of the Backups view', () => {
     await prompts.notification(/by-cli is intact: 1 stream, 500 messages\./);
   });
 
-  it('name the damaged file of a set that is picked for verification', async () => {
+  it('report which file is damaged when the user verifies a damaged backup set', async () => {
     const set = backdateSet((await backUpSampleServer()).set, '2026-01-02');
     truncateSync(join(set, 'data', 'EVENTS', hasArchiveV2(newestVersion) ? 'stream.arc.s2' : 'stream.tar.s2'), 100);
     await refresh();
@@ -78,7 +78,7 @@ describe('commands on the rows of the Backups view', () => {
     });
   });
 
-  it('preview a prune with its reasons, and delete nothing if it is canceled', async () => {
+  it('show why a prune would delete each set, and delete nothing if the user cancels', async () => {
     const { url, set } = await backUpSampleServer();
     const sets = [backdateSet(set, '2026-01-02'), await createBackup(url, 'rows', backups)] as const;
     await refresh();
@@ -105,7 +105,7 @@ describe('commands on the rows of the Backups view', () => {
     assert.ok(!existsSync(path));
   });
 
-  it('export all streams of a set as .tgz files, next to existing content', async () => {
+  it('export all streams of a set as .tgz files into a folder that is not empty', async () => {
     const { set } = await backUpSampleServer(olderVersion);
     mkdirSync(temp('files', 'other'), { recursive: true });
     const command = prompts.run('exportTgz', setRow(set));

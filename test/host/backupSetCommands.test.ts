@@ -52,7 +52,7 @@ describe('the backup set commands', () => {
     await assert.rejects(runCommand('copyBackup', { source, target: outsideFolder }), { code: 'fileAccess' });
   });
 
-  it('rename a set, which stays restorable and read-only', async () => {
+  it('rename a backup set, which remains restorable and read-only', async () => {
     const source = join(outsideFolder, 'sets', basename(sets[0] ?? ''));
     const { directory } = await runCommand<RenameBackupResult>('renameBackup', { source, name: 'before-migration' });
     assert.deepEqual(readdirSync(dirname(directory)), ['.catalog', 'before-migration']);

@@ -77,7 +77,7 @@ describe('jetstream.verifyBackup', () => {
     ['a folder that does not exist', { source: join(tmpdir(), 'nowhere') }, 'fileAccess'],
   ];
   for (const [name, options, code, option] of invalidCalls) {
-    it(`rejects ${name}`, async () => {
+    it(`rejects a call with ${name}`, async () => {
       await assert.rejects(Promise.resolve(verify(options)), (error: Error & { code?: string; option?: string }) => {
         assert.deepEqual([error.code, error.option], [code, option], error.message);
         return true;

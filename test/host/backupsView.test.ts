@@ -264,7 +264,7 @@ describe('the rows of the Backups view', () => {
     });
   });
 
-  it('show a set that appears in a linked context folder', async () => {
+  it('show a set that is created in a symlinked context folder', async () => {
     mkdirSync(backupFolder);
     symlinkSync(outsideFolder, join(backupFolder, 'local'), 'junction');
     assert.deepEqual(await readRowTexts(tree), []);
@@ -435,7 +435,7 @@ describe('the rows of the Backups view', () => {
     });
   });
 
-  it('count the streams that a large set lacks', async () => {
+  it('show how many streams a large set contains if some streams failed to back up', async () => {
     const names = Array.from({ length: 500 }, (_, index) => `S${String(index).padStart(3, '0')}`);
     await createSampleSet(backupFolder, names, ['S007', 'S123']);
     await eventually(async () =>

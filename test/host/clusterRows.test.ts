@@ -59,7 +59,7 @@ describe('Contexts tree rows of a cluster', () => {
     assert.deepEqual(await tree.rows(), [`${context} | ${cluster.url}`]);
   });
 
-  it('mark a lost replica in preference to configuration drift @full', async () => {
+  it('show the replica warning instead of the drift decoration if a stream has both @full', async () => {
     const leader = await createReplicatedStreams();
     const expectMark = (kind: RegExp, ...path: string[]) =>
       eventually(async () => assert.match(await tree.readDecoration(context, ...path), kind));

@@ -63,7 +63,7 @@ describe('the configuration comparison commands', () => {
     });
   const readDocumentText = async (uri: Uri) => (await workspace.openTextDocument(uri)).getText();
 
-  it('open nothing if there are no differences', async () => {
+  it('open no editor if there are no differences', async () => {
     const { compared, problems } = await compareWithLive({ source: folder });
     assert.equal(compared.length, 5);
     assert.deepEqual([...new Set(compared.map(({ state }) => state))], ['same']);
@@ -149,7 +149,7 @@ describe('the configuration comparison commands', () => {
     );
   });
 
-  it('report invalid files and compare the others', async () => {
+  it('report invalid configuration files and compare the valid ones', async () => {
     writeFileSync(file('stream_EVENTS.json'), '{');
     edit('stream_ORDERS.json', '"max_age": 0', '"max_age": 5000000000');
     const { compared, problems } = await compareWithLive({ source: folder, streams: ['EVENTS', 'ORDERS'] });

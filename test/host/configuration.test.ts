@@ -32,7 +32,7 @@ describe('the configuration file commands', () => {
       ...options,
     });
 
-  it('recreate missing streams from the files, and apply an undoable update only with "updateStreams"', async () => {
+  it('recreate missing streams from the files, and update existing streams only if "updateStreams" is true', async () => {
     const { directory, written } = await backUp();
     assert.equal(written.length, 5);
     assert.ok(directory.endsWith(join('jetstream-backups', 'files', 'config')), directory);
@@ -90,7 +90,7 @@ describe('the configuration file commands', () => {
     });
 
     for (const value of [false, null]) {
-      it(`only report the file if removeGone is ${value}`, async () => {
+      it(`report the file but do not remove it if removeGone is ${value}`, async () => {
         const { gone, removed } = await backUpWithRemoveGone(value);
         assert.deepEqual([gone.map((file) => file.name), removed], [[name], []]);
         assert.ok(existsSync(temp('config', name)));
@@ -104,7 +104,7 @@ describe('the configuration file commands', () => {
       assert.equal(readFileSync(join(replaced, name), 'utf8'), text);
     });
 
-    it('remove the file if removeGone is the list from an earlier result', async () => {
+    it('remove the file if removeGone is the list of obsolete files from an earlier result', async () => {
       const { gone } = await backUpWithRemoveGone(undefined);
       assert.deepEqual((await backUpWithRemoveGone(gone)).removed, [name]);
     });

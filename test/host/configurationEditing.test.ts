@@ -130,7 +130,7 @@ describe('the editor for configuration files', () => {
     assert.match((await readHoverTexts(consumerDocument, '5000000000')).join('\n'), /\*\*5 s\*\*/);
   });
 
-  it('shows hovers in a document from a backup, regardless of its name', async () => {
+  it('shows hovers in a configuration document from a backup, regardless of the file name', async () => {
     const source = (await writeAndOpen('stream_INSIDE.json', stream)).fileName;
     const uri = backupUri({ source, stream: 'ORDERS' }, 'a backup', 'orders.json');
     const document = await workspace.openTextDocument(uri);

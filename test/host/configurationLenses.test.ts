@@ -86,7 +86,7 @@ describe('the CodeLenses of configuration files', () => {
     );
   });
 
-  it('prompt for a context if the folder names one that does not exist', async () => {
+  it('prompt for a context if the file is in the folder of a context that does not exist', async () => {
     const file = await writeAndOpen(['gone', 'config', 'stream_ORDERS.json'], stream);
     assert.deepEqual(await readLensSummaries(file.uri), [
       ['Compare with Server…', 'jetstream.compareWithLive', undefined, file.fileName],

@@ -121,7 +121,7 @@ describe('interactive configuration commands', () => {
       await sample.updateOrders({ max_msgs: 100 });
     });
 
-    it('opens a diff and restores nothing if the user compares first', async () => {
+    it('opens a diff and restores nothing if the user picks "Compare with the server first"', async () => {
       const running = prompts.run('restoreStream', { context, source });
       await prompts.pick('Compare with the server first');
       await running;
@@ -143,7 +143,7 @@ describe('interactive configuration commands', () => {
   describe('compareWithLive', () => {
     beforeEach(writeFiles);
 
-    it('reports that a context matches its files', async () => {
+    it('reports no difference if the server matches the configuration files', async () => {
       await prompts.run('compareWithLive', { context });
       await prompts.notification(
         /No difference in configuration: jetstream-backups\/prompted\/config ↔ the server of prompted, 3 streams and 2 consumers/,

@@ -126,7 +126,7 @@ describe('Contexts tree rows', () => {
     assert.match(await tree.tooltip('shop', 'Account'), /Streams: 7\nConsumers: 6\n/);
   });
 
-  it('report a lost connection, then resume live updates when the server is back', async () => {
+  it('report a lost connection, then resume live updates after the server restarts', async () => {
     const server = await startServer();
     const { url, port } = server;
     const tree = openTree({ shop: { url } });
@@ -144,7 +144,7 @@ describe('Contexts tree rows', () => {
     await eventually(async () => assert.match((await tree.rows('shop')).at(-1) ?? '', /^NEW \| 1 message/));
   });
 
-  it('reflect a change that happens right after the first read', async function () {
+  it('show a context as selected if it is selected right after the contexts are first read', async function () {
     // Other systems rely on VS Code's watcher, which starts later.
     if (process.platform !== 'linux') this.skip();
     const { url } = await startServer();

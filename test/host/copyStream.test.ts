@@ -70,7 +70,7 @@ describe('commands that use two contexts', () => {
     assert.deepEqual(await readStream(from.url, 'AGAIN'), await readStream(from.url, 'EVENTS'));
   });
 
-  it("promote a mirror whose origin was deleted, under the origin's name or its own", async () => {
+  it("promote a mirror whose origin was deleted, either in place or as a copy with the origin's name", async () => {
     for (const [context, server, inPlaceOutcome] of [
       ['old', from, 'restored'],
       ['new', to, 'updated'],

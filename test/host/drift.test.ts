@@ -155,7 +155,7 @@ describe('configuration drift in the Contexts tree', () => {
     await connection.close();
   });
 
-  it('does not render a row again if its drift is unchanged, which would close its tooltip', async () => {
+  it('does not re-render a row whose drift is unchanged, because rendering closes its tooltip', async () => {
     await backUp();
     replaceInFile(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
     await eventually(async () => assert.equal(await tree.readFilesSummary(), '1 differs'));

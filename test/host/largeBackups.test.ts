@@ -51,7 +51,7 @@ describe('the Backups view with many streams or sets', () => {
     assert.deepEqual(opened().slice(1), [join(path, 'data', 'S7', 'backup.json')]);
   });
 
-  it('shows the first streams of a large set before the others', async () => {
+  it("shows the first page of a large set's streams while the rest are loading", async () => {
     const { tree, findSet } = await showLargeSet();
     const set = await findSet();
     const redrawn = new Promise((resolve) => owned.add(tree.onDidChangeTreeData(resolve)));
@@ -80,7 +80,7 @@ describe('the Backups view with many streams or sets', () => {
     assert.match(String(problem?.item().description), /SHA-256 differs/);
   });
 
-  it('reads no archive to list 1,000 sets @full', async () => {
+  it('lists 1,000 backup sets without reading any archive @full', async () => {
     const paths = Array.from({ length: 1000 }, (_, index) => temp('location', 'local', `set-${index}`));
     for (const path of paths) await writeUnflushedSet(path, ['ORDERS']);
     // The background check reports these files, which shows that it has checked every set.

@@ -41,7 +41,7 @@ describe('the last verified backup in the Contexts tree', () => {
   const setReminderDays = async (days: number | undefined) =>
     await workspace.getConfiguration('jetstream').update('backupReminderDays', days, ConfigurationTarget.Global);
 
-  it('tracks the backups on disk for every kind of stream, and becomes overdue after the reminder period', async () => {
+  it('is shown for every stream that has a backup on disk, and is marked overdue after the reminder period', async () => {
     const { tree, lastBackups } = createContextsTree(owned);
     const context = (await tree.getChildren()).find((row) => row.context === 'reminded');
     const streams = async () => (await tree.getChildren(context)).filter(({ stream }) => stream !== undefined);

@@ -75,7 +75,7 @@ describe('live updates of the Contexts tree @full', () => {
     await connection.close();
   }
 
-  it('show changes on the server and render only the changed rows again', async () => {
+  it('show changes made on the server and re-render only the affected rows', async () => {
     const readRowTexts = async (stream?: string) => (await expandRow(visibleTree, 'live', stream)).map(textOf);
     const before = await expandRow(visibleTree, 'live');
     await eventually(async () => assert.match((await readRowTexts()).at(-1) ?? '', /^ORDERS 500 messages/));
@@ -111,7 +111,7 @@ describe('live updates of the Contexts tree @full', () => {
     await connection.close();
   });
 
-  it('reconnect automatically to a server that comes back', async () => {
+  it('connect automatically when an unreachable server starts', async () => {
     const late = await startNatsServer({ version });
     await late.stop();
     writeContext('late', { url: late.url });

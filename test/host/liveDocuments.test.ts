@@ -51,7 +51,7 @@ describe('a live document @full', () => {
     assert.equal(document.languageId, 'json');
   });
 
-  it('shows why it cannot be read without revealing a secret that was pasted into the context', async () => {
+  it('shows a read error without revealing a secret that was pasted into the context', async () => {
     for (const key of recognizableCredentials) {
       writeContext('live-pasted', { url: server.url, nkey: key.value, user_seed: key.value });
       await commands.executeCommand('jetstream.refresh', {});
@@ -131,7 +131,7 @@ describe('a live document @full', () => {
     await commands.executeCommand('workbench.action.files.revert');
   });
 
-  it('is empty while the stream does not exist, and fills in when it is created', async () => {
+  it('is empty while its stream does not exist, and shows the configuration after the stream is created', async () => {
     const missing = await workspace.openTextDocument(liveUri({ context, stream: 'LATER' }));
     const consumer = await workspace.openTextDocument(liveUri({ context, stream: 'LATER', consumer: 'NEW' }));
     assert.equal(missing.getText() + consumer.getText(), '');
@@ -161,12 +161,12 @@ describe('a live document @full', () => {
     }
   });
 
-  it('shows why it cannot be read', async () => {
+  it('shows a read error if its context does not exist', async () => {
     const unknownContextDocument = await workspace.openTextDocument(liveUri({ context: 'nowhere', stream: 'EVENTS' }));
     assert.match(unknownContextDocument.getText(), /cannot be read\.\n\/\/ .*nowhere/);
   });
 
-  it('recovers when the server is back, even if a context change closed its connection', async () => {
+  it('recovers after the server restarts, even if a context change closed its connection', async () => {
     const other = await startNatsServer({ version });
     writeContext('comes-and-goes', { url: other.url });
     const document = await workspace.openTextDocument(liveUri({ context: 'comes-and-goes', stream: 'EVENTS' }));

@@ -57,7 +57,7 @@ describe('the message and deletion commands', () => {
     await expectSequences([6, 5], 'showOlderMessages');
   };
 
-  it('page through a live stream, and through its safety backup after it is deleted', async () => {
+  it('page through the messages of a live stream, and of its safety backup after the stream is deleted', async () => {
     await pageThrough({ context });
     const { savedIn: source } = await remove('deleteStream', { streams: stream });
     await assert.rejects(readStreamState(), /not found/);

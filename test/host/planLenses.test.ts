@@ -41,7 +41,7 @@ describe('the CodeLenses of a plan', () => {
     return await findDocument(uriSchemes.plan);
   };
 
-  it('apply an update after updates are switched on, and undo it', async () => {
+  it('apply and undo a stream update after "Update Existing Streams" is turned on', async () => {
     await deleteStream(sample.url(), 'EVENTS');
     sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
     sample.editFile('stream_KV_settings.json', '"storage": "file"', '"storage": "memory"');
@@ -61,7 +61,7 @@ describe('the CodeLenses of a plan', () => {
     assert.equal((await sample.readOrders()).config.max_msgs, -1);
   });
 
-  it('start with updates switched on if there is nothing to create', async () => {
+  it('show "Update Existing Streams: On" initially if the plan has nothing to create', async () => {
     sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
     const plan = await openPlanOfOrders();
     assert.equal(plan.path, '/Plan for planned');
@@ -83,7 +83,7 @@ describe('the CodeLenses of a plan', () => {
     await waitForText(plan, /Applied: 1 updated/);
   });
 
-  it('apply a saved draft to the selected streams, which closes the draft', async () => {
+  it('apply a saved draft to the selected streams and then close the draft', async () => {
     await prompts.run('changeStreams', { context, stream: 'EVENTS' }, { context, stream: 'ORDERS' });
     const draft = await findDocument(uriSchemes.draft);
     await findLens(/^Preview Changes to 2 Streams in planned/, draft);

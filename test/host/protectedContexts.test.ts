@@ -60,7 +60,7 @@ describe('protected contexts', () => {
     await server.stop();
   });
 
-  it('rely on an effect classification that covers every registered command', async () => {
+  it('are enforced for all commands, because every registered command is classified by its effect', async () => {
     const registeredIds = (await commands.getCommands(true)).filter((id) => /^jetstream\.[a-zA-Z]+$/.test(id)).sort();
     const classified = Object.keys(commandEffects).map((command) => commandId(command as ApiCommandName));
     assert.deepEqual(registeredIds, classified.sort());
@@ -86,7 +86,7 @@ describe('protected contexts', () => {
       true
     );
 
-    it(`reject ${command} without their name as confirmation, and always if they are read-only`, async () => {
+    it(`reject ${command} unless the context name is confirmed, and always reject it if the context is read-only`, async () => {
       await assert.rejects(call({ context: 'prod-eu' }), { code: 'confirmationRequired', option: 'confirmContext' });
       await assert.rejects(call({ context: 'prod-eu', confirmContext: 'prod' }), hasCode('confirmationRequired'));
       await assert.rejects(call({ context: 'archive', confirmContext: 'archive' }), hasCode('readOnlyContext'));

@@ -36,7 +36,7 @@ describe('resets in the API', () => {
   const readPruneActions = async () =>
     (await run<PruneBackupsResult>('pruneBackups', { keepLast: 1, dryRun: true })).sets.map(({ action }) => action);
 
-  it('keep the backup from before a reset until the reset of every stream is accepted', async () => {
+  it('prevent pruning of the pre-reset backup until the reset of every stream is accepted', async () => {
     await recreateStreams(3);
     await run('backupAccount', { data: true });
     await recreateStreams(0);

@@ -83,7 +83,7 @@ describe('the prompts of a restore', () => {
     });
   }
 
-  it('restore a stream with the configuration from an editor, then close that editor', async () => {
+  it('restore a stream with a configuration that the user edited, then close the editor', async () => {
     const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'));
     await prompts.pick('spare');
     await prompts.answerDialog(/Restore CACHE into spare\?/, 'Change…');
@@ -118,7 +118,7 @@ describe('the prompts of a restore', () => {
     for (const stream of ['CACHE', 'KV_CONF']) assert.equal((await streamInfo(spare, stream)).state.messages, 2);
   });
 
-  it('show one focused plan for the configuration of streams from two backups', async () => {
+  it('open and focus a single plan when the configuration of streams from two backups is restored', async () => {
     const command = prompts.run('restoreConfiguration', streamRow(newer, 'KV_CONF'), streamRow(older, 'CACHE'));
     await prompts.pick('spare');
     // The diffs open next to the plan, which then gets the focus back.
@@ -138,7 +138,7 @@ describe('the prompts of a restore', () => {
     await command;
   });
 
-  it('reject a stream that is selected in two backups, naming both', async () => {
+  it('reject a stream that is selected in two backups, and name both backups in the error', async () => {
     const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'), streamRow(older, 'CACHE'));
     await prompts.notification(
       /CACHE is selected in both the backup of origin taken at 2026-11-24 \d\d:00:00 and the backup of origin taken at 2026-11-23/,

@@ -26,7 +26,7 @@ describe('a runbook', () => {
     eventually(() => assert.match(window.activeTextEditor?.document.getText() ?? '', text));
   const refresh = () => commands.executeCommand('jetstream.refresh', {});
 
-  it('tracks the state of its account, and uses the backups while no server responds', async () => {
+  it('updates as its account changes, and lists restore steps from the backups while no server responds', async () => {
     await commands.executeCommand('jetstream.openRunbook', { context });
     await expectText(/^ {2}1\. Back up ORDERS\./m);
     assert.deepEqual(await readLensTitles(), ['Back Up ORDERS']);
@@ -41,7 +41,7 @@ describe('a runbook', () => {
     await expectText(/^Checked at .* updates automatically[^]*^✓ 1\./m);
   });
 
-  it('from an earlier window does not connect until it is opened again', async () => {
+  it('does not connect until it is reopened if it is left over from a previous window', async () => {
     const uri = Uri.from({ scheme: 'jetstream-runbook', path: '/Runbook for other', query: 'other' });
     const document = await workspace.openTextDocument(uri);
     assert.equal(document.getText(), 'This runbook is from a previous window.');

@@ -16,7 +16,7 @@ describe('sequential operations', () => {
     yield { kind: 'finished', result: 'whole' };
   }
 
-  it('all stop if one is canceled, even if that one had already finished its work', async () => {
+  it('skip the remaining operations if one is canceled, even if it had already finished its work', async () => {
     const results: string[] = [];
     await runSequentially(['first', 'second'], async (name, token) => {
       results.push(`${name}: ${await runner.run(name, cancelAtEnd, token)}`);

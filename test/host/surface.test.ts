@@ -12,7 +12,7 @@ for (const [release, { names, inputs, definitions }] of readRecordedSurfaces()) 
       api = await extensions.getExtension<Api>('jetstream-backup.jetstream-backup')!.activate();
     });
 
-    it('has every command registered', async () => {
+    it('has all of its commands registered', async () => {
       const registered = (await commands.getCommands()).map((id) => `command ${id}`);
       const missing = names.filter((name) => name.startsWith('command ') && !registered.includes(name));
       assert.deepEqual(missing, []);

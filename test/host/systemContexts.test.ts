@@ -34,7 +34,7 @@ describe('system contexts', () => {
 
   const context = 'pairing-prod';
 
-  it('are saved only if they reach the servers of the context', async () => {
+  it('are saved only if they connect to the same servers as the context they are paired with', async () => {
     const rejected = prompts.run('chooseSystemContext', { context });
     await prompts.pick('pairing-staging-sys');
     await prompts.notification(/"pairing-staging-sys" does not reach the same servers as context "pairing-prod"/);
@@ -47,7 +47,7 @@ describe('system contexts', () => {
     assert.equal(settings().get(`systemContexts.${context}`), 'pairing-prod-sys');
   });
 
-  it('of other servers are rejected by the commands that change a cluster', async () => {
+  it('are rejected by removePeer and stepDown if they connect to different servers than the context', async () => {
     const options = { context, systemContext: 'pairing-staging-sys' };
     const rejection = { code: 'invalidOption', option: 'systemContext', message: /does not reach the same servers/ };
     const removal = { ...options, peer: 'n1', confirm: 'n1', force: true };

@@ -7,7 +7,7 @@ const timeLimitMs = 5000;
 
 describe('mutated archives of real servers @full', () => {
   for (const version of natsServerVersions) {
-    it(`pass verification only if nats-server ${version} restores exactly the reported content`, async () => {
+    it(`pass verification only if nats-server ${version} restores exactly the content that verification reports`, async () => {
       const { faults, whole } = await runCampaign({ version, seed: 1, count: 200, enough: timeLimitMs });
       assert.deepEqual(faults, []);
       assert.ok(whole > 0, 'at least one mutated archive must be intact');
