@@ -719,8 +719,8 @@ export interface JetStreamVerbs {
   /** Saves a backup schedule and resolves when it is saved. If a backup is due, it then starts. */
   scheduleBackups(options: ScheduleBackupsOptions): Promise<void>;
   /**
-   * Backs up configuration files and resolves with the files that were written. A file is rewritten only if it has
-   * changed.
+   * Backs up stream and consumer configurations to files, and resolves with the files that were written. A file is
+   * rewritten only if its configuration has changed.
    */
   backupConfiguration(options: BackupConfigurationOptions): Promise<BackupConfigurationResult>;
   /**

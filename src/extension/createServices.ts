@@ -102,7 +102,7 @@ export function createServices(context: ExtensionContext): Services {
   const restoreCleanUps = new RestoreCleanUps(runner, requests, settingsOf, failedRestores, settings);
   const peers = new Peers(runner, requests, settingsOf, recoveries, settings);
   const extractions = new Extractions(settings, runner, workerFile);
-  const setKeeper = new SetKeeper(backupSets, runner, workerFile);
+  const setManager = new SetKeeper(backupSets, runner, workerFile);
 
   const pages = new ResultPages((name, stream) => access.readRestoredStream(name, stream));
   const messageReading = new MessageReading(access, runner, workerFile);
@@ -165,7 +165,7 @@ export function createServices(context: ExtensionContext): Services {
       copies,
       promotions,
       backupSets,
-      setKeeper,
+      setManager,
       verifier,
       extractions,
       configurations,

@@ -95,7 +95,7 @@ import { connectContext } from './contexts/connectContext';
 export interface CommandServices {
   backupSets: BackupSets;
   verifier: BackupVerifier;
-  setKeeper: SetKeeper;
+  setManager: SetKeeper;
   extractions: Extractions;
   log: Log;
   notifier: Notifier;
@@ -218,10 +218,10 @@ export function createCommands(services: CommandServices): {
     }),
     exportTgz: exportTgz(services.extractions, backupSets, notifier),
     extractToStore: extractToStore(services.extractions, backupSets, notifier),
-    copyBackup: copyBackup(services.setKeeper, backupSets, notifier),
-    deleteBackup: deleteBackup(services.setKeeper, backupSets),
-    pruneBackups: pruneBackups(services.setKeeper, backupSets, notifier),
-    renameBackup: renameBackup(services.setKeeper, backupSets),
+    copyBackup: copyBackup(services.setManager, backupSets, notifier),
+    deleteBackup: deleteBackup(services.setManager, backupSets),
+    pruneBackups: pruneBackups(services.setManager, backupSets, notifier),
+    renameBackup: renameBackup(services.setManager, backupSets),
     verifyBackup: verifyBackup(services.verifier, services.backupSets, notifier),
     cancel: cancel(runner),
     openBackupFolder: openBackupFolder(services.backupSets),

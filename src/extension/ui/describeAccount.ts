@@ -18,7 +18,7 @@ export function streamKindOf(config: StreamConfig): StreamKind {
 /** Display names of the stream kinds, for users who cannot see the icon. */
 export const streamKindNames: Readonly<Record<StreamKind, string>> = {
   keyValue: t('KV bucket'),
-  objects: t('object bucket'),
+  objects: t('object store'),
   mirror: t('mirror'),
   sourced: t('sourced stream'),
   memory: t('in-memory stream'),

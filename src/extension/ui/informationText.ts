@@ -46,7 +46,7 @@ export function renderConsumerInformation(consumer: ConsumerInfo): string[] {
       [t('Filter'), filtersOf(config).join(', ') || t('none')],
       [t('Ack wait'), formatOptionalDuration(config['ack_wait'], t('none'))],
       [t('Maximum ack pending'), formatLimit(config['max_ack_pending'])],
-      [t('Maximum deliver'), formatLimit(config['max_deliver'])],
+      [t('Maximum deliveries'), formatLimit(config['max_deliver'])],
       [t('Created'), describeTimestamp(created)],
     ]),
     '',
@@ -110,7 +110,12 @@ function buildPositionLines({ name, position, config }: ConsumerInfo): LabeledLi
 function renderReplicaLines(cluster: ClusterInfo | undefined): string[] {
   if (cluster === undefined || cluster.replicas.length === 0) return [];
   const lines = cluster.replicas.map((replica): LabeledLine => [replica.name, describeReplica(replica)]);
-  return ['', t('Replicas in {0}, led by {1}:', cluster.name, cluster.leader ?? t('none')), '', ...alignLabels(lines)];
+  return [
+    '',
+    t('Replicas in {0} (leader: {1}):', cluster.name, cluster.leader ?? t('none')),
+    '',
+    ...alignLabels(lines),
+  ];
 }
 
 function describeReplica({ offline, current, lag }: ReplicaInfo): string {

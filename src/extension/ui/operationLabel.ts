@@ -3,5 +3,5 @@ import { t } from './l10n';
 
 /** Returns the short name of an interrupted operation, for a tree item or a quick pick. */
 export function operationLabel({ kind, stream }: UnfinishedOperation): string {
-  return kind === 'replace' ? t('Unfinished replace of {0}', stream) : t('Unfinished deletion of {0}', stream);
+  return kind === 'replace' ? t('Unfinished replacement of {0}', stream) : t('Unfinished deletion of {0}', stream);
 }

@@ -26,7 +26,7 @@ const phaseTexts: Record<Phase, (streams: string) => string> = {
   copy: (streams) => t('Copying {0}', streams),
   compare: (streams) => t('Comparing {0}', streams),
   read: (streams) => t('Reading {0}', streams),
-  apply: (streams) => t('Applying {0}', streams),
+  apply: (streams) => t('Applying changes to {0}', streams),
   replicate: (streams) => t('Waiting for the replicas of {0}', streams),
 };
 

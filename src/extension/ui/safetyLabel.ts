@@ -2,7 +2,7 @@ import type { SafetyReason } from '../../engine';
 import { t } from './l10n';
 
 const labelsByReason: Readonly<Record<SafetyReason, string>> = {
-  replace: t('safety backup before a replace'),
+  replace: t('safety backup before a replacement'),
   delete: t('safety backup before a deletion'),
   purge: t('safety backup before a purge'),
   deleteMessage: t('safety backup before deleting a message'),

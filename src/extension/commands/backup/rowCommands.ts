@@ -23,7 +23,7 @@ export function createBackupRowCommands(sets: BackupSets): Readonly<Record<Backu
 
 /** Returns the URI of the first selected row, because only one location can be revealed at a time. */
 function firstSelectedUri({ paths: [path] }: Selection): Uri {
-  if (path === undefined) throw new BackupError('internal', t('The row has no path.'));
+  if (path === undefined) throw new BackupError('internal', t('The selected item has no path.'));
   return Uri.file(path);
 }
 

@@ -93,8 +93,8 @@ function describeCanceledStreams(streams: readonly StreamBackupResult[]): string
   const names = streams.filter(({ outcome }) => outcome === 'cancelled').map(({ name }) => name);
   if (names.length === 0) return '';
   return names.length === 1
-    ? t('{0} was canceled.', formatStreamNameOrCount(names))
-    : t('{0} were canceled.', formatStreamNameOrCount(names));
+    ? t('The backup of {0} was canceled.', formatStreamNameOrCount(names))
+    : t('The backups of {0} were canceled.', formatStreamNameOrCount(names));
 }
 
 /**

@@ -89,9 +89,9 @@ function createCredentialSteps(draft: ContextDraft): Step[] {
     case 'token':
       return [createTextStep(draft, 'token', t('Token'), { secret: true, validate: validateRequired })];
     case 'creds':
-      return [file(draft, 'creds', t('Credentials file'), '~/.nats/user.creds')];
+      return [createFileStep(draft, 'creds', t('Credentials file'), '~/.nats/user.creds')];
     case 'nkey':
-      return [file(draft, 'nkey', t('File with the NKEY seed'), '~/.nats/user.nk')];
+      return [createFileStep(draft, 'nkey', t('File with the NKEY seed'), '~/.nats/user.nk')];
     case 'jwt':
       return [
         createTextStep(draft, 'user_jwt', t('User JWT'), {
@@ -161,10 +161,10 @@ function createSettingsPickerStep(draft: ContextDraft): Step {
 
 function createOptionalSettingSteps(draft: ContextDraft): Step[] {
   const steps: Readonly<Record<OptionalContextSetting, () => Step[]>> = {
-    ca: () => [file(draft, 'ca', t('PEM file of the certificate authority'), '~/certs/ca.pem')],
+    ca: () => [createFileStep(draft, 'ca', t('PEM file of the certificate authority'), '~/certs/ca.pem')],
     clientCert: () => [
-      file(draft, 'cert', t('PEM file of the client certificate'), '~/certs/client.pem', 'key'),
-      file(draft, 'key', t('PEM file of the client key'), '~/certs/client-key.pem', 'cert'),
+      createFileStep(draft, 'cert', t('PEM file of the client certificate'), '~/certs/client.pem', 'key'),
+      createFileStep(draft, 'key', t('PEM file of the client key'), '~/certs/client-key.pem', 'cert'),
     ],
     tlsFirst: () => [],
     domain: () => [createSubjectStep(draft, 'jetstream_domain', t('JetStream domain'), 'hub')],
@@ -197,7 +197,13 @@ function createTextStep(
  *
  * @param pairedField The field that must also be set for this field to be used.
  */
-function file(draft: ContextDraft, field: string, prompt: string, placeholder: string, pairedField?: string): TextStep {
+function createFileStep(
+  draft: ContextDraft,
+  field: string,
+  prompt: string,
+  placeholder: string,
+  pairedField?: string,
+): TextStep {
   const validate = (path: string) =>
     validateRequired(path) ??
     validateResolvable(draft, { [field]: path, ...(pairedField === undefined ? {} : { [pairedField]: path }) });

@@ -10,7 +10,7 @@ export class WritePrompts {
   /**
    * Rejects a read-only context immediately, before the user answers any other prompt.
    *
-   * @throws BackupError `readOnlyContextError`
+   * @throws BackupError `readOnlyContext`
    */
   assertWritable(context: string): void {
     if (this.guard.protectionOf(context) === 'readOnly') this.guard.permit(context);
@@ -21,7 +21,7 @@ export class WritePrompts {
    *
    * @param operationTitle Description of the operation, such as `Restore 3 streams`.
    * @returns Undefined if the user cancels.
-   * @throws BackupError `readOnlyContextError`
+   * @throws BackupError `readOnlyContext`
    */
   async requestPermit(context: string, operationTitle: string): Promise<WritePermit | undefined> {
     if (this.guard.protectionOf(context) !== 'protected') return this.guard.permit(context);

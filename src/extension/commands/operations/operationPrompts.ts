@@ -69,7 +69,7 @@ export class OperationPrompts {
       ...resolutionsOf(operation).map((value) => ({ ...buildResolutionChoice(operation, value), value })),
       {
         label: t('Dismiss…'),
-        detail: t('Leave the server unchanged and remove the record.'),
+        detail: t('Leave the server unchanged and remove the record of the operation.'),
         value: 'dismiss' as const,
       },
     ]);
@@ -79,7 +79,7 @@ export class OperationPrompts {
 
   private async dismiss(operation: UnfinishedOperation): Promise<void> {
     const question = t('Dismiss the unfinished operation on stream {0}?', operation.stream);
-    const detail = `${escapeInvisible(describeOperation(operation))}\n\n${t('Its backups can then be pruned like any other.')}`;
+    const detail = `${escapeInvisible(describeOperation(operation))}\n\n${t('Its backups can then be pruned like any other backup.')}`;
     if (await confirm(question, detail, t('Dismiss'))) await this.operations.dismiss(operation);
   }
 

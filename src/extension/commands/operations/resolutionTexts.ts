@@ -35,8 +35,9 @@ function describeResolutionPlan({ original, restore, deletesStream }: Resolution
       : t('The stream will be restored with {0} from {1}.', countOf(messages, 'message'), source);
   }
   if (deletesStream) return t('The stream will be backed up again and then deleted with its messages and consumers.');
-  if (original === undefined) return t('The stream has already been deleted. Only the record will be removed.');
+  if (original === undefined)
+    return t('The stream has already been deleted. Only the record of the operation will be removed.');
   return original.isPaused
     ? t('The stream was not deleted. Its subjects will be restored, so that it accepts messages again.')
-    : t('The stream was not changed. Only the record will be removed.');
+    : t('The stream was not changed. Only the record of the operation will be removed.');
 }

@@ -42,7 +42,7 @@ export function readBackupOptions(
 /**
  * Reads the `streams` option and validates the stream names.
  *
- * @throws BackupError `invalidOptionError`
+ * @throws BackupError `invalidOption`
  */
 export function readStreamsOption(raw: RawOptions): string[] | undefined {
   return readStreamNamesOption(raw, 'streams');
@@ -51,7 +51,7 @@ export function readStreamsOption(raw: RawOptions): string[] | undefined {
 /**
  * Reads an option that contains stream names and validates them.
  *
- * @throws BackupError `invalidOptionError`
+ * @throws BackupError `invalidOption`
  */
 export function readStreamNamesOption(raw: RawOptions, option: string): string[] | undefined {
   const streams = readOptionalStrings(raw, option);

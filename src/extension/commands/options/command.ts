@@ -7,7 +7,7 @@ export interface Command<V extends ApiCommandName> {
    * Runs the command with the given options, without any prompts or dialogs.
    *
    * @param options An object whose members are not validated yet. See `readOptions.ts`.
-   * @throws BackupError `invalidOptionError`, `confirmationRequired` or `notSupported`, and other codes depending on the
+   * @throws BackupError `invalidOption`, `confirmationRequired` or `notSupported`, and other codes depending on the
    * command.
    */
   run(options: OptionsOf<V>): Promise<ResultOf<V>>;

@@ -9,7 +9,7 @@ const contextFields = Object.keys(emptyContextFile);
  * Reads the context name and the context fields from an options object. The combination of fields is validated when the
  * context is saved.
  *
- * @throws BackupError `invalidOptionError`
+ * @throws BackupError `invalidOption`
  */
 export function readContextOptions(options: object): { name: string; given: ContextFile } {
   const raw = asRawOptions(options);

@@ -5,7 +5,7 @@ import { readOptionalStrings, asRawOptions, readRequiredString } from './readOpt
  * Obtains a permit to write to the context that the options name.
  *
  * @param option The option that contains the context name.
- * @throws BackupError `readOnlyContextError`, or `confirmationRequired` if the context is protected and "confirmContext"
+ * @throws BackupError `readOnlyContext`, or `confirmationRequired` if the context is protected and "confirmContext"
  * does not name it.
  */
 export function readPermit(guard: ContextGuard, options: object, option = 'context'): WritePermit {

@@ -146,7 +146,7 @@ export class ConfigurationPrompts {
    */
   private async chooseUndoFolder(plan: ConfigurationPlan): Promise<{ backupFolder?: string } | undefined> {
     if (!(await this.configurations.needsUndoFolder(plan))) return {};
-    const title = t('Select a folder to save the current configuration of {0}', plan.context);
+    const title = t('Select a folder in which to save the current configuration of {0}', plan.context);
     const choice = { canSelectFiles: false, canSelectFolders: true, openLabel: t('Save Here') };
     const backupFolder = await showOpenDialog({ title, ...choice });
     return backupFolder === undefined ? undefined : { backupFolder };

@@ -77,7 +77,7 @@ async function promptAndCleanUp(
     return undefined;
   }
   const chosen = streams === undefined && leftovers.length > 1 ? await chooseLeftovers(context, leftovers) : leftovers;
-  if (chosen === undefined || !(await confirmed(context, chosen))) return undefined;
+  if (chosen === undefined || !(await confirmCleanUp(context, chosen))) return undefined;
   const permit = await writes.requestPermit(context, title);
   if (permit === undefined) return undefined;
   const names = chosen.map(({ name }) => name);
@@ -118,7 +118,7 @@ async function chooseLeftovers(
  *
  * @returns Whether the user confirmed.
  */
-async function confirmed(context: string, streams: readonly CleanedUpStream[]): Promise<boolean> {
+async function confirmCleanUp(context: string, streams: readonly CleanedUpStream[]): Promise<boolean> {
   const descriptionsByName = new Map(streams.map((stream) => [stream.name, describeLeftoverStream(stream)]));
   const formatPrompt = (name: string) => t('{0} Type its name to delete it.', descriptionsByName.get(name) ?? '');
   const steps = createTypedConfirmationSteps(

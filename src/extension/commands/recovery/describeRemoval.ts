@@ -1,6 +1,6 @@
 import type { ReplicaOutcome, ServerRemovalPlan, StreamAtStake } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
-import { appendOmittedCount, countOf, describeAge } from '../../ui/format';
+import { appendOmittedCount, countOf, describeAge, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 
@@ -15,7 +15,7 @@ const lossFormatters: Readonly<Record<StreamAtStake['loses'], (stream: string) =
 
 /** Returns a sentence that names the streams that may lose messages if the server is removed. */
 export function describeStreamsAtRisk({ peer, atStake }: ServerRemovalPlan): string {
-  if (atStake.length === 0) return t('No visible stream will lose messages when {0} is removed.', peer);
+  if (atStake.length === 0) return t('None of the checked streams will lose messages when {0} is removed.', peer);
   const names = atStake.slice(0, maxListedStreams).map(({ name }) => name);
   const streamList = appendOmittedCount(names.join(', '), atStake.length - names.length);
   return t('When {0} is removed, {1} may lose messages: {2}.', peer, countOf(atStake.length, 'stream'), streamList);
@@ -46,7 +46,7 @@ export function formatRemovalDetail(
         ]
       : []),
     ...(shrunk.length > 0
-      ? [t('{0} will have one fewer replica, because no other server can host it.', listStreamNames(shrunk))]
+      ? [t('{0} will have one fewer replica, because no replacement server is available.', listStreamNames(shrunk))]
       : []),
     t(
       'Servers online: {1} of {0}. Without {2}, a quorum requires {3} of {4}.',
@@ -90,5 +90,5 @@ export function reportReplicaOutcomes(notifier: Notifier, outcomes: readonly Rep
 }
 
 function listStreamNames(names: readonly string[]): string {
-  return names.length > 3 ? t('Each of {0}', countOf(names.length, 'stream')) : names.join(', ');
+  return names.length > 3 ? t('Each of {0}', countOf(names.length, 'stream')) : joinNames(names);
 }

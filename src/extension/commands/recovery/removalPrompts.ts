@@ -74,8 +74,8 @@ export class RemovalPrompts {
     const streamsLabel = formatStreamNameOrCount(streams.map(({ name }) => name));
     const detail = [
       streams.length === 1
-        ? t('Another server will replace it. Other data on {0} is not affected.', peer)
-        : t('Another server will replace it in each stream. Other data on {0} is not affected.', peer),
+        ? t('Another server will replace {0}. Other data on {0} is not affected.', peer)
+        : t('Another server will replace {0} in each stream. Other data on {0} is not affected.', peer),
       ...streams.flatMap(({ cautions }) => cautions),
       ...rejections.map(({ message }) => message),
     ];
@@ -146,7 +146,9 @@ async function choosePeer(report: RecoveryReport, streams: readonly string[] | u
   const offline = report.servers.filter(({ name, online }) => !online && hostsSelectedStream(name));
   const [firstOffline] = offline;
   if (firstOffline === undefined) {
-    const text = t('All servers of {0} are online. Stop a server before you remove it.', report.context);
+    const text = report.servers.every(({ online }) => online)
+      ? t('All servers of {0} are online. Stop a server before you remove it.', report.context)
+      : t('No offline server in {0} hosts the selected streams. Stop a server before you remove it.', report.context);
     throw new BackupError('notSupported', text);
   }
   if (offline.length === 1) return firstOffline.name;

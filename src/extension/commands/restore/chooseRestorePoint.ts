@@ -109,8 +109,8 @@ export async function chooseBeforeOrAfterReset(
 
 function formatResetWarning(streams: readonly string[]): string {
   return streams.length === 1
-    ? t('{0} was reset, so there is no default. Choose a backup below.', formatStreamNameOrCount(streams))
-    : t('{0} were reset, so there is no default. Choose a backup below.', formatStreamNameOrCount(streams));
+    ? t('{0} was reset, so no backup is preselected. Choose a backup below.', formatStreamNameOrCount(streams))
+    : t('{0} were reset, so no backup is preselected. Choose a backup below.', formatStreamNameOrCount(streams));
 }
 
 function describeRestorePoints(points: readonly VerifiedBackup[]): string {

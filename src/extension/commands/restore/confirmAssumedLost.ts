@@ -8,7 +8,7 @@ export async function confirmAssumedLost(context: string, streams: readonly stri
   if (streams.length === 0) return true;
   const button = t('Delete Without Backup');
   const text = t(
-    '{0} does not report {1} as lost. Delete anyway?',
+    'The cluster of {0} does not report {1} as lost. Delete anyway?',
     context,
     escapeInvisible(formatStreamNameOrCount(streams)),
   );

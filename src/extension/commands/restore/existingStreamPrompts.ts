@@ -83,7 +83,7 @@ function formatExistingStreamsQuestion(context: string, existing: readonly strin
 }
 
 function formatLostStreamsQuestion(context: string, lost: readonly string[]): string {
-  return t('No server in {0} replies for {1}', context, formatStreamNameOrCount(lost));
+  return t('No response from {1} in {0}', context, formatStreamNameOrCount(lost));
 }
 
 function buildLostStreamChoices(lost: readonly string[]): Choice<ExistingStreamAnswer>[] {
@@ -98,7 +98,7 @@ function buildLostStreamChoices(lost: readonly string[]): Choice<ExistingStreamA
     },
     {
       label: isSingleStream ? t('Leave it unchanged') : t('Leave them unchanged'),
-      detail: t('The streams become available again if their servers come back online.'),
+      detail: t('A lost stream becomes available again if its servers come back online.'),
       value: 'leave',
     },
   ];
@@ -114,7 +114,7 @@ function buildExistingStreamChoices(
 ): Choice<ExistingStreamAnswer>[] {
   const leave: Choice<ExistingStreamAnswer> = {
     label: existing.length === 1 ? t('Leave it unchanged') : t('Leave them unchanged'),
-    detail: t('Restores only the missing streams ({0}).', countOf(missing.length, 'stream')),
+    detail: t('Restores only the {0} missing from the server.', countOf(missing.length, 'stream')),
     value: 'leave',
   };
   const update: Choice<ExistingStreamAnswer> = {
@@ -127,7 +127,7 @@ function buildExistingStreamChoices(
     detail:
       lost.length > 0
         ? t(
-            'No backup will be taken of {0}, for which no server replies. The others are backed up first.',
+            'No backup will be taken of {0}, which did not respond. The other streams are backed up first.',
             formatStreamNameOrCount(lost),
           )
         : existing.length === 1

@@ -141,10 +141,10 @@ export class RestoreChangePrompts {
     const overrides = { ...change.overrides };
     const clusters = clustersOf(listed);
     const tags = tagsOf([...listed.map(({ config }) => config), ...backedUp]);
-    const before = [...new Set(backedUp.map((config) => config.num_replicas ?? 1))].sort().join(', ');
+    const backedUpReplicaCounts = [...new Set(backedUp.map((config) => config.num_replicas ?? 1))].sort().join(', ');
     const replicas: Step = {
       kind: 'pick',
-      prompt: t('How many replicas? The backup has {0}.', before),
+      prompt: t('How many replicas? The backup has {0}.', backedUpReplicaCounts),
       choices: [1, 2, 3, 4, 5].map((value) => ({ label: String(value), detail: describeFaultTolerance(value), value })),
       active: overrides.replicas ?? backedUp[0]?.num_replicas ?? 1,
       apply: (value: number) => (overrides.replicas = value),
@@ -197,7 +197,7 @@ export class RestoreChangePrompts {
       const run = () => commands.executeCommand(commandId('planChange'), right);
       this.notifier.info(
         t(
-          'Edit the configuration of {0} on the right, then save it to see the restore plan. Nothing is sent until then.',
+          'Edit the configuration of {0} on the right, then save it to see the restore plan. Nothing is restored until you confirm the plan.',
           escapeInvisible(name),
         ),
         { title: t('Preview Restore'), run },
@@ -252,14 +252,14 @@ function createSubjectsPickerStep(
   isTaken: boolean,
   apply: (subjects: string[] | undefined) => void,
 ): Step {
-  const before = subjects.map((subject) => `${name}.${subject}`);
+  const prefixedSubjects = subjects.map((subject) => `${name}.${subject}`);
   const choices: Choice<string[] | undefined>[] = [
     { label: t('Same subjects'), description: subjects.join(', '), value: subjects },
-    { label: t('Prefix with the new name'), description: before.join(', '), value: before },
+    { label: t('Prefix with the new name'), description: prefixedSubjects.join(', '), value: prefixedSubjects },
     { label: t('Other subjects…'), value: undefined },
   ];
   const prompt = t('Which subjects should the stream listen on? Existing messages keep their subjects.');
-  return { kind: 'pick', prompt, choices, active: isTaken ? before : subjects, apply };
+  return { kind: 'pick', prompt, choices, active: isTaken ? prefixedSubjects : subjects, apply };
 }
 
 /** Returns a step that prompts for a stream's subjects. */

@@ -26,7 +26,7 @@ export function summarizeRestore(context: string, result: RestoreResult, formatP
     ...describeRestoreOutcome(context, result),
     ...streams.filter(mayOriginalBeLost).map(describeOriginalStream),
     ...new Set(streams.flatMap((stream) => stream.replaced?.warnings ?? [])),
-    cancelled.length > 1 ? t('{0} were canceled.', countOf(cancelled.length, 'stream')) : '',
+    cancelled.length > 1 ? t('The restores of {0} were canceled.', countOf(cancelled.length, 'stream')) : '',
     ...streams
       .toSorted((a, b) => severityOf(b) - severityOf(a))
       .flatMap((stream) => [
@@ -91,8 +91,7 @@ function hasLeftovers({ leftBehind, actual }: StreamRestoreResult): boolean {
 
 function describeBackupComparison(stream: StreamRestoreResult): string[] {
   const { restoredAs: name, differences, explained, compared, notComparedBecause = '' } = stream;
-  const joinDifferences = (items: readonly { what: string }[]) =>
-    items.map(({ what: streamsLabel }) => streamsLabel).join(', ');
+  const joinDifferences = (items: readonly { what: string }[]) => items.map(({ what }) => what).join(', ');
   const causes = [...new Set(explained.map(({ because }) => because))].join('; ');
   return [
     differences.length === 0 ? '' : t('{0} differs from its backup: {1}.', name, joinDifferences(differences)),
@@ -111,7 +110,7 @@ function describeReplacedStream(stream: string, replaced: ReplacedStream, format
       return t('{0} is unchanged.', stream);
     case 'replaced':
       return savedIn === ''
-        ? t('The original stream {0}, for which no server replied, was deleted.', stream)
+        ? t('The original stream {0}, which did not respond, was deleted.', stream)
         : t('The original stream {0} was backed up to {1}.', stream, savedIn);
     case 'putBack':
       return t('{0} was rolled back to its previous state.', stream);

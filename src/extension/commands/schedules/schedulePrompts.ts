@@ -58,8 +58,10 @@ export async function promptForTimeOfDay(
       kind: 'text',
       prompt:
         hours < 24
-          ? t('Local time of one of the daily backups. Leave it empty to count from the previous backup.')
-          : t('Local time of day. Leave it empty to count from the previous backup.'),
+          ? t(
+              'Local time of one of the daily backups. Leave it empty to measure the interval from the previous backup.',
+            )
+          : t('Local time of day. Leave it empty to measure the interval from the previous backup.'),
       placeholder: '02:30',
       value: current ?? '',
       validate: (text) =>
@@ -82,8 +84,10 @@ export async function promptForScheduleRetention(
       : []),
     { label: t('Keep all backups'), value: 'all' },
     {
-      label: t('Delete old backups by a retention rule…'),
-      detail: t('Permanently deletes sets of this context after each scheduled backup, including manual backups.'),
+      label: t('Delete old backups using a retention rule…'),
+      detail: t(
+        'After each scheduled backup, permanently deletes the backups of this context that the rule does not keep, including manual backups.',
+      ),
       value: 'rule',
     },
   ];

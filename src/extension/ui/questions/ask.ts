@@ -18,7 +18,7 @@ export async function runPromptSteps(title: string, steps: () => readonly Step[]
     const step = currentSteps[index];
     if (step === undefined) return true;
     const question = [title, step.prompt].join('\n');
-    const position = { title, step: index + 1, total: currentSteps.length, hasWayBack: index > 0 || canGoBack() };
+    const position = { title, step: index + 1, total: currentSteps.length, hasBackButton: index > 0 || canGoBack() };
     const answer = await showStep(step, position, {
       replayed: takeReplayedAnswer(question),
       prefilled: previousAnswer(question),

@@ -123,7 +123,7 @@ export async function confirmInDialog<T>(text: string, ask: () => Promise<T | un
   return answer;
 }
 
-function isBackTarget({ isSkippedOnBack: isSkippedOnBack = false }: AnsweredPrompt): boolean {
+function isBackTarget({ isSkippedOnBack = false }: AnsweredPrompt): boolean {
   return !isSkippedOnBack;
 }
 

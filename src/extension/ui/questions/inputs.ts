@@ -76,7 +76,7 @@ export interface StepPosition {
   title: string;
   step: number;
   total: number;
-  hasWayBack: boolean;
+  hasBackButton: boolean;
 }
 
 /** The user's answer: a text or the labels of the chosen items. Opaque outside this module. */
@@ -226,7 +226,7 @@ function itemKeyOf({ label, detail = '' }: QuickPickItem): string {
  */
 function commonProperties(
   { buttons = [] }: BaseStep,
-  { title, step, total, hasWayBack: hasBackButton }: StepPosition,
+  { title, step, total, hasBackButton }: StepPosition,
 ): Partial<QuickInput> & { buttons: readonly QuickInputButton[] } {
   return {
     title: sanitizeLine(title),
