@@ -146,7 +146,7 @@ function elapsedSecondsOf({ startedAt }: BackupRun): number {
 function describeUnresponsiveDisk(folder: string): string {
   return (
     `The backup was canceled, but the disk is not responding. When it responds, ${folder} will be removed or its ` +
-    'complete streams will be kept. If VS Code exits first, the folder is kept and offered for removal later.'
+    'complete streams will be kept. If this process exits first, the folder is kept and offered for removal later.'
   );
 }
 

@@ -48,6 +48,6 @@ function labelError(context: string, error: PlainError): PlainError {
 /** Adds the context name to a message or progress event. */
 function labelEvent(context: string, event: InterimRunEvent): InterimRunEvent {
   if (event.kind === 'message') return { ...event, text: `${context}: ${event.text}` };
-  const active = event.progress.active.map((stream) => `${stream} of ${context}`);
+  const active = event.progress.active.map((stream) => `${stream} in ${context}`);
   return { ...event, progress: { ...event.progress, active } };
 }

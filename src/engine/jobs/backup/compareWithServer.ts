@@ -9,6 +9,7 @@ import type { ServerWatch } from '../run/serverWatch';
 import type { ListedStream } from './buildBackupManifest';
 import { checkCompleteness, explainMissingMessages } from './completeness';
 import { findOmittedConsumers, type OmittedConsumers } from './omittedConsumers';
+import { countOf } from '../../util/countOf';
 import { groupDigits } from '../../util/groupDigits';
 
 /** Result of comparing a snapshot with the live stream. */
@@ -76,7 +77,7 @@ function explainDifference(config: StreamConfig, summary: ArchiveSummary, announ
         ]
       : []),
     ...(reappearedCount > 0
-      ? [`${groupDigits(reappearedCount)} had been removed, but the server did not record which`]
+      ? [`${countOf(reappearedCount, 'message')} had been removed, but the server did not record which`]
       : []),
   ];
   return causes.length === 0 ? undefined : causes.join(', and ');

@@ -6,9 +6,9 @@ import { joinNames } from '../../util/joinNames';
  */
 export function offlineConsumersError(stream: string, consumers: readonly string[]): PlainError | undefined {
   if (consumers.length === 0) return undefined;
-  const [noun, pronoun] = consumers.length === 1 ? ['consumer', 'it'] : ['consumers', 'them'];
+  const [noun, pronoun] = consumers.length === 1 ? ['consumer', 'it'] : ['consumers', 'they'];
   const message =
-    `The backup of stream ${stream} is missing ${noun} ${joinNames(consumers)}, because no server replied for ${pronoun}. ` +
+    `The backup of stream ${stream} is missing ${noun} ${joinNames(consumers)}, because ${pronoun} did not respond. ` +
     `Start the offline servers, or delete the ${noun} if those servers are lost, then back up again.`;
   return { code: 'timeout', message };
 }

@@ -30,7 +30,7 @@ export interface LossJustification {
  * @throws BackupError before anything is deleted: `changedMeanwhile` if the stream is available again, `streamExists`
  * if its server keeps it offline, `confirmationRequired` if the evidence is weaker than the user accepted, or
  * `cancelled`.
- * @throws DeletionUnknown if the request was sent and its effect could not be confirmed.
+ * @throws DeletionUnknownError if the request was sent and its effect could not be confirmed.
  */
 export async function deleteLostStream(
   api: JetStreamApi,
@@ -75,7 +75,7 @@ function assertLost(
   if (availability.kind === 'available') {
     throw new BackupError(
       'changedMeanwhile',
-      `Stream ${stream} is available again and was not deleted. Check it first.`,
+      `Stream ${stream} is available again and was not deleted. Inspect it before you try again.`,
     );
   }
   if (availability.kind === 'peersOffline' || availability.kind === lossEvidence) return;

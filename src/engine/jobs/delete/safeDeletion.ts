@@ -161,7 +161,7 @@ export class SafeDeletion {
     const { server, ...uncheckedTarget } = target;
     const resume = () =>
       withApi(uncheckedTarget, neverAborted, async (api) => {
-        // If the unique subject is present, it identifies the server. Its absence is meaningful only on the planned
+        // The temporary subject of a paused stream identifies the server. Its absence is meaningful only on the planned
         // server, so verify the server in that case.
         if (await resumeIntake(api, pause.original, pause.subject)) return true;
         await assertSameServer({ server }, api);

@@ -13,7 +13,7 @@ import { extractStreams } from './extractStreams';
  * directory of a stopped server, the server loads the stream at startup. The file can also be restored and verified
  * like any other backup.
  *
- * @throws BackupError `invalidOptionError` if the target is inside a backup set; `notABackup`, `fileAccess`. Errors of
+ * @throws BackupError `invalidOption` if the target is inside a backup set; `notABackup`, `fileAccess`. Errors of
  * individual streams are reported in their results.
  */
 export function exportTgz(

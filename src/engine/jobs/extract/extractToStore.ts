@@ -20,7 +20,7 @@ import { extractStreams, type ExtractEvent } from './extractStreams';
  * Extracts streams of a backup into the data directory of a stopped server, which loads them at startup. Each stream is
  * extracted atomically.
  *
- * @throws BackupError `invalidOptionError`, `notSupported` or `confirmationRequired` if the directory cannot be used;
+ * @throws BackupError `invalidOption`, `notSupported` or `confirmationRequired` if the directory cannot be used;
  * `notABackup`, `fileAccess`. Errors of individual streams are reported in their results.
  */
 export function extractToStore(

@@ -13,7 +13,7 @@ const [maxConcurrentRequests, maxInFlightBytes] = [32, 8 * 1024 * 1024];
  * concurrently by sequence, so a page takes only a few round trips even if most sequences are deleted or have other
  * subjects.
  *
- * @throws BackupError as `apiRequest`
+ * @throws BackupError if a JetStream API request fails, for example with `streamNotFound` or `timeout`.
  */
 export async function readLiveMessages(api: JetStreamApi, stream: string, query: MessageQuery): Promise<MessagePage> {
   const { state } = await api.streamInfo(stream);

@@ -55,7 +55,7 @@ export function planResolution(
     const { resolution } = request;
     const operation = await readInterruptedOperation(request.folder);
     if (!resolutionsOf(operation).includes(resolution)) {
-      const text = `Cannot roll back: stream ${operation.stream} was lost and has no safety backup. Finish the replace.`;
+      const text = `Cannot roll back: stream ${operation.stream} was lost and has no safety backup. Finish replacing it instead.`;
       throw new BackupError('notSupported', text);
     }
     const found = await withApi(request, signal, (api) => findOriginalStream(api, operation));
@@ -85,7 +85,8 @@ async function findOriginalStream(
 ) {
   const live = original === undefined || isDeleted ? undefined : await findStreamWithLeader(api, stream);
   const isPaused = original !== undefined && live?.config.subjects?.includes(original.pausedSubject) === true;
-  // The unique subject identifies the server, even if all its other streams have been recreated.
+  // A paused stream has a temporary subject that is unique to this operation. That subject identifies the server, even
+  // if all its other streams have been recreated.
   if (!isPaused) await assertSameServer({ server: omitStreamFromIdentity(server, stream) }, api);
   // Another operation has swapped the subjects, and has to be resolved first.
   if (!isPaused && live !== undefined && hasPausedSubject(live.config)) throw pausedStreamError(stream);

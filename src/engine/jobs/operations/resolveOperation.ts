@@ -37,7 +37,7 @@ export function resolveOperation(
     // Fails if another window has resolved the operation since it was planned.
     const { stream, server, original, folder } = await readInterruptedOperation(plan.operation.folder);
     if (plan.deletesStream && !request.confirmed.includes(stream)) {
-      const text = `Resolving this operation deletes stream ${stream}, which must be confirmed with its name.`;
+      const text = `Resolving this operation deletes stream ${stream}. Confirm the deletion by specifying the stream's name.`;
       throw new BackupError('confirmationRequired', text, { option: 'confirm' });
     }
     const target = { ...request, ...(plan.original && { server: plan.original.server }) };

@@ -17,7 +17,7 @@ export interface ServerRemoval {
 }
 
 const omittedAccountsWarning =
-  'In operator mode, an account that used only this server may be unknown to the others. Its streams would lose all their messages.';
+  'In operator mode, the other servers may not know about an account that used only this server. Its streams would lose all their messages.';
 
 /**
  * Determines which streams lose data and which recover if a server is removed from the meta group. Sends no requests.

@@ -26,7 +26,7 @@ export interface ServerRemovalRequest extends AccountRequest {
  * Plans the removal of a server from its cluster, across all accounts. Changes nothing.
  *
  * @throws BackupError `invalidOption` if the contexts do not all reach the same servers; `changedMeanwhile` if the plan
- *   differs from the confirmed one; otherwise as {@link buildRemovalPlan}
+ *   differs from the confirmed one; or any error that {@link buildRemovalPlan} throws.
  */
 export async function planServerRemoval(
   request: ServerRemovalRequest,
@@ -66,7 +66,7 @@ async function verifySameCluster(
     },
   );
   if (found?.serverIds.some((id) => serverIds.includes(id))) return found;
-  const text = `Cannot check the streams of context "${settings.context}": its server ids do not match those of context "${request.settings.context}". Choose only contexts of the same cluster.`;
+  const text = `Cannot check the streams of context "${settings.context}": its server IDs do not match those of context "${request.settings.context}". Choose only contexts of the same cluster.`;
   throw new BackupError('invalidOption', text, { option: 'contexts' });
 }
 
@@ -75,7 +75,7 @@ function assertMatchesConfirmedPlan(confirmed: ServerRemovalPlan, current: Serve
     JSON.stringify([atStake.map(({ context, name, loses }) => [context, name, loses]), notSeen]);
   const isSameCluster = current.serverIds.some((id) => confirmed.serverIds.includes(id));
   if (isSameCluster && serializeRisks(confirmed) === serializeRisks(current)) return;
-  const change = isSameCluster ? 'the streams or accounts at risk have changed' : 'the server ids have changed';
+  const change = isSameCluster ? 'the streams or accounts at risk have changed' : 'the server IDs have changed';
   const text = `${current.peer} was not removed because ${change} since you confirmed. Start the removal again to review the new plan.`;
   throw new BackupError('changedMeanwhile', text);
 }

@@ -115,7 +115,7 @@ async function readStreams(api: JetStreamApi, names: readonly string[]): Promise
 
 function evaluateReplicas(name: string, info: StreamInfo | undefined, removed: string | undefined): ReplicaStatus {
   if (info === undefined) {
-    return { outcome: { name, outcome: 'waiting', replicas: 0, current: 0, why: 'No server replies for the stream.' } };
+    return { outcome: { name, outcome: 'waiting', replicas: 0, current: 0, why: 'The stream is not responding.' } };
   }
   const replicas = info.config.num_replicas ?? 1;
   const { cluster } = info;

@@ -22,7 +22,7 @@ export interface ServerAccounts {
 /**
  * Verifies that a system context reaches the servers of a context, and lists their accounts.
  *
- * @throws BackupError as {@link withSystemConnection}
+ * @throws BackupError if either context cannot connect; `invalidOption` if the pairing cannot be verified.
  */
 export async function readServerAccounts(paired: PairedSettings, signal: AbortSignal): Promise<ServerAccounts> {
   return await withSystemConnection(paired, signal, (_, { own, account }) => {

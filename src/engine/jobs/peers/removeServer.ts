@@ -27,7 +27,7 @@ export interface RemoveServerRequest extends PairedSettings {
  * Permanently removes a server from the cluster, then waits until the context's streams that had a replica on it have a
  * replacement. Streams that existed only on that server are empty afterward.
  *
- * @throws BackupError if nothing was removed: `changedMeanwhile`, `readOnlyContextError`, or the server's rejection.
+ * @throws BackupError if nothing was removed: `changedMeanwhile`, `readOnlyContext`, or the server's rejection.
  */
 export function removeServer(
   request: RemoveServerRequest,

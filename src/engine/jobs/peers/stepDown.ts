@@ -27,7 +27,7 @@ export interface StepDownRequest extends RaftGroupTarget {
 /**
  * Makes the leader of a stream, a consumer or the meta group step down, and waits for the next leader.
  *
- * @throws BackupError `invalidOption`, `notSupported`, `readOnlyContextError`, `timeout` if there is no leader, or the
+ * @throws BackupError `invalidOption`, `notSupported`, `readOnlyContext`, `timeout` if there is no leader, or the
  * server's rejection.
  */
 export async function stepDown(request: StepDownRequest, signal: AbortSignal): Promise<StepDownResult> {
@@ -110,7 +110,8 @@ function assertCanStepDown(group: ClusterInfo | undefined, { stream, consumer, p
   const groupLabel =
     consumer !== undefined ? `Consumer ${consumer}` : stream !== undefined ? `Stream ${stream}` : 'The meta group';
   const { leader, replicas = [] } = group ?? {};
-  if (leader === undefined) throw new BackupError('timeout', `${groupLabel} currently has no leader to step down.`);
+  if (leader === undefined)
+    throw new BackupError('timeout', `${groupLabel} currently has no leader, so a step-down is not possible.`);
   if (replicas.length === 0) {
     throw new BackupError(
       'notSupported',

@@ -15,7 +15,7 @@ export interface PairedSettings {
  * Runs `body` with a connection of the system context, after verifying on that connection that it reaches the servers of
  * the context. Every request that changes a cluster through the system account must be sent this way.
  *
- * @throws BackupError as {@link verifyPairing}, or if either context cannot connect
+ * @throws BackupError if either context cannot connect; `invalidOption` if the pairing cannot be verified.
  */
 export async function withSystemConnection<T>(
   { settings, systemSettings }: PairedSettings,

@@ -19,7 +19,7 @@ type PromoteRequest = MirrorRequest & MirrorPromotionOptions & ServerTarget;
  * Promotes a mirror by updating it into a regular stream that listens on its origin's subjects (2.12+). Repeats all
  * checks first. A lost origin is deleted, because it would otherwise keep its subjects.
  *
- * @throws BackupError as `decidePromotion`, or the server's rejection. The mirror is then unchanged.
+ * @throws BackupError if `decidePromotion` or the server rejects the promotion. The mirror is then unchanged.
  */
 export function promoteInPlace(
   request: PromoteRequest,
@@ -43,7 +43,7 @@ async function promote(api: JetStreamApi, request: PromoteRequest, signal: Abort
   );
   const otherStreams = await indexAccountStreamsExcept(listing, isLost ? [mirrorStatus.origin] : []);
   const overlap = otherStreams.overlapWith(config);
-  if (overlap !== undefined) throw taken(stream, overlap);
+  if (overlap !== undefined) throw subjectOverlapError(stream, overlap);
   await assertServerAccepts(api, config);
   const justification = { isAssumedLost: request.assumeLost?.includes(mirrorStatus.origin) === true };
   const after = isLost
@@ -100,7 +100,10 @@ async function assertServerAccepts(api: JetStreamApi, config: StreamConfig): Pro
   throw new BackupError('serverError', text, { serverCode: reply.code, option: 'subjects' });
 }
 
-function taken(stream: string, { subject, taken, stream: other }: { subject: string; taken: string; stream: string }) {
+function subjectOverlapError(
+  stream: string,
+  { subject, taken, stream: other }: { subject: string; taken: string; stream: string },
+) {
   const text = `${stream} cannot use subject ${subject}, which overlaps ${taken} of stream ${other}. Specify other subjects.`;
   return new BackupError('serverError', text, { option: 'subjects', serverCode: 10065 });
 }

@@ -84,7 +84,10 @@ export function assertOriginStillLost({ originIs, origin }: SeenMirror, planned:
     ({ name, action, unanswered }) => name === origin && action === 'replace' && !unanswered,
   );
   if (originIs !== 'lost' || !isOriginAvailable) return;
-  throw new BackupError('changedMeanwhile', `Stream ${origin} is available again and is unchanged. Check it first.`);
+  throw new BackupError(
+    'changedMeanwhile',
+    `Stream ${origin} is available again and is unchanged. Inspect it before you try again.`,
+  );
 }
 
 /** Returns the configuration overrides that turn a mirror into a regular stream. A null value removes the field. */

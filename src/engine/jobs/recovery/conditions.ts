@@ -43,7 +43,7 @@ function evaluateReplicaCount({ replicas }: SeenStream): RecoveryCondition {
 
 function evaluateQuorum({ peers, replicas }: SeenStream): RecoveryCondition {
   if (peers.length === 0)
-    return { state: 'notKnown', seen: 'No server responds for the stream or reports where its replicas are.' };
+    return { state: 'notKnown', seen: 'The stream is not responding, and no server reports where its replicas are.' };
   const online = peers.filter((peer) => !isOffline(peer)).length;
   const size = Math.max(peers.length, replicas);
   const needed = quorumOf(peers.length);

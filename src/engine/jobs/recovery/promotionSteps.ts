@@ -54,7 +54,7 @@ function buildPreparationSteps({ name, origin, originIs, lag, mirror }: SeenMirr
 }
 
 function buildCopyStep({ name, origin, originIs, serverVersion }: SeenMirror, as: string): GuidedStep {
-  const mirrorsNote = originIs === 'elsewhere' ? '' : ', and so do its mirrors';
+  const mirrorsNote = originIs === 'elsewhere' ? '' : ', and so do the mirrors of that stream';
   const copiesAgain = originIs !== 'elsewhere' && serverRules(serverVersion).identifiesSourcesByCreationTime;
   const recopyNote = copiesAgain
     ? ' Streams that source from it will copy all its messages again, unless you first follow the instructions in the plan.'
@@ -136,7 +136,7 @@ export function buildFailbackSteps(mirror: SeenMirror, as: string): GuidedStep[]
     text: `Make ${name} a mirror of ${origin} again.`,
     ...(originIs === 'elsewhere' ? { between: 'fromOrigin' as const } : {}),
     why:
-      `An update cannot do this. The stream is backed up, verified, deleted, and restored from ${origin}, ` +
+      `A configuration update cannot turn a stream into a mirror. The stream is backed up, verified, deleted, and restored from ${origin}, ` +
       'so that it does not have to mirror every message again.',
     command: {
       id: 'copyStream',

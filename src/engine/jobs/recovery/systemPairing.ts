@@ -100,7 +100,7 @@ function unverifiedPairingError(
   const { context } = connection.settings;
   const problem = `System context "${system.settings.context}" does not reach the same servers as context "${context}"`;
   const text = isLocal
-    ? `${problem}: no server that replies to it has the id of the server at ${connection.server}. Choose a system context of the same cluster.`
-    : `${problem}, or that cannot be verified: the server at ${connection.server} forwards JetStream requests, and the server ids do not identify their destination. Choose a system context of the same cluster, or connect "${context}" directly to that cluster.`;
+    ? `${problem}: none of the servers that it reaches has the ID of the server at ${connection.server}. Choose a system context of the same cluster.`
+    : `${problem}, or that cannot be verified: the server at ${connection.server} forwards JetStream requests, and the server IDs do not show which servers handle them. Choose a system context of the same cluster, or connect "${context}" directly to that cluster.`;
   return new BackupError('invalidOption', text, { option: 'systemContext' });
 }

@@ -202,7 +202,7 @@ function assessWithoutQuorum(
     const peer = offline[0]?.server ?? '';
     return { verdict: 'waitsForPeerRemoval', why, command: { id: 'removePeer', options: { stream: name, peer } } };
   }
-  const noQuorumText = `${startAdvice}. Its data still exists on ${left}. The meta group has no quorum either, so nothing can be removed`;
+  const noQuorumText = `${startAdvice}. Its data still exists on ${left}. The meta group has no quorum either, so peers cannot be removed`;
   return serverRules(serverVersion).supportsMetaRescue
     ? { verdict: 'waitsForPeerRemoval', why: `${noQuorumText} until the meta group is rescued (META.RESCUE).` }
     : { verdict: 'noFreeServer', why: `${noQuorumText} or moved.` };

@@ -20,7 +20,7 @@ type Emit = (event: RunEvent<RestoreResult>) => void;
  *
  * Replaces only the streams whose names the request confirms in `cleanUp`.
  *
- * @throws BackupError as {@link uploadStreams}
+ * @throws BackupError if the run cannot start, in the same cases as {@link uploadStreams}.
  */
 export function restore(
   request: ReplaceRequest,

@@ -8,7 +8,7 @@ import { onAbort } from '../../util/abort';
  * not close an established connection, because a canceled run still queries the server's state. The caller must close
  * the connection.
  *
- * @throws BackupError as {@link connectServer}
+ * @throws BackupError if the connection fails or the attempt is canceled. {@link connectServer} lists the codes.
  */
 export async function connectForRun(
   settings: ConnectionSettings,

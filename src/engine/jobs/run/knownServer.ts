@@ -88,7 +88,7 @@ export function omitStreamFromIdentity(server: KnownServer, stream: string): Kno
  * Checks that a connection leads to the planned server and account. Every operation that has a plan calls this on the
  * connection that it writes on, before its first write.
  *
- * @throws ServerMismatch if the server or account is different, or cannot be confirmed to be the same
+ * @throws ServerMismatchError if the server or account is different, or cannot be confirmed to be the same
  */
 export async function assertSameServer({ server }: { server: KnownServer }, api: JetStreamApi): Promise<void> {
   // A leaf node may have started forwarding requests to a different server, and only the streams can reveal that.
@@ -115,7 +115,7 @@ export function assertSameStream(planned: KnownServer, { config, created }: Stre
 /**
  * Checks that two identities belong to the same server and account.
  *
- * @throws ServerMismatch
+ * @throws ServerMismatchError
  */
 export function assertSameServerIdentity(context: string, planned: KnownServer, current: KnownServer): void {
   const difference = findNameDifference(planned, current) ?? findStreamDifference(planned, current);
@@ -126,9 +126,9 @@ function findNameDifference(planned: KnownServer, current: KnownServer): string 
   if (planned.apiPrefix !== current.apiPrefix)
     return `its JetStream API is ${current.apiPrefix}, not ${planned.apiPrefix}`;
   if (planned.account !== current.account)
-    return `${current.account ?? 'no user'} instead of ${planned.account ?? 'no user'}`;
+    return `it connects as ${current.account ?? 'an unnamed user'} instead of ${planned.account ?? 'an unnamed user'}`;
   if (planned.clusterName === current.clusterName) return undefined;
-  return `${describeCluster(current)} instead of ${describeCluster(planned)}`;
+  return `it connects to ${describeCluster(current)} instead of ${describeCluster(planned)}`;
 }
 
 /**

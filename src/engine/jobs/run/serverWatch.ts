@@ -82,7 +82,7 @@ export class ServerWatch {
    *
    * @param changes Whether the run modifies the server, so that cancellation must leave time to report or clean up its
    * changes.
-   * @throws BackupError as {@link connectForRun}
+   * @throws BackupError if the connection fails or the attempt is canceled.
    */
   static async connect(request: WatchOptions, signal: AbortSignal, { changes = false } = {}): Promise<ServerWatch> {
     const connection = await connectForRun(request.settings, signal, { pingIntervalMs });

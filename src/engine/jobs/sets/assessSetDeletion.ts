@@ -64,7 +64,7 @@ export async function assertSetNotInUse(directory: string): Promise<Manifest | u
  *
  * @param directories Absolute paths of the sets.
  * @param folders The folders that are searched for other backups of their streams.
- * @throws BackupError as {@link assertSetNotInUse}
+ * @throws BackupError `notABackup` if a folder is not a backup set; `fileAccess` if a set is in use or cannot be read.
  */
 export async function assessSetDeletion(
   directories: readonly string[],

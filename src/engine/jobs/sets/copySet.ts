@@ -36,7 +36,7 @@ type Emit = (event: RunEvent<CopyBackupResult>) => void;
 /**
  * Copies a backup set atomically to `<target>/<context>/<set name>` and verifies every file. Never overwrites anything.
  *
- * @throws BackupError `notABackup`; `archiveMismatch` or `archiveTruncated` if the set is damaged; `invalidOptionError` if
+ * @throws BackupError `notABackup`; `archiveMismatch` or `archiveTruncated` if the set is damaged; `invalidOption` if
  * the target is inside a set; `diskFull`, `fileAccess` or `cancelled`.
  */
 export function copySet(

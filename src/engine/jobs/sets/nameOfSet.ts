@@ -30,7 +30,7 @@ export function findSetNameProblem(name: string, started?: Date): string | undef
   const isOwnTime = started !== undefined && name.startsWith(setFolderName(started));
   const isOtherTimestamp = isSetFolderName(name) && !isOwnTime;
   return isOtherTimestamp || isPartialFolderName(name) || isReadLockName(name)
-    ? "looks like a generated name that does not match the backup's time"
+    ? 'looks like a name that is generated for another backup or a temporary folder'
     : undefined;
 }
 

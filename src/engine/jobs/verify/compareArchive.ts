@@ -34,7 +34,9 @@ export function checkAgainstManifest(entry: ManifestStream, summary: ArchiveSumm
   ] as const;
   const differing = statistics.filter(([, expected, found]) => expected !== found);
   if (differing.length === 0) return;
-  const text = differing.map(([what, expected, found]) => `${what} ${expected} instead of ${found}`).join(', ');
+  const text = differing
+    .map(([what, expected, found]) => `${what} (${expected} in the manifest, ${found} in the archive)`)
+    .join(', ');
   throw new BackupError('archiveMismatch', `The manifest does not match the archive of stream ${entry.name}: ${text}.`);
 }
 

@@ -22,7 +22,7 @@ export async function planIntakeWarnings(
   if (rejection !== undefined) return [describePauseRejection(config.name, rejection)];
   const publisherWarning =
     operation === 'replace'
-      ? 'Publishers get errors during the replace and must retry.'
+      ? 'Publishers get errors while the stream is being replaced and must retry.'
       : 'Publishers get errors as soon as the safety backup is complete.';
   return [...copyWarnings, publisherWarning];
 }
@@ -36,7 +36,10 @@ export function acceptsPublishes({ subjects = [], sealed }: StreamConfig): boole
 export function buildCopiedMessageWarnings({ name, mirror, sources = [], sealed }: StreamConfig): string[] {
   if (sealed === true || (mirror === undefined && sources.length === 0)) return [];
   return [
-    describeLateMessageRisk(name, `it copies from ${mirror === undefined ? 'its sources' : 'its origin'} until then`),
+    describeLateMessageRisk(
+      name,
+      `the stream keeps copying from ${mirror === undefined ? 'its sources' : 'its origin'} until then`,
+    ),
   ];
 }
 

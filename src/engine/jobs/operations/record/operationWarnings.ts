@@ -14,7 +14,7 @@ export async function findOperationWarnings(
   for (const operation of (await findOperations(location)).operations) {
     if (operation.context !== context) continue;
     const advice = operation.isRunning
-      ? 'Wait for it.'
+      ? 'Wait for it to finish.'
       : 'Run "Resolve Unfinished Operation" to finish or roll it back.';
     const { stream } = operation;
     warnings.set(stream, [...(warnings.get(stream) ?? []), `${describeOperation(operation)} ${advice}`]);
@@ -26,7 +26,7 @@ export async function findOperationWarnings(
 export function describeOperation(operation: UnfinishedOperation): string {
   const { kind, stream, context, startedAt, original, isDeleted, isRunning } = operation;
   const started = startedAt.replace(/\.\d+Z$/, 'Z');
-  const subject = `The ${kind === 'replace' ? 'replace' : 'deletion'} of stream ${stream} in ${context}`;
+  const subject = `The ${kind === 'replace' ? 'replacement' : 'deletion'} of stream ${stream} in ${context}`;
   if (isRunning) return `${subject} has been in progress since ${started}.`;
   const state = !isDeleted
     ? 'The stream may be missing or reject publishers.'

@@ -61,7 +61,7 @@ export const evacuateServerRule: StepRule = {
   getSettledState: () => undefined,
   describe: () => ({
     text: 'If another server is also about to fail, move its streams to other servers while it is still running.',
-    why: 'Run this as a system account user. Wait until the server is empty before you stop it.',
+    why: 'Run this command as a system account user. Wait until the server has no streams before you stop it.',
     typed: ['nats server cluster evacuate NAME'],
   }),
   describeDone: () => '',

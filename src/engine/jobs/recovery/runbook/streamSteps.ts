@@ -187,7 +187,7 @@ export const keepDisksRule: StepRule = {
     why:
       'There is no verified backup and no mirror. If the data is permanently lost, delete ' +
       `${singularOrPlural(names, 'the stream, or it', 'these streams, or they')} will be recreated empty once the server is removed. ` +
-      'The NATS CLI may report a timeout because no server replies for the stream, but the stream is still deleted.',
+      'The NATS CLI may report a timeout because the stream does not respond, but the stream is still deleted.',
     typed: names
       .slice(0, maxPerStreamCommands)
       .map((name) => buildShellCommand('nats stream rm', name, report.context)),

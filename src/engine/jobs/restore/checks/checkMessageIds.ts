@@ -18,7 +18,7 @@ export function checkMessageIds(
   if (windowEnd <= now.getTime()) return [];
   return [
     `A publisher's retry may be stored twice: the backup has message IDs (Nats-Msg-Id) inside the duplicate window of ` +
-      `${formatDuration(window)}, and nats-server ${rules.version} forgets them in a restore. Hold back retries of these ` +
+      `${formatDuration(window)}, and nats-server ${rules.version} does not restore them. Do not resend these ` +
       `messages, or restore to nats-server 2.15.4 or later.`,
   ];
 }

@@ -24,7 +24,7 @@ export function checkQuota(stream: StreamToRestore, server: TargetServer): void 
   const limit = Number(maxBytes);
   if (limit < 0) return;
   if (limit === 0)
-    throw createRejection(`needs ${storageLabel}, and the account has no ${storageLabel}. Raise its limit.`);
+    throw createRejection(`needs ${storageLabel}, and the account has no ${storageLabel}. Raise the account's limit.`);
   if (used + streamBytes > limit) {
     const usageText = `the account uses ${formatBytes(used)} of ${formatBytes(limit)}`;
     throw createRejection(

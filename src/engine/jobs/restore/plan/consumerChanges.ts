@@ -30,7 +30,7 @@ export function describeConsumerChanges(
     ...(unlistedCount > 0 ? [`The position of ${countOf(unlistedCount, 'more consumer')} changes too.`] : []),
     ...(missing.length > 0
       ? [
-          `The safety backup, and with it the replace, will fail unless these consumers reply by then: ${formatNameList(missing)}.`,
+          `The stream cannot be backed up or replaced unless these consumers respond before the restore starts: ${formatNameList(missing)}.`,
         ]
       : []),
     ...(deleted.length > 0

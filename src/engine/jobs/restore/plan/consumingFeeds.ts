@@ -28,7 +28,7 @@ export function withoutFeeds(config: StreamConfig, feeds: readonly JsonObject[])
   if (feeds.length === 0) return config;
   const kept = mirrorAndSourcesOf(config).filter((feed) => !feeds.includes(feed));
   const fields = Object.entries(config).filter(([field]) => !['mirror', 'mirror_direct', 'sources'].includes(field));
-  // A stream has either a mirror or sources, so any feed that is left is a source.
+  // A stream has either a mirror or sources, so any entry that is left is a source.
   return { ...Object.fromEntries(fields), name: config.name, ...(kept.length > 0 && { sources: kept }) };
 }
 

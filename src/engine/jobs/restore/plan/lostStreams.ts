@@ -27,7 +27,7 @@ export function planRestoreOverMissingStream(
   if (found.kind !== 'peersOffline' && !assumeLost.includes(name)) return reject(notKnownLostError(name, found));
   const [placementWarning] = checkPlacement(upload.config, server);
   if (placementWarning !== undefined) {
-    const text = `Stream ${name} will not be deleted for a restore that may fail. ${placementWarning}`;
+    const text = `Stream ${name} will not be deleted, because the restore may fail. ${placementWarning}`;
     return reject(new BackupError('serverError', text, { option: 'tags', serverCode: serverCodes.noPeers }));
   }
   const lossWarning =

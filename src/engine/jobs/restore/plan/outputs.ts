@@ -91,7 +91,7 @@ function describeDisabledOutputs({ config, summary, source }: PlannedUpload, fee
     ...(hasSchedules(config) ? ['message schedules are off'] : []),
     ...feeds.map((feed) => `it no longer reads from ${originOf(feed)}`),
   ];
-  return `${config.name} is restored inactive: ${disabled.join(', ')}.`;
+  return `${config.name} is restored as an inactive stream: ${disabled.join(', ')}.`;
 }
 
 function pushConsumersOf(consumers: readonly ConsumerSnapshot[]): { name: string; subject: string }[] {

@@ -20,7 +20,7 @@ export async function probePlacement(api: JetStreamApi, { name, upload }: Planne
     ...{ name: probeName, subjects: [probeName], num_replicas: replicas, storage },
     // Some accounts require max_bytes. The real value is still reserved by the existing stream.
     max_bytes: 1024,
-    description: `Temporary. JetStream Backup checks the placement of ${name} with it. Safe to delete.`,
+    description: `Temporary stream that JetStream Backup uses to check the placement of ${name}. Safe to delete.`,
     ...(placement && { placement }),
   };
   try {

@@ -114,7 +114,7 @@ function countEvicted(
  * 2.12 on discard those sequences if the stream is replicated or has `persist_mode: async`.
  */
 function explainLowerSequence({ summary }: RestoredStream): string | undefined {
-  return summary.exact ? undefined : 'the archive lacks messages that arrived while it was created';
+  return summary.exact ? undefined : 'the archive lacks messages that arrived during the backup';
 }
 
 function explainExtraMessages({ summary }: RestoredStream): string | undefined {

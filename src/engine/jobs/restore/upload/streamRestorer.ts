@@ -159,12 +159,12 @@ export class StreamRestorer {
   ): Promise<StreamState | undefined> {
     const isComplete = (state: StreamState) =>
       state.lastSeq >= BigInt(expected.lastSeq) && couldBeFromArchive(state, upload);
-    const answer = new FinalStateDetector(upload.summary);
+    const detector = new FinalStateDetector(upload.summary);
     try {
       return await retryRequest(this.api.connection, `Checking stream ${name}`, this.querySignal, async () => {
         const state = (await this.api.findStream(name))?.state;
         if (state !== undefined && isComplete(state)) return state;
-        if (answer.isFinal(state)) return undefined;
+        if (detector.isFinal(state)) return undefined;
         throw new BackupError('timeout', `Stream ${name} is not complete yet.`);
       });
     } catch {
@@ -179,7 +179,7 @@ export class StreamRestorer {
   private async compareWithBackup(
     planned: PlannedStream,
     upload: PlannedUpload,
-    answer: RestoreSuccessReply,
+    reply: RestoreSuccessReply,
   ): Promise<StreamRestoreResult> {
     const { name, renamedFrom = name, expected } = planned;
     const baseFields = {
@@ -197,13 +197,13 @@ export class StreamRestorer {
       );
       for (const text of notes) this.emit({ kind: 'message', level: 'warning', text });
       const found = await withRetries(`Comparing stream ${name}`, () =>
-        this.compareAndFixConsumers(planned, upload, answer),
+        this.compareAndFixConsumers(planned, upload, reply),
       );
       const { actual, differences, explained, lost } = found;
       const compared = differences.length === 0 ? ('equal' as const) : ('differs' as const);
       const result = { ...baseFields, actual, compared, differences, explained };
       if (!lost) return result;
-      const error = restoredDiffersError(name, answer.state, expected);
+      const error = restoredDiffersError(name, reply.state, expected);
       this.emit({ kind: 'message', level: 'error', text: error.message });
       return { ...result, outcome: 'failed', leftBehind: 'partial', error };
     } catch (thrown) {
@@ -213,7 +213,7 @@ export class StreamRestorer {
       const notComparedBecause = toBackupError(thrown).message + advice;
       const text = `Stream ${name} was restored, but not compared with the backup. ${notComparedBecause}`;
       this.emit({ kind: 'message', level: 'warning', text });
-      const actual = statisticsOfState(answer.state);
+      const actual = statisticsOfState(reply.state);
       return { ...baseFields, actual, compared: 'notCompared', notComparedBecause, differences: [], explained: [] };
     }
   }
@@ -227,11 +227,11 @@ export class StreamRestorer {
   private async compareAndFixConsumers(
     { name, expected }: PlannedStream,
     upload: PlannedUpload,
-    answer: RestoreSuccessReply,
+    reply: RestoreSuccessReply,
   ) {
     const { config } = upload;
     for (let attempt = 1; ; attempt += 1) {
-      const found = await compareRestoredStream(this.api, expected, upload, answer);
+      const found = await compareRestoredStream(this.api, expected, upload, reply);
       if (found.earlyConsumers.length === 0 || config.retention === 'interest' || attempt === maxConsumerAttempts)
         return found;
       for (const consumer of found.earlyConsumers) await this.api.deleteConsumer(name, consumer.name);
@@ -244,7 +244,7 @@ export class StreamRestorer {
     { chunks, archiveBytes, uploadSeconds, recoverSeconds }: RestoreTaskSuccess,
   ): void {
     const text =
-      `Sent ${formatBytes(archiveBytes)} of compressed data in ${chunks} chunks for stream "${stream}" in ` +
+      `Sent ${formatBytes(archiveBytes)} of compressed data in ${chunks} ${chunks === 1 ? 'chunk' : 'chunks'} for stream "${stream}" in ` +
       `${uploadSeconds.toFixed(1)} s; the server took ${recoverSeconds.toFixed(1)} s more to recover it`;
     this.emit({ kind: 'message', level: 'info', text });
   }

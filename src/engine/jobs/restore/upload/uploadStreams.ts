@@ -28,7 +28,7 @@ import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPo
  * Runs a restore plan. Streams that the plan rejected or skipped are reported as such in the result, and a failed
  * stream does not stop the others. Origins are restored before the streams that mirror or source them.
  *
- * @throws BackupError if the run cannot start, for example `readOnlyContextError`, or `changedMeanwhile` if the settings
+ * @throws BackupError if the run cannot start, for example `readOnlyContext`, or `changedMeanwhile` if the settings
  * connect to a different server than the plan's.
  */
 export function uploadStreams(
