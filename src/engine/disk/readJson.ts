@@ -69,7 +69,7 @@ async function readEntireFile(path: string, maxBytes: number): Promise<Buffer> {
   if (size > maxBytes) {
     throw new BackupError(
       'limitExceeded',
-      `${path} is too large: it has ${size} bytes, but the limit for this kind of file is ${maxBytes}.`,
+      `${path} is too large: it is ${size} bytes, but the limit for this kind of file is ${maxBytes} bytes.`,
     );
   }
   const file = await open(path, 'r');

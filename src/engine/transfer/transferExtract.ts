@@ -18,12 +18,12 @@ export async function transferExtract(
   {
     archivePath,
     stream,
-    streamChanges: form,
+    streamChanges,
     sha256,
     identity,
     changes,
     indexVersion,
-    outputFormat: as,
+    outputFormat,
     path,
     owner,
   }: ExtractTask,
@@ -37,8 +37,8 @@ export async function transferExtract(
     emit({ stream, phase: 'extract', bytes, total: identity.size, archiveBytes: bytes, chunks: 0 });
   };
   const chunks = adaptArchiveForServer(hashChunks(archive.chunks, hash), stream, changes, indexVersion);
-  const tar = withProgress(convertToStoreTar(chunks, form), report);
-  if (as === 'tgz') await writeGzipFile(path, tar);
+  const tar = withProgress(convertToStoreTar(chunks, streamChanges), report);
+  if (outputFormat === 'tgz') await writeGzipFile(path, tar);
   else await writeStreamFolder(path, tar, owner);
   if (hash.digest('hex') === sha256) return;
   const text = `${archivePath} changed after it was verified, so the extracted data was discarded. Verify the backup again.`;

@@ -2,7 +2,7 @@
 const forbiddenCharacters: readonly [RegExp, string][] = [
   [/\./, 'a dot'],
   [/[*>]/, 'a wildcard'],
-  [/[ \t\r\n\f]/, 'a space or line break'],
+  [/[ \t\r\n\f]/, 'whitespace'],
   // A lone surrogate would be sent as a different character.
   [/\p{Cs}/u, 'an unpaired Unicode surrogate'],
 ];

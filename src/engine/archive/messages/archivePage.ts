@@ -69,7 +69,10 @@ class ArchiveSearch {
     return await this.findFirstMatches(sections, count, ({ seq }) => seq >= from);
   }
 
-  /** Returns the sequence of the first message at or after `time`. */
+  /**
+   * Returns the sequence of the first message at or after `time`. If there is none, returns the sentinel
+   * `pastLastSequence`, which is greater than any sequence.
+   */
   async findSequenceAtTime(time: bigint): Promise<bigint> {
     const sections = this.sections.filter(({ newestTimestamp: newest }) => newest >= Number(time));
     const [first] = await this.findFirstMatches(sections, 1, ({ nanoseconds }) => nanoseconds >= time);

@@ -143,7 +143,7 @@ function trimSectionsToLiveMessages(
   });
   if (total === summary.messages + (summary.uncounted ?? 0)) return sections;
   const text =
-    `The archive of stream "${summary.stream}" has messages in different blocks than its index lists. ` +
+    `The archive of stream "${summary.stream}" is damaged: its messages are not in the blocks that its index lists. ` +
     'Use another backup.';
   throw new BackupError('archiveDamaged', text);
 }

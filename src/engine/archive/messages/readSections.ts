@@ -52,7 +52,7 @@ export async function readSections(
 }
 
 function createSectionReader(
-  { format, liveSequences: kept }: MessageIndex,
+  { format, liveSequences }: MessageIndex,
   { firstSeq, lastSeq }: Section,
   onRecord: RecordCallback,
 ): ItemReader {
@@ -62,7 +62,7 @@ function createSectionReader(
     const { seq } = record;
     if (seq < nextSeq || seq > lastSeq) return;
     nextSeq = seq + 1n;
-    if (kept?.has(Number(seq >> 32n), Number(seq & 0xffff_ffffn)) !== false) onRecord(record);
+    if (liveSequences?.has(Number(seq >> 32n), Number(seq & 0xffff_ffffn)) !== false) onRecord(record);
   });
 }
 

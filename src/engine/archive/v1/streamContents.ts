@@ -175,7 +175,7 @@ export class StreamContents {
 
   /**
    * @param ranges Sequence ranges in which live messages are kept.
-   * @param messagesAboveSubjectLimit See {@link SpreadTally.sum}.
+   * @param messagesAboveSubjectLimit See {@link SpreadTally.summarize}.
    */
   private computeSpread(
     ranges: readonly SequenceRange[],

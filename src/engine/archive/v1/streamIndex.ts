@@ -127,7 +127,7 @@ export class StreamIndexReader {
    */
   end(): StreamIndex | undefined {
     const hash = this.hash.digest();
-    if (this.size < 32) throw archiveDamagedError('it is too short for an index');
+    if (this.size < 32) throw archiveDamagedError('it is too short to be an index');
     if (!hash.every((byte, i) => byte === this.storedHash[i])) {
       throw archiveDamagedError('it does not match its checksum');
     }

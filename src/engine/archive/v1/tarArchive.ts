@@ -212,7 +212,7 @@ export class TarArchiveReader {
     const { indexedBlock } = this;
     this.indexedBlock = kind === 'idx' ? index : undefined;
     if (indexedBlock !== undefined && (kind === 'idx' || indexedBlock !== index)) {
-      throw archiveDamagedError(`it follows the index of block ${indexedBlock}, where that block was expected`);
+      throw archiveDamagedError(`it appears between the index of block ${indexedBlock} and the block itself`);
     }
     if (kind === 'idx') {
       if (this.contents.hasBlock(index)) throw archiveDamagedError('it appears after its block');

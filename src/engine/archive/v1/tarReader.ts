@@ -112,7 +112,9 @@ export class TarReader {
     if (this.zeroBlocks > 0) throw archiveDamagedError('the tar continues after a block of zeros');
     const header = decodeHeader(this.block);
     if (!header.cksumValid)
-      throw archiveDamagedError(`the tar header after ${this.path || 'the beginning'} does not match its checksum`);
+      throw archiveDamagedError(
+        `the tar header ${this.path === '' ? 'at the beginning' : `after ${this.path}`} does not match its checksum`,
+      );
     const { size = -1 } = header;
     const path = this.extendedHeader?.path ?? header.path ?? '';
     if (header.type === 'ExtendedHeader') {

@@ -60,7 +60,7 @@ export class ConsumerRedirector {
   private copyEntry(buffered: Buffer): number {
     const numbers = this.numbers.setInput(buffered, 0, buffered.length);
     if (!numbers.read()) return 0;
-    const nameSize = requireWithinLimit(numbers.number, limits.entryName, 'the length of a name');
+    const nameSize = requireWithinLimit(numbers.number, limits.entryName, 'the length of an entry name');
     // Time, sequence and header size are copied unchanged.
     if (!numbers.read() || !numbers.read() || !numbers.read()) return 0;
     const sizeOffset = numbers.position;

@@ -175,7 +175,7 @@ export class NatsArchiveReader {
   private readHead(bytes: Uint8Array, start: number, end: number): EntryHeader | undefined {
     const numbers = this.varints.setInput(bytes, start, end);
     if (!numbers.read()) return undefined;
-    const nameSize = requireWithinLimit(numbers.number, limits.entryName, 'the length of a name');
+    const nameSize = requireWithinLimit(numbers.number, limits.entryName, 'the length of an entry name');
     // Skip the timestamp, then read the sequence.
     if (!numbers.read() || !numbers.read()) return undefined;
     let isPlain = numbers.number === 0;
@@ -199,7 +199,11 @@ export class NatsArchiveReader {
     const headSize = r[0]!;
     const low = r[6]!;
     const high = r[7]!;
-    const nameSize = requireWithinLimit(r[3]! * highHalfMultiplier + r[2]!, limits.entryName, 'the length of a name');
+    const nameSize = requireWithinLimit(
+      r[3]! * highHalfMultiplier + r[2]!,
+      limits.entryName,
+      'the length of a subject',
+    );
     const headersSize = requireWithinLimit(
       r[9]! * highHalfMultiplier + r[8]!,
       Number.MAX_SAFE_INTEGER,
@@ -297,7 +301,7 @@ export class NatsArchiveReader {
     const range = firstSeq === 0n ? 0n : lastSeq - firstSeq + 1n;
     if ((firstSeq === 0n && lastSeq !== 0n) || range < 0n || messages > range) {
       throw archiveDamagedError(
-        `state.json declares ${countOf(messages, 'message')} from ${firstSeq} to ${lastSeq}, which is impossible`,
+        `state.json declares ${countOf(messages, 'message')} in sequences ${firstSeq} to ${lastSeq}, which is impossible`,
       );
     }
     this.state = { messages, firstSeq, lastSeq, consumers };

@@ -41,7 +41,7 @@ export function isNameTaken(serverCode: number | undefined): boolean {
  * @param tokens Subject tokens after the API prefix, such as `STREAM`, `INFO`, `ORDERS`.
  * @param operation Description of the request for error messages, such as `Reading stream ORDERS`.
  * @throws BackupError `timeout`, `connectionLost`, `permissionDenied`, `jetStreamNotEnabled`, `streamNotFound`,
- * `streamExists`, `invalidOptionError` for an invalid token (nothing is sent), otherwise `serverError`
+ * `streamExists`, `invalidOption` for an invalid token (nothing is sent), otherwise `serverError`
  */
 export async function apiRequest(
   connection: ServerConnection,

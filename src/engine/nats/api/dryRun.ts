@@ -88,9 +88,9 @@ export async function dryRunConsumer(api: JetStreamApi, stream: string, config: 
   );
 }
 
-function toDryRunResult(rejection: ApiRejection | undefined, valid: number, operation: string): DryRunResult {
+function toDryRunResult(rejection: ApiRejection | undefined, expectedCode: number, operation: string): DryRunResult {
   if (rejection === undefined) {
     throw new BackupError('serverError', `${operation}: the reply is not a valid JetStream reply.`);
   }
-  return rejection.code === valid ? { valid: true } : { valid: false, ...rejection };
+  return rejection.code === expectedCode ? { valid: true } : { valid: false, ...rejection };
 }

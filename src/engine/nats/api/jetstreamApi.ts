@@ -41,7 +41,7 @@ export class JetStreamApi {
     this.server = connection.info;
   }
 
-  /** @throws BackupError as {@link ApiServer.of} */
+  /** @throws BackupError as {@link ApiServer.detect} */
   static async open(connection: ServerConnection): Promise<JetStreamApi> {
     return new JetStreamApi(connection, await ApiServer.detect(connection));
   }
@@ -200,7 +200,7 @@ export class JetStreamApi {
     return await this.putConsumer(stream, config, 'update');
   }
 
-  /** Moves a consumer to a stream sequence. Requires {@link ServerRules.consumerResets}. */
+  /** Moves a consumer to a stream sequence. Requires {@link ServerRules.supportsConsumerReset}. */
   async resetConsumer(stream: string, consumer: string, seq: bigint): Promise<void> {
     const what = `Moving consumer ${consumer} of stream ${stream} to sequence ${seq}`;
     await sendChangeRequest(this.connection, ['CONSUMER', 'RESET', stream, consumer], what, { seq }, 20_000);

@@ -14,7 +14,7 @@ export interface ReplicaProblem {
 /** The problem reported for a stream for which no server responded during a listing. */
 export const unavailableStreamProblem: ReplicaProblem = {
   kind: 'noLeader',
-  text: 'No server responds for this stream. It has no leader, its servers are unavailable, or a restore of it failed.',
+  text: 'The stream is not responding. It has no leader, its servers are unavailable, or an attempt to restore it failed.',
 };
 
 /**

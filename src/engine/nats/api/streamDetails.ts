@@ -25,7 +25,7 @@ export async function countMessagesBySubject(
     const reply = await apiRequest(
       api.connection,
       ['STREAM', 'INFO', stream],
-      `Counting the subjects of ${stream}`,
+      `Counting the messages per subject of stream ${stream}`,
       body,
       30_000,
     );

@@ -126,11 +126,11 @@ function diagnoseUnauthorized(error: unknown, settings: ConnectionSettings): Dia
 }
 
 function describeCredentials({ credentials }: ConnectionSettings): string {
-  if (credentials.jwt !== undefined) return 'these credentials';
-  if (credentials.seed !== undefined) return 'this NKEY';
+  if (credentials.jwt !== undefined) return "the context's credentials";
+  if (credentials.seed !== undefined) return "the context's NKEY";
   // Omit the user name, because a token may have been entered in its place by mistake.
   if (credentials.user !== undefined) return 'the user name or password';
-  return credentials.token === undefined ? 'a connection without credentials' : 'this token';
+  return credentials.token === undefined ? 'a connection without credentials' : "the context's token";
 }
 
 /** Diagnoses an error from the operating system, the resolver or the TLS library. */

@@ -55,7 +55,10 @@ export function toNatsError(error: unknown, operationLabel: string, connectionLo
 
 function permissionDeniedError(error: unknown, operationLabel: string): BackupError {
   const { operation, subject } = (error instanceof NatsError && error.permissionContext) || {};
-  const cause = subject === undefined ? messageOf(error) : `no permission for ${operation} on "${subject}"`;
+  const cause =
+    subject === undefined
+      ? messageOf(error)
+      : `no permission to ${operation === 'subscription' ? 'subscribe' : 'publish'} to "${subject}"`;
   const advice =
     operation === 'subscription'
       ? 'Allow the user to subscribe to this subject, or set "inbox_prefix" in the context to a permitted prefix.'

@@ -125,7 +125,7 @@ export class ServerConnection {
   /**
    * Builds the subject of a JetStream API request from tokens such as `STREAM`, `INFO`, `ORDERS`.
    *
-   * @throws BackupError `invalidOptionError`; `readOnlyContextError` for a request that could change something in a read-only
+   * @throws BackupError `invalidOption`; `readOnlyContext` for a request that could change something in a read-only
    * context
    */
   apiSubject(...tokens: readonly string[]): Subject {
@@ -334,8 +334,8 @@ export class ServerConnection {
   }
 
   private toPermissionError({ permissionContext }: Status): BackupError {
-    const { operation, subject } = permissionContext ?? { operation: 'use', subject: '' };
-    const message = `Context "${this.settings.context}": no permission for ${operation} on "${subject}".`;
+    const { operation, subject } = permissionContext ?? { operation: 'publish', subject: '' };
+    const message = `Context "${this.settings.context}": no permission to ${operation === 'subscription' ? 'subscribe' : 'publish'} to "${subject}".`;
     return new BackupError('permissionDenied', `${message} Ask for this permission, or use a context that has it.`);
   }
 }

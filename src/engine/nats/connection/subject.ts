@@ -30,7 +30,7 @@ export function parseSubject(text: string): Subject {
 }
 
 function joinTokens(tokens: readonly string[]): Subject {
-  // eslint-disable-next-line no-restricted-syntax -- both callers have proved each token
+  // eslint-disable-next-line no-restricted-syntax -- both callers have validated each token
   return tokens.join('.') as Subject;
 }
 

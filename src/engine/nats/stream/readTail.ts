@@ -87,7 +87,7 @@ async function readRound(
 
 function streamTooBusyError({ timeLimitMs }: TailRequest): BackupError {
   const text =
-    `The stream is written faster than it can be read, and its end was not reached in ${Math.ceil(timeLimitMs / 1000)} seconds. ` +
+    `The stream receives messages faster than they can be read, so the backup did not catch up within ${Math.ceil(timeLimitMs / 1000)} seconds. ` +
     `Back it up at a quieter time or from a machine closer to the server.`;
   return new BackupError('timeout', text);
 }

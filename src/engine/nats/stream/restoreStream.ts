@@ -127,13 +127,13 @@ export async function restoreStream(
     reached('accepted');
     return subject;
   };
-  const turn = async () => await failure.race(listener.turn?.() ?? Promise.resolve());
+  const waitForLock = async () => await failure.race(listener.turn?.() ?? Promise.resolve());
   try {
-    if (!rules.allowsEarlyRestoreRequest) await turn();
+    if (!rules.allowsEarlyRestoreRequest) await waitForLock();
     let subject = await sendRequest();
     if (rules.allowsEarlyRestoreRequest) {
       const waitStartedAt = performance.now();
-      await turn();
+      await waitForLock();
       if (performance.now() - waitStartedAt > maxEarlyRequestAgeMs) {
         await abortRestore(connection, subject, step, operation, abortReplyTimeoutMs);
         subject = await sendRequest();
@@ -381,7 +381,7 @@ function findRestoreAdvice(code: number | undefined, text: string): string | und
     case 10047:
     case 10028:
     case 10002:
-      return 'Free space in the account or raise its limit, then restore again.';
+      return 'Free some storage on the server or in the account, or raise the storage limit, then restore again.';
     case 10005:
       return 'No servers match the requested replicas, cluster or tags. Restore with different values.';
     default:

@@ -46,8 +46,8 @@ export function computeSendingWindow(
 }
 
 /**
- * Returns how many bytes can arrive while the receiver is stalled, before the server must be allowed to time out. A
- * server that counts bytes first sends one additional window.
+ * Returns how many bytes can arrive while the receiver is stalled, before the server must be allowed to time out.
+ * Servers before 2.12.5 limit unacknowledged bytes and can send one additional window.
  */
 export function computeMaxBacklogBytes({ chunk, bytes, countsBytes }: SendingWindow): number {
   return maxAckedBacklogBytes + bytes * (countsBytes ? 2 : 1) + maxKeepAliveChunks * chunk;

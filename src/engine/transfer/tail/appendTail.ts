@@ -103,7 +103,7 @@ async function withCompleteObjects(
   await assertSameStream(task, connection);
   if (inconsistent.length === 0) return messages;
   const text =
-    `The chunks of ${countOf(inconsistent.length, 'changed object')} do not match the metadata, ` +
-    `starting with ${JSON.stringify(inconsistent[0])}. Back up the stream again.`;
+    `The chunks of ${countOf(inconsistent.length, 'changed object')} do not match the object metadata ` +
+    `(first affected object: ${JSON.stringify(inconsistent[0])}). Back up the stream again.`;
   throw new BackupError('archiveMismatch', text);
 }

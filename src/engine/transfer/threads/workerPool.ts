@@ -255,7 +255,7 @@ const taskDescriptions = {
   restore: 'restore of stream',
   extract: 'extraction of stream',
   copy: 'copy of',
-  hash: 'check of',
+  hash: 'verification of',
   messages: 'reading of stream',
 } as const;
 
