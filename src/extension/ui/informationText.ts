@@ -110,12 +110,11 @@ function buildPositionLines({ name, position, config }: ConsumerInfo): LabeledLi
 function renderReplicaLines(cluster: ClusterInfo | undefined): string[] {
   if (cluster === undefined || cluster.replicas.length === 0) return [];
   const lines = cluster.replicas.map((replica): LabeledLine => [replica.name, describeReplica(replica)]);
-  return [
-    '',
-    t('Replicas in {0} (leader: {1}):', cluster.name, cluster.leader ?? t('none')),
-    '',
-    ...alignLabels(lines),
-  ];
+  const heading =
+    cluster.leader === undefined
+      ? t('Replicas in {0}, with no leader:', cluster.name)
+      : t('Replicas in {0}, led by {1}:', cluster.name, cluster.leader);
+  return ['', heading, '', ...alignLabels(lines)];
 }
 
 function describeReplica({ offline, current, lag }: ReplicaInfo): string {
