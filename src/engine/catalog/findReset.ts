@@ -25,7 +25,7 @@ export function findReset(stream: string, older: StreamSample, newer: StreamSamp
   if (!hasLostNearlyAll(older, newer) || isExplainedByLimits(stream, older, newer, time)) return undefined;
   const survivorCount = countSurvivors(older, newer);
   const previousCount = countOf(older.messages, 'message');
-  return `it has ${survivorCount === 0 ? 'none' : `at most ${survivorCount}`} of the ${previousCount} that it had, and no limit explains that`;
+  return `it has ${survivorCount === 0 ? 'none' : `at most ${survivorCount}`} of the ${previousCount} that it had, and no stream limit explains the loss`;
 }
 
 /**
@@ -47,7 +47,8 @@ export function findRewind(older: MessageRange, newer: MessageRange): string | u
   const isBeforeFirst =
     BigInt(firstSeq) > BigInt(older.firstSeq) &&
     Date.parse(firstTime) + clockSkewMs < Date.parse(older.firstTime ?? '');
-  if (isBeforeFirst) return `its message ${firstSeq} is older than its message ${older.firstSeq} was`;
+  if (isBeforeFirst)
+    return `its first message (sequence ${firstSeq}) is older than its previous first message (sequence ${older.firstSeq})`;
   return isAfterLast || hasDifferentFirstMessage ? `sequence ${firstSeq} is now a different message` : undefined;
 }
 

@@ -25,9 +25,10 @@ type KeepReason =
 const explanations: Readonly<Record<KeepReason, (streams: string, rule: RetentionRule) => string>> = {
   beforeReset: (streams) => `The last good backup of ${streams} before a reset that is still open.`,
   newest: (streams) => `The newest verified backup of ${streams}.`,
-  newestPartial: (streams) => `The newest backup of ${streams} that lacks messages or consumers.`,
+  newestPartial: (streams) => `The newest partial backup of ${streams}. It lacks messages or consumers.`,
   onlyCopy: (streams) => `A safety backup that is the only copy of ${streams}.`,
-  unverified: (streams) => `The newest backup of ${streams}. It is damaged or unverified, so it replaces no other.`,
+  unverified: (streams) =>
+    `The newest backup of ${streams}. It is damaged or unverified, so it does not replace older backups.`,
   keepLast: (streams, rule) => `One of the last ${rule.keepLast} backups of ${streams}.`,
   daily: (streams) => `The last backup of ${streams} on its day.`,
   weekly: (streams) => `The last backup of ${streams} in its week.`,
@@ -130,7 +131,7 @@ function decideRetention(
   rule: RetentionRule,
 ): RetentionDecision {
   if (catalog.isFuture(set))
-    return { isKept: true, why: 'Its date is in the future, so it is kept and replaces no other.' };
+    return { isKept: true, why: 'Its date is in the future, so it is kept and does not replace other backups.' };
   for (const reason of Object.keys(explanations) as KeepReason[]) {
     const names = set.points.filter((point) => reasons.get(point) === reason).map(({ stream }) => stream);
     const streams = names.length <= 3 ? joinNames(names) : countOf(names.length, 'stream');

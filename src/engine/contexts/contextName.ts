@@ -7,7 +7,7 @@ import { BackupError } from '../errors';
 export function findContextNameProblem(name: string, platform: NodeJS.Platform = process.platform): string | undefined {
   if (name === '') return 'is empty';
   if (name.includes('..')) return 'contains ".."';
-  if (/[/\\]/.test(name)) return 'contains a slash';
+  if (/[/\\]/.test(name)) return 'contains a slash or backslash';
   if (name.includes('\0')) return 'contains a NUL character';
   // Saving uses a temporary file whose name is up to 26 bytes longer.
   if (Buffer.byteLength(name) > 220) return 'is longer than 220 bytes';

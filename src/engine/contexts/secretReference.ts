@@ -41,7 +41,7 @@ async function resolveReference(
       return readTextFile(secretSource.path, fieldRef, options);
     case 'environment': {
       const text = options.env[secretSource.variable];
-      if (!text) throw unusableFieldError(fieldRef, 'the referenced environment variable is not set');
+      if (!text) throw unusableFieldError(fieldRef, 'the referenced environment variable is not set or is empty');
       return text;
     }
     case 'data':

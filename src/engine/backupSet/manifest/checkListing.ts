@@ -100,7 +100,7 @@ export async function findStrayEntries(folder: string): Promise<StrayEntries> {
 }
 
 function strayFolderError(path: string): BackupError {
-  const remedy = 'Move it elsewhere, because the NATS CLI cannot restore an account from a folder that contains it.';
+  const remedy = 'Move it elsewhere, because it prevents the NATS CLI from restoring the account.';
   return new BackupError(
     'notABackup',
     `${path} is among the stream folders but does not contain a stream backup. ${remedy}`,

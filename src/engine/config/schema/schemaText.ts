@@ -9,15 +9,15 @@ import { fieldTexts, type EnumDocumentation, type FieldDocumentation } from './f
 const schemaRoots = {
   stream: {
     struct: 'StreamConfig',
-    telling:
+    identifyingFields:
       'subjects retention storage discard max_msgs max_bytes max_age max_consumers duplicate_window mirror sources',
-    more: {},
+    extraKeywords: {},
   },
   consumer: {
     struct: 'ConsumerConfig',
-    telling:
+    identifyingFields:
       'durable_name deliver_policy ack_policy replay_policy ack_wait max_deliver deliver_subject filter_subject filter_subjects max_ack_pending',
-    more: { anyOf: [{ required: ['durable_name'] }, { required: ['name'] }] },
+    extraKeywords: { anyOf: [{ required: ['durable_name'] }, { required: ['name'] }] },
   },
 };
 
@@ -26,7 +26,7 @@ const schemaRoots = {
  * Only `npm run fields` and a test call this. Nothing in this folder is bundled.
  */
 export function schemaText(kind: ConfigurationKind): string {
-  const { struct, telling: identifyingFields, more: extraKeywords } = schemaRoots[kind];
+  const { struct, identifyingFields, extraKeywords } = schemaRoots[kind];
   return stringifyJson(
     {
       $schema: 'http://json-schema.org/draft-07/schema#',

@@ -23,7 +23,7 @@ import { assertStillAsPlanned, formatItemLabel } from './plan/stillAsPlanned';
  * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is ever
  * deleted, and the current configuration of everything to be updated is saved first.
  *
- * @throws BackupError if the run cannot start (for example `readOnlyContextError`, or `changedMeanwhile` if the settings
+ * @throws BackupError if the run cannot start (for example `readOnlyContext`, or `changedMeanwhile` if the settings
  * point to a different server than the plan), or if the current configuration cannot be saved.
  */
 export function applyConfiguration(

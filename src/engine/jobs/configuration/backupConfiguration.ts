@@ -45,7 +45,7 @@ const maxConcurrentWrites = 8;
 /**
  * Writes the configuration of streams and durable consumers to a folder. Only changed files are written.
  *
- * @throws BackupError `invalidOptionError` if the folder is inside a backup set; also if the run cannot start, or if the
+ * @throws BackupError `invalidOption` if the folder is inside a backup set; also if the run cannot start, or if the
  * disk is full or not writable.
  */
 export function backupConfiguration(

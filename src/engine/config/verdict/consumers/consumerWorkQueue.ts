@@ -50,7 +50,7 @@ function checkFilterOverlap(
     const name = stringField(other, 'durable_name') || stringField(other, 'name');
     return createViolation(
       stringArrayField(desired, 'filter_subjects').length > 0 ? 'filter_subjects' : 'filter_subject',
-      `This consumer overlaps consumer ${name}, which is not allowed on a work queue stream ` +
+      `This consumer's subjects overlap those of consumer ${name}, which is not allowed on a work queue stream ` +
         `(${desiredFilters.length === 0 ? 10099 : 10100}). Change one of their filters.`,
     );
   }

@@ -105,7 +105,7 @@ function checkMaxStreamBytes({ desired, server }: RuleInput): RuleViolation | un
   if (max <= 0n || bytes <= max) return undefined;
   return createViolation(
     'max_bytes',
-    `The account limits max_bytes to ${max} for this type of stream (10122). Lower it.`,
+    `The account limits max_bytes to ${max} for this storage type (10122). Lower it.`,
   );
 }
 

@@ -84,8 +84,8 @@ function isZero(rawValue: JsonValue | undefined): boolean {
   return rawValue === 0 || rawValue === 0n;
 }
 
-function isEmpty(objectField: JsonObject): boolean {
-  return Object.values(objectField).every((each) => each === '' || (Array.isArray(each) && each.length === 0));
+function isEmpty(object: JsonObject): boolean {
+  return Object.values(object).every((each) => each === '' || (Array.isArray(each) && each.length === 0));
 }
 
 /** Returns an integer field, or 0 if the value is not an integer. */

@@ -13,7 +13,7 @@ import { isServerVersionAtLeast } from '../../../util/serverVersion';
  * other streams or on the stream's placement. The error code is 10052 unless the message names another.
  */
 export const streamRules: readonly ConfigurationRule[] = [
-  replicas,
+  checkStreamReplicas,
   checkSubjectOverlap,
   checkSourceCycle,
   checkCounterTtl,
@@ -55,7 +55,7 @@ export const streamCreateRules: readonly ConfigurationRule[] = [
   },
 ];
 
-function replicas({ desired, live, server }: RuleInput): RuleViolation | undefined {
+function checkStreamReplicas({ desired, live, server }: RuleInput): RuleViolation | undefined {
   // Before 2.14, updates are not checked: the stream stores the new count but still has one replica.
   const isUnchecked = live !== undefined && !isServerVersionAtLeast(server.version, 14);
   const problem = findReplicaCountProblem(integerField(desired, 'num_replicas'), server.clustered || isUnchecked);
@@ -86,7 +86,7 @@ function checkSubjectOverlap({ desired, server: { streams } }: RuleInput): RuleV
   const overlap = streams.overlapWith(subjectConfigOf(desired));
   if (overlap === undefined) return undefined;
   const reason =
-    `Subject ${overlap.subject} overlaps ${overlap.taken} of stream ${overlap.stream} (10065). ` +
+    `Subject ${overlap.subject} overlaps subject ${overlap.taken} of stream ${overlap.stream} (10065). ` +
     `Use different subjects, or change that stream first.`;
   return createViolation('subjects', reason);
 }

@@ -32,7 +32,7 @@ export function assertNoPublishedCommands(
 export function publishedCommandError(publisherLabel: string, { field, subject }: PublishedCommand): BackupError {
   const text =
     `${publisherLabel}: its ${field} would make the server publish to ${subject}, where messages run as commands and could ` +
-    `delete a stream. Change ${field} before you use this backup, and find out who created it.`;
+    `delete a stream. Change ${field} first, and check where this configuration came from.`;
   return new BackupError('notSupported', text, { option: 'config' });
 }
 
@@ -46,8 +46,8 @@ export function removeUnsafeRepublish(desired: StreamConfig, apiPrefix: string):
   if (command?.byMessages !== true) return [];
   for (const field of Object.keys(desired)) if (foldName(field) === 'republish') delete desired[field];
   return [
-    `The stream is restored without republish, because republishing to ${command.subject} would run messages that ` +
-      `have JetStream API subjects as commands. Set republish again only if the stream cannot receive such messages.`,
+    `The stream is restored without republish, because republishing to ${command.subject} would turn messages on ` +
+      `JetStream API subjects into commands. Set republish again only if the stream cannot receive such messages.`,
   ];
 }
 
@@ -76,8 +76,8 @@ export function assertNoRollupRisk(
     if (overlap === undefined) continue;
     const text =
       `${publisherLabel} could delete all messages in stream ${overlap.stream}. It publishes to ${subject}, and ${overlap.stream} ` +
-      `listens on that subject with allow_rollup_hdrs enabled. Set allow_rollup_hdrs to false first, or restore into ` +
-      `another account.`;
+      `listens on that subject with allow_rollup_hdrs enabled. Set allow_rollup_hdrs to false on ${overlap.stream} first, ` +
+      `or restore into another account.`;
     throw new BackupError('notSupported', text, { option: 'config' });
   }
 }
@@ -95,7 +95,9 @@ export function describeDeliveriesToStreams(
     const subject = deliverSubjectOf(consumer.config);
     const overlap = subject === undefined ? undefined : streams.overlapWith({ name, subjects: [subject] });
     if (overlap === undefined) return [];
-    return [`Consumer ${consumer.name} delivers to ${subject}, which stream ${overlap.stream} stores as new messages.`];
+    return [
+      `Consumer ${consumer.name} delivers to ${subject}, so stream ${overlap.stream} stores each delivery as a new message.`,
+    ];
   });
 }
 

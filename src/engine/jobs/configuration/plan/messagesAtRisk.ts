@@ -161,7 +161,7 @@ export async function countMessagesAtRisk(
     info,
     before,
     after,
-    goOn: () => throwIfAborted(signal, `Counting messages in stream ${info.config.name}`),
+    throwIfCanceled: () => throwIfAborted(signal, `Counting messages in stream ${info.config.name}`),
   };
   return await countOrAssumeAll(info.state.messages, async () => {
     // All of these remove the oldest messages, so their combined effect is the largest count.
@@ -183,7 +183,7 @@ interface StreamUpdateContext {
   before: JsonObject;
   after: JsonObject;
   /** Called before each request. Throws if the run is canceled. */
-  goOn: () => void;
+  throwIfCanceled: () => void;
 }
 
 function combineCounts(
@@ -238,7 +238,7 @@ async function countRemovedByMaxAge({
   info,
   before,
   after,
-  goOn: throwIfCanceled,
+  throwIfCanceled,
 }: StreamUpdateContext): Promise<RemovalEstimate | undefined> {
   const [previousLimit, age] = [integerField(before, 'max_age'), integerField(after, 'max_age')];
   if (age <= 0n || (previousLimit > 0n && age >= previousLimit)) return undefined;
@@ -296,7 +296,7 @@ async function countRemovedBySubjectLimit({
   info,
   before,
   after,
-  goOn: throwIfCanceled,
+  throwIfCanceled,
 }: StreamUpdateContext): Promise<RemovalEstimate | undefined> {
   const [previousLimit, limit] = [
     integerField(before, 'max_msgs_per_subject'),

@@ -110,7 +110,7 @@ export function findInterestLoss(
   }
   if (!isServerVersionAtLeast(version, 10) || before.every((filter) => remainingFilters.includes(filter)))
     return undefined;
-  const reason = `consumer ${name} will match only ${remainingFilters.join(', ')}, and no other consumer needs the remaining messages`;
+  const reason = `consumer ${name} will match only ${remainingFilters.join(', ')}, and no other consumer needs the messages that it no longer matches`;
   return {
     losesSubject: (subject) => matchesAny(before)(subject) && !matchesAny(remainingFilters)(subject),
     remainingFilters,

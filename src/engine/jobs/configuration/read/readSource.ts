@@ -171,7 +171,7 @@ function unreadableArchiveError(
   { path, stream, configurationKnown }: ConfigurationArchive,
   error: BackupError,
 ): BackupError {
-  const unreadablePart = configurationKnown ? `the consumers of stream ${stream}` : 'the stream';
+  const unreadablePart = configurationKnown ? `the consumers of stream ${stream}` : 'the stream configuration';
   return new BackupError(error.code, `Cannot read ${unreadablePart} from ${path}. ${error.message}`, { cause: error });
 }
 
