@@ -71,7 +71,7 @@ describe('verifying a malicious archive', () => {
     }
   });
 
-  it('allocates no memory for deletes of messages that are not in the archive', async () => {
+  it('allocates less than 1 MiB for an index that lists deletions of messages outside the archive', async () => {
     const content = await block('S', 1, createMessages(1, 3));
     // Each node has 266 bytes, but would use 8 KiB of memory if stored.
     const nodes = Array.from({ length: 16_000 }, (_, id) => {
@@ -107,7 +107,7 @@ describe('verifying a malicious archive', () => {
     assert.equal(await getVerificationErrorCode(encodeS2(Buffer.concat([...files, header]))), 'limitExceeded');
   });
 
-  it('flags messages whose header boundary was shifted', async () => {
+  it('counts a message as malformed if its header boundary was shifted', async () => {
     const intact = { seq: 1, subject: 'a', headers: 'NATS/1.0\r\nK: V\r\n\r\n', body: 'body' };
     const shifts = [
       { headers: 'NATS/1.0\r\nK: V\r\n\r\nbo', body: 'dy' },
@@ -137,7 +137,7 @@ describe('verifying a malicious archive', () => {
     assert.equal(await getVerificationErrorCode(await buildArchive(toBlockFile(9, content))), undefined);
   });
 
-  it('rejects a last sequence that leaves no room for new messages', async () => {
+  it('rejects a last sequence that is too high to allow new messages', async () => {
     for (const last of [2n ** 64n - 1n, 2n ** 63n, 2n ** 62n - 1n]) {
       const body = `{"messages":1,"bytes":1,"first_seq":1,"last_seq":${last},"consumer_count":0}`;
       const plain = buildV2Archive([
@@ -194,7 +194,7 @@ describe('verifying a malicious archive', () => {
     );
   });
 
-  it('rejects a declared size that no server could reserve', async () => {
+  it('rejects a declared stream size that no server could reserve', async () => {
     const state = {
       name: 'state.json',
       body: `{"messages":0,"bytes":${2n ** 62n},"first_seq":0,"last_seq":0,"consumer_count":0}`,

@@ -38,7 +38,7 @@ describe('message distribution in an archive summary', () => {
     return encodeS2(buildTar(index === undefined ? files : [...files, await index(content)]));
   }
 
-  it('is included only if requested for a restore', async () => {
+  it('is included only if the caller passes a restore configuration', async () => {
     const archive = await buildV1Archive([]);
     assert.equal((await verify(archive)).spread, undefined);
     const { spread } = await verify(archive, { sent: {} });

@@ -97,7 +97,7 @@ describe('archive verifier', () => {
     }
   });
 
-  it('detects the format after eight uncompressed bytes and updates its byte counts', async () => {
+  it('detects the format after eight uncompressed bytes and counts the bytes that it has read', async () => {
     for (const [plain, format] of [
       [buildV2Archive([createStateEntry({})]), 'v2'],
       [(await buildSmallTar()).subarray(0, 512), 'v1'],
@@ -143,7 +143,7 @@ describe('archive verifier', () => {
     assert.equal(await getVerificationErrorCode(Buffer.from('{"config":{}}')), 'archiveDamaged');
   });
 
-  it('reports the stream, the problem, its location and the remedy', async () => {
+  it('names the stream, the problem, its location and the remedy in the error for a truncated archive', async () => {
     await assert.rejects(verify(realV2Archive.subarray(0, 300), { stream: 'V' }), {
       message:
         'The archive of stream "V" is incomplete: it ends inside chunk 2 ' +

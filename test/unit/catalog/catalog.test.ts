@@ -58,7 +58,7 @@ describe('the catalog', () => {
     assert.equal((await readCatalog(temp(), 'test')).findLastAccountBackup('messages')?.directory, past);
   });
 
-  it('prefers a set with consumers to a newer one that has the same messages without them', async () => {
+  it('prefers a set with consumers to a newer set that has the same messages but no consumers', async () => {
     const withConsumers = await addSet(1, fullStream);
     await addSet(2, fullStream, { consumers: false });
     assert.equal((await readBackup())?.directory, withConsumers);
@@ -66,7 +66,7 @@ describe('the catalog', () => {
     assert.equal((await readBackup())?.directory, setWithMoreMessages);
   });
 
-  it('reports a safety backup only if it is the only copy of a stream', async () => {
+  it('selects a safety backup only if it is the only copy of a stream', async () => {
     const safety = await addSet(2, emptyStream, { safety: 'replace' });
     assert.deepEqual([(await readBackup())?.directory, (await readBackup())?.safety], [safety, 'replace']);
     const regular = await addSet(1, fullStream);
@@ -111,7 +111,7 @@ describe('the catalog', () => {
     assert.deepEqual([(await readBackup())?.directory, (await readBackup())?.reset], [goodSet, undefined]);
   });
 
-  it('does not report a rewind after restoring an archive that extends past its announced state', async () => {
+  it('does not report a reset after restoring an archive that has more messages than its declared state', async () => {
     const busyStream = { ...fullStream, state: { last_seq: 480 } };
     await addSet(1, busyStream);
     const archive = { messages: 500, lastSeq: 500n } as ArchiveSummary;
@@ -120,7 +120,7 @@ describe('the catalog', () => {
     assert.equal((await readBackup())?.reset, undefined);
   });
 
-  it('counts a replace once if two locations have recorded it', async () => {
+  it('counts a stream replacement once if two backup locations have recorded it', async () => {
     const locations = [temp('one'), temp('two')];
     for (const location of locations) await writeSet(location, november(1), { A: fullStream });
     const states = [fullStream, undefined, { first: 1, last: 9, created: november(1) }];
@@ -139,7 +139,7 @@ describe('the catalog', () => {
     }
   });
 
-  it('returns to the restored backup, not to a newer empty one, after a restore', async () => {
+  it('selects the restored backup instead of a newer empty backup after a restore', async () => {
     const goodSet = await addSet(1, fullStream);
     await addSet(2, emptyStream);
     await observe(3, fullStream, false);
@@ -189,7 +189,7 @@ describe('the catalog', () => {
     assert.equal((await readBackup())?.reset?.count, 1);
   });
 
-  it('remembers a failed verification until the file passes one', async () => {
+  it('skips a backup that failed verification until it passes a later verification', async () => {
     const [older, newer] = [await addSet(1, fullStream), await addSet(2, fullStream)];
     const file = 'data/A/stream.tar.s2';
     await new VerificationLog().record(newer, [{ file, problem: 'Its SHA-256 differs.' }]);

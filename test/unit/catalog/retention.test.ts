@@ -90,13 +90,13 @@ describe('retention', () => {
     assert.deepEqual(await getKeptIndexes({ keepLast: 2 }), [0, 2, 3, 4]);
   });
 
-  it('applies the rule separately on each side of an open reset, and keeps the backup that revealed it', async () => {
+  it('applies the rule separately before and after an open reset, and keeps the backup that revealed the reset', async () => {
     for (const day of ['12-10', '12-11', '12-12']) await addSet(day);
     for (const day of ['12-13', '12-14', '12-15', '12-16']) await addSet(day, { A: emptyStream });
     assert.deepEqual(await getKeptIndexes({ keepLast: 2 }), [1, 2, 3, 5, 6]);
   });
 
-  it('removes a safety backup only after 30 days and a later good backup', async () => {
+  it('removes a safety backup only if it is over 30 days old and a newer good backup exists', async () => {
     await addSet('10-01');
     await addSet('10-02', { A: fullStream }, { safety: 'purge' });
     await addSet('12-01', { A: fullStream }, { safety: 'purge' });
@@ -118,7 +118,7 @@ describe('retention', () => {
     assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [0, 1]);
   });
 
-  it('explains each decision', async () => {
+  it('gives a reason for keeping or removing each set', async () => {
     await addSet('10-01', { GONE: fullStream }, { safety: 'delete' });
     await addSet('12-19', { A: fullStream });
     await addSet('12-20', { A: fullStream, B: fullStream });

@@ -54,7 +54,7 @@ describe('the public surface', () => {
     it(`detects that ${expected}`, () => assert.deepEqual(findBreaksAfter(change), [expected]));
   }
 
-  it('allows additions', () => {
+  it('does not report added commands, options, result fields or values as breaking changes', () => {
     const breaks = findBreaksAfter((surface) => {
       surface.names.push('command jetstream.added');
       optionsSchemaOf(surface).properties!['added'] = { type: 'string' };

@@ -65,7 +65,7 @@ describe('ContextStore', () => {
       assert.match(readFileSync(temp('real.json'), 'utf8'), /nats:\/\/linked/);
     });
 
-    it('suggests a remedy if a file is in place of the folder', async () => {
+    it('fails with an error that suggests a remedy if a file exists at the path of the context folder', async () => {
       writeFileSync(temp('nats'), 'a file where the folder should be');
       const expectedError = (reason: string) => ({
         code: 'fileAccess',

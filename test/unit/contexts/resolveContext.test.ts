@@ -187,12 +187,12 @@ describe('resolveContext', () => {
     });
   }
 
-  it('does not run nsc if the URL and credentials are already set', async () => {
+  it('does not run nsc if the context already has a URL and credentials', async () => {
     const file = { nsc: 'nsc://o/a/u', url: 'nats://a', user: 'anna', password: 'x' };
     assert.deepEqual((await resolve(file)).servers, ['a:4222']);
   });
 
-  it('rejects if it is canceled', async () => {
+  it('fails with the code cancelled if the signal is aborted', async () => {
     await assert.rejects(resolveContext('prod', {}, { signal: AbortSignal.abort() }), { code: 'cancelled' });
   });
 });
@@ -205,7 +205,8 @@ describe('checkContextFile', () => {
     { user_jwt: jwt, user_seed: seed },
   ];
   for (const file of validFiles) {
-    it(`accepts ${JSON.stringify(Object.keys(file))}`, () => assert.equal(checkContextFile(file, 'prod'), undefined));
+    it(`accepts a valid context with the fields ${JSON.stringify(Object.keys(file))}`, () =>
+      assert.equal(checkContextFile(file, 'prod'), undefined));
   }
 
   const invalidFiles: [file: ContextFile, message: RegExp][] = [
@@ -218,7 +219,7 @@ describe('checkContextFile', () => {
     [{ cert: '/c' }, /"cert" requires "key"/],
   ];
   for (const [file, message] of invalidFiles) {
-    it(`rejects ${JSON.stringify(Object.keys(file))}`, () => {
+    it(`rejects an invalid context with the fields ${JSON.stringify(Object.keys(file))}`, () => {
       assert.throws(() => checkContextFile(file, 'prod'), { code: 'invalidContext', message });
     });
   }

@@ -36,7 +36,7 @@ if (process.platform !== 'win32') {
       assert.deepEqual((await resolve({ creds: 'op://vault/item/field' })).credentials, { jwt, seed });
     });
 
-    it('gets the credentials file from nsc, and also the servers if there is no url', async () => {
+    it('gets the credentials file from nsc, and also the server addresses if the context has no URL', async () => {
       writeFileSync(temp('u.creds'), creds);
       const profile = { user_creds: temp('u.creds'), operator: { service: ['nats://a:1', 'nats://b:2'] } };
       writeFakeProgram('nsc', `echo '${JSON.stringify(profile)}'`);
@@ -72,7 +72,7 @@ if (process.platform !== 'win32') {
       }
     });
 
-    it('names the program if it is not found', async () => {
+    it('fails with an error that names the program if the program is not on the PATH', async () => {
       const env = { PATH: temp('bin') };
       await assert.rejects(resolveContext('prod', { nsc: 'o/a/u' }, { allowPrograms: true, env }), {
         code: 'invalidContext',
@@ -80,7 +80,7 @@ if (process.platform !== 'win32') {
       });
     });
 
-    it('reports output that is not the expected JSON', async () => {
+    it('fails if the output of nsc is not the expected JSON', async () => {
       writeFakeProgram('nsc', 'echo geheim');
       await assert.rejects(resolve({ nsc: 'o/a/u' }), { code: 'invalidContext', message: /not the expected JSON/ });
     });

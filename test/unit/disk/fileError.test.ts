@@ -4,7 +4,7 @@ import { fileError } from '../../../src/engine/disk/fileError';
 import { BackupError } from '../../../src/engine/errors';
 
 describe('fileError', () => {
-  it('names the path, the cause and the next step', () => {
+  it('includes the path, the cause and a remedy in the error message', () => {
     const error = fileError(
       captureError(() => readFileSync('/no/such/file')),
       'read the file',

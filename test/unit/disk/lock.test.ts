@@ -35,7 +35,7 @@ describe('interprocess lock', () => {
     await Promise.all(contenders);
   });
 
-  it('reports a waiter and serves it before the previous holder', async () => {
+  it('reports a waiting caller and grants it the lock before the previous holder can reacquire it', async () => {
     const order: string[] = [];
     const release = await acquireLock(temp('busy'), neverAborted, () => undefined);
     assert.equal(await hasLockWaiter(temp('busy')), false);

@@ -14,7 +14,7 @@ describe('replaceFile', () => {
     assert.equal(readFileSync(temp(name), 'utf8'), 'new');
   });
 
-  it('names the target file on failure and removes the temporary file', async () => {
+  it('names the target file in the error and removes the temporary file if the replacement fails', async () => {
     mkdirSync(temp('folder'));
     await assert.rejects(replaceFile(temp('folder'), 'x'), (error: Error) => error.message.includes(temp('folder')));
     assert.deepEqual(readdirSync(temp()), ['folder']);

@@ -75,7 +75,7 @@ describe('back navigation in prompts', () => {
     assert.deepEqual(user.shownPrompts, ['1', 'folder', '1 a', 'folder', '2', '3', '2 b', '3']);
   });
 
-  it('skips a confirmed dialog, and shows it again only if an earlier answer changes', async () => {
+  it('skips a confirmed dialog when going back, and shows it again only if an earlier answer changes', async () => {
     const user = new ScriptedUser(['a', 'yes', 'b', '<', 'b', '<', '<', 'A', 'yes', 'b', 'c']);
     const answers = await withBackNavigation(async () => {
       return [await user.ask('1'), await user.confirm('sure?'), await user.ask('2'), await user.ask('3')];

@@ -87,7 +87,7 @@ describe('compareDrift', () => {
     );
   });
 
-  it('compares consumers only if they were listed', async () => {
+  it('compares consumers only if the live listing includes the consumers of the stream', async () => {
     const files = folder([stream({ name: 'A' }), consumer('A', 'OLD'), consumer('A', 'NEW')]);
     assert.deepEqual(listDriftStates(await compare(createLiveListing([{ name: 'A' }]), files)), ['A same']);
     const consumers = new Map([
@@ -103,7 +103,7 @@ describe('compareDrift', () => {
     assert.deepEqual(listDriftStates(report), ['A same', 'A/NEW same', 'A/MORE withoutFile', 'OLD of A gone']);
   });
 
-  it('reports nothing for a stream that no server responded for', async () => {
+  it('reports no drift for a stream whose servers did not respond', async () => {
     const source = createLiveListing([], { missing: new Set(['A']) });
     assert.deepEqual(listDriftStates(await compare(source, folder([stream({ name: 'A' }), consumer('A', 'C')]))), []);
   });

@@ -6,7 +6,7 @@ const counts = { size: 3, online: 2, needed: 2 };
 const common = { online: false, before: counts, after: counts, moved: [], serverIds: [] };
 
 describe('the confirmation for removing a peer', () => {
-  it('does not let a name inject a line', () => {
+  it('does not let a line break in a name add a line to the confirmation', () => {
     const maliciousName = 'n3\nNothing is lost.';
     const detail = formatRemovalDetail(
       {
@@ -20,7 +20,7 @@ describe('the confirmation for removing a peer', () => {
     assert.doesNotMatch(detail, /^Nothing is lost/m);
   });
 
-  it('does not offer to restore a stream if other servers hold more of it', () => {
+  it('does not offer to restore a stream that would lose only its newest messages', () => {
     const lastVerifiedBackup = {
       ...{ directory: '/set', takenAt: '2026-12-01T12:00:00Z', messages: 1, replicas: 1 },
       ...{ firstSeq: '1', lastSeq: '1' },

@@ -22,7 +22,7 @@ function createRestoreResult(restoredAs: string, outcome: RestoreOutcome, leftBe
 }
 
 describe('FailedRestores', () => {
-  it('records confirmed leftovers per context until the stream is restored', async () => {
+  it('records the confirmed leftovers of failed restores per context until the stream is restored', async () => {
     const restores = new FailedRestores(createMemento());
     const startedAt = new Date(0);
     await restores.record('prod', startedAt, createRestoreResult('ORDERS', 'failed', 'name'));

@@ -65,7 +65,7 @@ describe("the extension's strings", () => {
     assert.equal(formatFirstNames(['A', 'B', 'C'], 2), '«A, B and 1 more»');
   });
 
-  it('keep a value unchanged if it looks like a placeholder', () => {
+  it('insert a value unchanged even if the value looks like a placeholder', () => {
     assert.equal(t('{0} of {1}', '{1}', '$&'), '{1} of $&');
   });
 });

@@ -9,7 +9,7 @@ describe('withLocalTimes', () => {
     assert.equal(withLocalTimes(`offline since ${time}, see ${folder}`), `offline since ${shown}, see ${folder}`);
   });
 
-  it('leaves a timestamp alone if it is part of a path, name, subject or quoted value', () => {
+  it('leaves a timestamp unchanged if it is part of a path, name, subject or quoted value', () => {
     const time = '2026-12-01T10:00:00Z';
     for (const text of [
       `from /backups/${time}/prod`,

@@ -57,7 +57,7 @@ describe('renderPlan', () => {
     ]);
   });
 
-  it('warns about deletions first, but only for changes that would be sent', () => {
+  it('shows the warning about deleted messages before the changes, but only if the changes would be sent', () => {
     const deletes = { messages: 400, exact: true, reason: 'max_msgs 100 is below 500' };
     const deleting = change('ORDERS', { action: 'update', changes: [maxAgeChange], deletes });
     const [, , , summary, first, , title, firstStreamLine] = renderLines(
@@ -100,7 +100,7 @@ describe('renderPlan', () => {
     assert.ok(text.includes('      ⚠ DELETES about 5 messages: so'), text.join('\n'));
   });
 
-  it('does not let a name inject a line', () => {
+  it('escapes line breaks and bidirectional control characters in a stream name', () => {
     const forged = change('A\nUpdate (1)\n  stream \u202eSREDRO', { action: 'create' });
     const text = renderLines(createPlanPage([forged]));
     assert.ok(text.includes('  stream A\\u000aUpdate (1)\\u000a  stream \\u202eSREDRO'), text.join('\n'));
@@ -186,7 +186,7 @@ describe('renderPlan', () => {
     ]);
   });
 
-  it('explains why nothing was changed and offers a retry', () => {
+  it('shows the error and offers a retry if every change failed', () => {
     const error = { code: 'serverError', message: 'The server rejected the request.' } as const;
     const result: RestoreConfigurationResult = {
       ...{ plan: [], problems: [], applied: [] },

@@ -34,12 +34,12 @@ describe('describeProgress', () => {
     );
   });
 
-  it('shows the remaining phase after all streams have finished', () => {
+  it('shows the disk flush phase after all streams have finished', () => {
     const flushing = { ...createProgress('flush'), streamsDone: 10_000, streamsTotal: 10_000, total: 0, active: [] };
     assert.equal(describeProgress(flushing, 5), '100 % · 10,000 of 10,000 streams · Writing to disk for 5 s');
   });
 
-  it('shows 50% after half of many small streams, regardless of their bytes', () => {
+  it('shows 50% after half of many small streams, and bases the percentage mostly on bytes for large streams', () => {
     assert.match(describeProgress({ ...createProgress('backup'), streamsDone: 150, streamsTotal: 300 }), /^50 % · /);
     const large = { bytes: 50 * 2 ** 30, total: 100 * 2 ** 30 };
     assert.match(

@@ -14,7 +14,7 @@ function isOptionError(code: ErrorCode, option: string): (error: unknown) => boo
 }
 
 describe('reading an options object', () => {
-  it('names the option that is missing or has the wrong type', () => {
+  it('throws an error that names the option if it is missing or has the wrong type', () => {
     assert.equal(readRequiredString({ context: 'prod' }, 'context'), 'prod');
     assert.throws(() => readRequiredString({}, 'context'), isOptionError('invalidOption', 'context'));
     assert.throws(() => readRequiredString({ context: '' }, 'context'), isOptionError('invalidOption', 'context'));
@@ -23,7 +23,7 @@ describe('reading an options object', () => {
     assert.equal(readBooleanOption({}, 'data', true), true);
   });
 
-  it('names the option that contains an invalid stream name', () => {
+  it('throws an error that names the option if it contains an invalid stream name', () => {
     assert.deepEqual(readStreamNamesOption({ stream: 'A' }, 'stream'), ['A']);
     assert.throws(() => readStreamNamesOption({ stream: 'A B' }, 'stream'), isOptionError('invalidOption', 'stream'));
     assert.throws(

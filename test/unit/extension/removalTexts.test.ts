@@ -3,7 +3,7 @@ import type { RemovedFrom } from '../../../src/engine';
 import { describePendingRemoval, summarizeRemoval } from '../../../src/extension/commands/delete/removalTexts';
 
 describe('the messages for a deletion', () => {
-  it('name the streams even if the user confirms by typing only their count', () => {
+  it('list the stream names if four streams are about to be deleted', () => {
     assert.match(
       describePendingRemoval({ kind: 'stream' }, ['A', 'B', 'C', 'D'], 'prod'),
       /streams A, B, C and D in prod/,

@@ -39,7 +39,7 @@ describe('the edited configuration of an inactive copy', () => {
     ],
   ];
   for (const [title, outputs, whileInactive] of cases) {
-    it(`disables ${title} until the user keeps the outputs active`, () => {
+    it(`disables ${title} while the copy is inactive, and keeps the setting if the copy is active`, () => {
       const backedUp = { name: 'READER', ...outputs };
       const overrides = editDraft(backedUp);
       const edited = { name: 'COPY', max_msgs: 5 };

@@ -21,7 +21,7 @@ describe('readRestoredStreams', () => {
     assert.deepEqual(await queryWithFailures('timeout'), { requests: 32, reported: 1000 });
   });
 
-  it('queries the remaining streams if only one times out', async () => {
+  it('queries the remaining streams if the request for one stream times out', async () => {
     const streams = await readRestoredStreams(results, async (stream) => {
       await setImmediate();
       if (stream !== 'S0') return {} as LiveStream;

@@ -37,7 +37,7 @@ describe('Row', () => {
     assert.deepEqual([row.refresh(), row.isOutdated], [false, false]);
   });
 
-  it('is rendered again for a changed tooltip only after the user has had time to read the old one', () => {
+  it('is rendered again for a changed tooltip only after the user has had time to read the previous tooltip', () => {
     const row = new AgingRow('just now');
     row.renderItem();
     row.resolveTooltip(-Infinity);

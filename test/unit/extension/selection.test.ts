@@ -37,7 +37,7 @@ describe('parseSelection', () => {
     ]);
   });
 
-  it("uses the view's selection for a key press if it includes the focused row", () => {
+  it("uses the view's selection for a keyboard shortcut if the selection includes the focused row", () => {
     const selected: CommandTarget[] = [];
     const row = (source: string): CommandTarget => ({ source, path: source, selectedWith: () => selected });
     const [first, second, third] = [row(mondaySet), row(tuesdaySet), row('/b/local/other')];

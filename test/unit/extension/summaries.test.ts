@@ -47,7 +47,7 @@ describe('the notification after a backup', () => {
     );
   });
 
-  it('reports an incomplete backup first and leaves most causes to the log', () => {
+  it('reports an incomplete backup first and refers to the log for most of the errors', () => {
     const failed = createMany(200, (name) => ({
       ...createEmptyStreamResult(name),
       outcome: 'failed' as const,
@@ -67,7 +67,7 @@ describe('the notification after a backup', () => {
     );
   });
 
-  it('warns if the listing may have missed a stream', () => {
+  it('warns if the stream listing may have omitted a stream', () => {
     const result = { ...createBackupResult(createMany(3, backedUpStream)), mayLackStreams: 'A stream may be missing.' };
     assert.ok(!isBackupProblemFree(result));
     assert.match(summarizeBackup(result, displayPath), /A stream may be missing\.$/);

@@ -7,7 +7,7 @@ describe('typed confirmation', () => {
     return createTypedConfirmationSteps(names, (name) => `${name} is replaced.`, `${count} streams are replaced.`);
   };
 
-  it('requires each name if there are few', () => {
+  it('requires the user to type each name if there are only a few names', () => {
     const steps = createSteps(3);
     assert.deepEqual(
       steps.map(({ prompt }) => prompt),
@@ -20,7 +20,7 @@ describe('typed confirmation', () => {
     assert.equal(steps[0]?.validate?.('S1'), 'Type S0 to confirm, or press Escape.');
   });
 
-  it('requires only the count if there are many names', () => {
+  it('requires the user to type only the count if there are many names', () => {
     const [step, ...others] = createSteps(100);
     assert.deepEqual(others, []);
     assert.equal(step?.prompt, '100 streams are replaced. To confirm, type the count: 100.');

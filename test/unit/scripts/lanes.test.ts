@@ -24,7 +24,7 @@ describe('test scheduler', () => {
     return { begun: started, end: (each: number) => finishersByDuration.get(each)?.(), all: Promise.all(all) };
   }
 
-  it('runs only the base number of jobs, longest first, while the CPUs are busy', async () => {
+  it('runs only the minimum number of concurrent jobs, longest first, while the CPUs are busy', async () => {
     let pollCount = 0;
     const { begun: started, end, all } = await start([1, 5, 3, 4], () => ((pollCount += 1), 0));
     await eventually(() => assert.ok(pollCount > 10));

@@ -17,7 +17,7 @@ describe('abandonIfHungAfterAbort', () => {
   }
 
   /**
-   * Starts work and aborts it immediately.
+   * Starts a stub operation and aborts it immediately.
    *
    * @param probe Disk probe, which settles unless the disk hangs.
    */
@@ -31,13 +31,13 @@ describe('abandonIfHungAfterAbort', () => {
     return { ended: outcomes, finish };
   }
 
-  it('abandons the work within 2 s if the disk hangs', async () => {
+  it('abandons an aborted operation within 2 s if the disk hangs', async () => {
     const { ended: outcomes } = startAndAbort(hangingProbe);
     await advanceTime(1900);
     assert.deepEqual(outcomes, ['abandoned']);
   });
 
-  it('waits for the work if the disk is only slow', async () => {
+  it('waits for an aborted operation to finish if the disk still responds', async () => {
     const { ended: outcomes, finish } = startAndAbort(() => Promise.resolve());
     await advanceTime(60_000);
     assert.deepEqual(outcomes, []);

@@ -14,6 +14,6 @@ describe('countOf', () => {
     [3, 'more stream', '3 more streams'],
   ];
   for (const [count, noun, expected] of cases) {
-    it(`formats ${expected}`, () => assert.equal(countOf(count, noun), expected));
+    it(`formats a count and a noun as "${expected}"`, () => assert.equal(countOf(count, noun), expected));
   }
 });

@@ -7,7 +7,7 @@ describe('retry', () => {
     return () => (++calls > times ? Promise.resolve(calls) : Promise.reject(new Error(`failure ${calls}`)));
   };
 
-  it('returns the first success', async () => {
+  it('returns the result of the first successful attempt', async () => {
     assert.equal(await retry(createFailingOperation(2), { delayMs: 0, shouldRetry: () => true }), 3);
   });
 
@@ -25,7 +25,7 @@ describe('poll', () => {
     assert.equal(await poll(() => Promise.resolve(++calls), { delayMs: 0, isDone: (count) => count === 3 }), 3);
   });
 
-  it('reads once and then stops if it is canceled', async () => {
+  it('calls the function once and then fails with the code cancelled if the signal is already aborted', async () => {
     let calls = 0;
     const abort = { signal: AbortSignal.abort(), what: 'The wait' };
     await assert.rejects(

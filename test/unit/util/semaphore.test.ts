@@ -14,7 +14,7 @@ describe('Semaphore', () => {
   };
   const flushEventLoop = () => new Promise((resolve) => setImmediate(resolve));
 
-  it('admits work by weight in FIFO order', async () => {
+  it('admits tasks in FIFO order while their total weight fits the capacity', async () => {
     const { begun: started, begin } = setUp(10);
     const [first] = [await begin('a', 6), begin('b', 6), begin('c', 1)];
     await flushEventLoop();
@@ -24,7 +24,7 @@ describe('Semaphore', () => {
     assert.deepEqual(started, ['a', 'b', 'c']);
   });
 
-  it('runs work alone if it exceeds the total capacity', async () => {
+  it('runs a task exclusively if its weight exceeds the total capacity', async () => {
     const { begun: started, begin } = setUp(10);
     const [first, large] = [await begin('a', 1), begin('large', 50)];
     void begin('b', 1);

@@ -49,7 +49,7 @@ describe('readArchivePage', () => {
     }
   });
 
-  it('uses the records if there is no index, and reports that removed messages may be included', async () => {
+  it('lists messages from the block records if there is no index, and reports that removed messages may be included', async () => {
     const first: TestRecord[] = [
       ...createMessages(1, 2),
       { seq: 1, subject: 'a.b', body: 'again' },

@@ -36,7 +36,7 @@ describe('gzipToS2', () => {
     return bytes;
   };
 
-  it('produces the same tar for any input slice size', async () => {
+  it('produces the same S2 stream for any input slice size', async () => {
     for (const size of [512, MiB - 1536, MiB - 1024, MiB - 512, MiB, 3 * MiB]) {
       const plain = buildFakeTar(size);
       const gzip = gzipSync(plain);
@@ -48,7 +48,7 @@ describe('gzipToS2', () => {
     }
   });
 
-  it('keeps interior zeros and trims those after the end marker', async () => {
+  it('keeps zero bytes inside the tar and trims those after its end marker', async () => {
     const tarWithZeroRuns = Buffer.concat([buildFakeTar(1024), Buffer.alloc(2 * MiB + 512), buildFakeTar(512)]);
     const padded = Buffer.concat([tarWithZeroRuns, Buffer.alloc(9 * 1024 * 512)]);
     for (const plain of [tarWithZeroRuns, padded]) {

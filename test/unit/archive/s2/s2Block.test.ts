@@ -77,7 +77,7 @@ describe('s2Block', () => {
     }
   });
 
-  it('repeats the previous offset with every length encoding', () => {
+  it('decodes repeat elements, which reuse the previous offset, with every length encoding', () => {
     const begin = [...literal('abcdefgh'), ...copy1(8, 4)];
     const expected = (size: number) => 'abcdefgh'.repeat(9000).slice(0, 12 + size);
     assert.equal(decode([...begin, ...repeat(0)], 16), expected(4));

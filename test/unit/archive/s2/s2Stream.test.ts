@@ -115,7 +115,7 @@ describe('s2Stream', () => {
     for (const [description, stream] of invalidCases) assert.throws(() => decode(stream), damagedError, description);
   });
 
-  it('reads empty stored chunks', () => {
+  it('accepts an empty uncompressed chunk', () => {
     assert.equal(
       decode(Buffer.concat([s2Header, encodeUncompressedS2Chunk(Buffer.alloc(0)), helloChunk])).toString(),
       'hello',

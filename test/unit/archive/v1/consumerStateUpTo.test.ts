@@ -36,7 +36,7 @@ describe('truncateConsumerState', () => {
     });
   });
 
-  it('lowers an ack floor that is past the last sequence, and keeps redelivery counts below it', () => {
+  it('lowers an ack floor that is past the last sequence, and keeps the redelivery counts of messages below the floor', () => {
     const positionPastEnd = [...uvarint(40), ...uvarint(50), ...uvarint(40), ...uvarint(50)];
     const offsetBelowFloor = uvarint(BigInt.asUintN(64, 7n - 50n));
     assert.deepEqual(truncateState([22, 2, ...positionPastEnd, 0, 1, ...offsetBelowFloor, 3], 30n), {

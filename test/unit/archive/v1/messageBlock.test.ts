@@ -52,7 +52,7 @@ describe('messageBlock', () => {
     assert.equal(tally.live.has(0, 1), true);
   });
 
-  it('builds a test record with the same layout as a real one', async () => {
+  it('uses test records that have the same layout as a real record', async () => {
     const realCopy = Buffer.from(realRecord);
     const built = await buildRecord('TEST', 1, { seq: 1, subject: 'foo', body: 'msg#1' });
     realCopy.copy(built, 12, 12, 20);
@@ -172,7 +172,7 @@ describe('messageBlock', () => {
     }
   });
 
-  it('tracks tombstones separately from messages, for any sequence', async () => {
+  it('tracks tombstones separately from messages, whichever sequence they refer to', async () => {
     const { block: scanned, tally } = await scanRecords([
       ...createMessages(5, 2),
       { seq: 5, kind: 'tombstone' },
@@ -198,7 +198,7 @@ describe('messageBlock', () => {
     assert.deepEqual([tally.live.size, tally.live.has(0, 2), tally.hasTombstones], [1, true, false]);
   });
 
-  it('reports gaps before a message but not after the last one', async () => {
+  it('reports a sequence gap before a message but not after the last message', async () => {
     const scanForGaps = async (...records: TestRecord[]) => (await scanRecords(records)).tally.hasGaps;
     assert.equal(
       await scanForGaps({ seq: 4 }, { seq: 5, kind: 'erased' }, { seq: 6 }, { seq: 9, kind: 'erased' }),

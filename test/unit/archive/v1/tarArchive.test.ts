@@ -138,7 +138,7 @@ describe('tarArchive', () => {
     assert.deepEqual(await readCounts(files), { messages: 2, bytes: 84, firstSeq: 5n, lastSeq: 6n, exact: true });
   });
 
-  it('rebuilds from the blocks if index.db is stale, as a server does', async () => {
+  it('rebuilds the stream state from the message blocks if index.db is stale, as a server does', async () => {
     const rebuilt = { messages: 6, bytes: 252, firstSeq: 1n, lastSeq: 6n, exact: true };
     const [firstBlock, secondBlock] = await buildBlockFiles(createMessages(1, 3), createMessages(4, 3));
     const staleIndexChanges: Partial<TestIndex>[] = [
@@ -166,7 +166,7 @@ describe('tarArchive', () => {
     assert.equal((await readCounts([firstBlock!, secondBlock!], { max_msgs: -1, max_age: 0 })).exact, true);
   });
 
-  it('rejects an up-to-date index.db that claims missing messages', async () => {
+  it('rejects an up-to-date index.db that lists messages that are not in the blocks', async () => {
     const missing = await buildBlockFiles(createMessages(1, 2), createMessages(4, 3));
     const index = (await buildTwoBlocksWithIndex({ lastContent: missing[1]!.content as Uint8Array }))[2]!;
     assert.equal(await getVerificationErrorCode(await buildArchive([...missing, index])), 'archiveDamaged');
@@ -198,7 +198,7 @@ describe('tarArchive', () => {
     }
   });
 
-  it('applies tombstones to earlier blocks', async () => {
+  it('excludes messages that a tombstone deletes, including those in earlier blocks', async () => {
     const later: TestRecord[] = [...createMessages(4, 1), { seq: 1, kind: 'tombstone' }, { seq: 4, kind: 'tombstone' }];
     const files = await buildBlockFiles(createMessages(1, 3), [...later, { seq: 1, kind: 'tombstone' }]);
     const summary = await verify(await buildArchive(files));
@@ -223,7 +223,7 @@ describe('tarArchive', () => {
     assert.deepEqual(withFirstSeq, { messages: 0, bytes: 0, firstSeq: 1000n, lastSeq: 999n, exact: true });
   });
 
-  it('reads the block indexes of server 2.9, which are its only record of deletes', async () => {
+  it('reads deleted messages from the per-block index files of server 2.9', async () => {
     const content = await block('S', 1, createMessages(1, 5));
     const trusted = buildBlockIndexFile(1, content, { bytes: 126, first: 2, last: 5, deleted: [4] });
     const expected = { messages: 3, bytes: 126, firstSeq: 2n, lastSeq: 5n, exact: true };
@@ -352,7 +352,7 @@ describe('tarArchive', () => {
     }
   });
 
-  it('includes the file, record and offset in the error message', async () => {
+  it('includes the file, record and offset in the error for a damaged record', async () => {
     const content = await block('S', 1, createMessages(1, 3));
     content[42 + 30]! ^= 1;
     const bytes = await buildArchive([toBlockFile(1, content)]);

@@ -38,7 +38,7 @@ function buildArchive(...entries: TestEntry[]): Buffer {
   return encodeS2(buildV2Archive(entries));
 }
 
-describe('buildV2Archive', () => {
+describe('verifying a V2 archive', () => {
   it('summarizes messages and consumers', async () => {
     const withHeaders = { name: 'a.b', seq: 9, headers: 'NATS/1.0\r\nK: V\r\n\r\n', body: 'x' };
     const entries = [

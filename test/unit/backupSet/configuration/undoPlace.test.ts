@@ -7,7 +7,7 @@ describe('findUndoFolder', () => {
   const temp = useTempDir();
   const createRoot = (name: string) => ({ path: temp(name), backupFolder: temp(name, 'backups') });
 
-  it('uses the folder next to the source files, whether or not they are in a workspace folder', async () => {
+  it('returns the undo folder next to the source files, whether or not they are in a workspace folder', async () => {
     const roots = [createRoot('first'), createRoot('second')];
     const undoFolder = temp('second', 'backups', 'prod', 'undo');
     for (const subpath of [
@@ -22,7 +22,7 @@ describe('findUndoFolder', () => {
     }
   });
 
-  it('falls back to the workspace folder of the source files, then to one that has a folder for the context', async () => {
+  it('falls back to the workspace folder of the source files, then to a workspace folder with backups of the context', async () => {
     const roots = [createRoot('first'), createRoot('second')];
     const staging = temp('second', 'backups', 'staging', 'config');
     assert.equal(await findUndoFolder('prod', [staging], roots), temp('second', 'backups', 'prod', 'undo'));

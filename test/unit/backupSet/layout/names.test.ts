@@ -49,7 +49,7 @@ describe('file and folder naming', () => {
     assert.deepEqual(assignStreamNames(['orders', 'Orders', 'ORDERS']).get('ORDERS'), names.get('ORDERS'));
   });
 
-  it('detects collisions for every letter that has an uppercase or lowercase variant', () => {
+  it('detects name collisions for every character that has an uppercase or lowercase variant', () => {
     // File systems fold case further than a single conversion does: ẞ lowercases to ß, and ß uppercases to SS.
     const names = ['straße', 'STRAẞE', 'STRASSE', 'ǰ', 'J̌', 'ﬀ', 'FF', 'ς', 'σ', 'Σ'];
     const parts = assignStreamNames(names);

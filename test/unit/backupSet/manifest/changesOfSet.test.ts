@@ -41,7 +41,7 @@ describe('detecting changes to a set without reading its archives', () => {
     assert.deepEqual([second.problems, second.added], [[], []]);
   });
 
-  it('reports modified, truncated, missing and added files with their streams', async () => {
+  it('reports modified, truncated, missing and added files, and the stream of each damaged file', async () => {
     const set = await createTestSet();
     flipBit(join(set, 'config', 'stream_A_consumer_C.json'));
     truncateSync(join(set, archivePath), 4);

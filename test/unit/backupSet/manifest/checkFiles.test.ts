@@ -45,7 +45,7 @@ describe('checkFiles', () => {
     assert.deepEqual(filteredProblems, []);
   });
 
-  it('stops when it is canceled', async () => {
+  it('fails with the code cancelled if the signal is aborted', async () => {
     const path = await createTestSet();
     const abort = new AbortController();
     abort.abort();

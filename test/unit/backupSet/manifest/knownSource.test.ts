@@ -27,7 +27,7 @@ describe('the display name of a source', () => {
     assert.equal(await readDisplayName(join(path, 'other')), join('before the migration', 'other'));
   });
 
-  it('is the path for other sources and for missing ones', async () => {
+  it('is the path if the source is not a backup set or does not exist', async () => {
     mkdirSync(temp('account'));
     writeFileSync(temp('account', 'manifest.json'), '{"name":"a web page"}');
     assert.equal(await readDisplayName(temp('account')), 'account');

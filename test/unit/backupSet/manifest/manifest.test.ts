@@ -69,7 +69,7 @@ describe('manifest', () => {
     }
   });
 
-  it('is rejected with the location of the invalid value', async () => {
+  it('is rejected if it contains an invalid value, with an error that locates the value', async () => {
     const cases: [change: (text: string) => string, code: string, place: string][] = [
       [(text) => text.replace('"jetstream-backup-set"', '"other"'), 'notABackup', 'not the manifest of a backup set'],
       [(text) => text.replace('"version": 1,', '"version": 2,'), 'notSupported', 'Update the extension'],
@@ -98,7 +98,7 @@ describe('manifest', () => {
     }
   });
 
-  it('is rejected if a path leads outside its folder', async () => {
+  it('is rejected if it lists a path outside the set folder', async () => {
     const paths = [
       '../x',
       'data/../../x',
@@ -125,7 +125,7 @@ describe('manifest', () => {
     }
   });
 
-  it('is read only from a regular file', async () => {
+  it('fails with fileAccess if the folder has no manifest file', async () => {
     await assert.rejects(readManifest(temp()), { code: 'fileAccess' });
     await assert.rejects(readManifest(join(temp(), '..')), { code: 'fileAccess' });
   });

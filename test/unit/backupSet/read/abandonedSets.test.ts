@@ -13,7 +13,7 @@ const elevenMinutesAgo = () => new Date(Date.now() - 11 * 60_000);
 describe('abandonedSets', () => {
   const temp = useTempDir();
 
-  it('keeps a set while its process is running', async () => {
+  it('does not remove a partial set while the process that writes it is running', async () => {
     const set = await startSampleSet(temp(), ['A']);
     await writeStreamData(set, 'A');
     assert.deepEqual(await findAbandonedSets(temp()), []);
@@ -22,7 +22,7 @@ describe('abandonedSets', () => {
     await set.discard();
   });
 
-  it('finds the folder of a process that has exited and removes it completely', async () => {
+  it('finds and removes the partial set of a process that has exited', async () => {
     const set = await startSampleSet(temp(), ['A']);
     await writeStreamData(set, 'A');
     const exitedProcess = spawn(process.execPath, ['-e', ''], { stdio: 'ignore' });
@@ -52,7 +52,7 @@ describe('abandonedSets', () => {
     await set.discard();
   });
 
-  it('updates the heartbeat until it is stopped', async () => {
+  it('keeps the heartbeat of a claimed folder up to date', async () => {
     const heartbeat = await claimFolder(temp(), 5);
     const ownerFile = temp('owner.json');
     utimesSync(ownerFile, elevenMinutesAgo(), elevenMinutesAgo());

@@ -111,7 +111,7 @@ describe('findBackups', () => {
     assert.deepEqual(kindsAndPaths(await find()), [`streamFolder ${join('one', 'deep')}`]);
   });
 
-  it('keeps searching if stream folders are directly in the backup folder', async () => {
+  it('still searches other subfolders if a stream folder is directly in the backup folder', async () => {
     createStreamFolder('ORDERS');
     createStreamFolder('prod', 'x', 'ORDERS');
     assert.deepEqual(kindsAndPaths(await find()), ['streamFolder ORDERS', `accountFolder ${join('prod', 'x')}`]);
@@ -126,7 +126,7 @@ describe('findBackups', () => {
     assert.deepEqual(kindsAndPaths(await find({ depth: 4 })), [`accountFolder ${join('1', '2', '3')}`]);
   });
 
-  it('reports a damaged manifest and continues', async () => {
+  it('reports a damaged manifest and still finds the other sets', async () => {
     const set = await startSampleSet(temp('z'), ['A']);
     await writeStreamData(set, 'A');
     await set.finish(buildManifestContent(['A']));
@@ -148,7 +148,7 @@ describe('findBackups', () => {
     for await (const found of findBackups(temp('gone'))) assert.fail(found.path);
   });
 
-  it('stops when it is canceled', async () => {
+  it('fails with the code cancelled if the signal is aborted', async () => {
     const abort = new AbortController();
     abort.abort();
     await assert.rejects(find({ signal: abort.signal }), { code: 'cancelled' });

@@ -125,7 +125,7 @@ describe('inspectSource', () => {
     assert.equal((await inspectSource(temp('A'))).kind, 'streamFolder');
   });
 
-  it('reports data that does not match the manifest', async () => {
+  it('reports a problem for each stream whose files do not match the manifest', async () => {
     const path = await createTestSet('CUT', 'LONG', 'SWAPPED', 'LOST', 'RENAMED', 'EDITED', 'LAST');
     const dataPath = (...parts: string[]) => join(path, 'data', ...parts);
     writeFileSync(dataPath('CUT', 'stream.tar.s2'), archiveBytes.subarray(1));
@@ -218,7 +218,7 @@ describe('inspectSource', () => {
     assert.deepEqual(namesAndProblemCodes(unrelatedArchive.streams), [['module-1.0.tgz', undefined]]);
   });
 
-  it('describes what it found if the path is not a backup', async () => {
+  it('rejects a path that is not a backup, with an error that describes its contents', async () => {
     const assertNotABackup = async (path: string, text: RegExp) =>
       await assert.rejects(inspectSource(path), (error: Error & { code: string }) => {
         assert.equal(error.code, 'notABackup');

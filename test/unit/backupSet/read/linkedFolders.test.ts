@@ -51,7 +51,7 @@ describe('symbolic links in a backup location', () => {
     assert.deepEqual(await listContextSets(temp('location'), 'local'), [set]);
   });
 
-  it('reports a link to the watcher before listing it', async () => {
+  it('passes the path of a linked context folder to visitLink', async () => {
     await writeLinkedContext();
     const links: string[] = [];
     await listBackups({ visitLink: (path) => links.push(path) });
@@ -111,7 +111,7 @@ describe('symbolic links in a backup location', () => {
     assert.deepEqual(await planPrune(), ['keep 2020-02-02', 'remove 2020-02-01']);
   });
 
-  it('does not prune a set because a newer linked set exists', async () => {
+  it('keeps the newest local set when pruning, even if a newer linked set exists', async () => {
     backdateSet(await writeSet('location'), '2020-02-01');
     const newer = backdateSet(await writeSet('archive'), '2020-02-02');
     createLink(newer, 'local', basename(newer));

@@ -94,7 +94,7 @@ describe('readConfigurations', () => {
     assert.deepEqual(listArchives(await readConfigurations(temp('stream_T.tgz'))), [['stream_T.tgz', 'T', false]]);
   });
 
-  it('treats JSON with no stream field except a name as a stream only in a stream_*.json file', async () => {
+  it('accepts JSON whose only identifying field is name as a stream only if the file is named stream_*.json', async () => {
     const other = { name: 'site', description: 'Our web site' };
     write('p/site.json', other);
     write('p/stream_site.json', { ...other, name: 'S' });
@@ -177,7 +177,7 @@ describe('readConfigurations', () => {
     assert.deepEqual(listConfigurations(file), ['plain B/NEW']);
   });
 
-  it('falls back to the data folder of a set, and adds consumers that only the manifest lists', async () => {
+  it('reads backup.json if a set has no configuration file, and adds consumers that only the manifest lists', async () => {
     const set = await startSampleSet(temp('backups'), ['A']);
     await writeStreamData(set, 'A');
     const [entry] = buildManifestContent(['A']).streams;
@@ -239,7 +239,7 @@ describe('readConfigurations', () => {
     });
   }
 
-  it('continues after invalid files and reports the location of each', async () => {
+  it('reports the location of each invalid file and still reads the valid files', async () => {
     write('f/stream_A.json', stream('A'));
     write('f/stream_BOM.json', `\uFEFF${JSON.stringify(stream('BOM'))}`);
     write('f/stream_UTF16.json', Buffer.from(`\uFEFF${JSON.stringify(stream('U'))}`, 'utf16le'));
@@ -279,7 +279,7 @@ describe('readConfigurations', () => {
     assert.match(message('stream_LARGE.json'), /1\.0 MiB/);
   });
 
-  it('rejects and names both files if two define the same stream or consumer', async () => {
+  it('rejects two files that define the same stream or consumer, and names both in the error', async () => {
     write('f/stream_A.json', '{\n"name": "A"}');
     write('f/stream_B.json', '{\n"name": "A"}');
     write('f/stream_C.json', stream('C'));

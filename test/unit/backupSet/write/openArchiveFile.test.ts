@@ -23,7 +23,7 @@ describe('openArchiveFile', () => {
     assert.deepEqual(readdirSync(temp()), ['stream.arc.s2']);
   });
 
-  it('is not blocked by an earlier attempt whose thread is still running', async () => {
+  it('finishes an archive while an earlier attempt still has its partial file open', async () => {
     const earlierAttempt = openArchiveFile(temp());
     earlierAttempt.write(Buffer.from('late'));
     const archive = openArchiveFile(temp());
@@ -53,7 +53,7 @@ describe('openArchiveFile', () => {
     assert.equal(readFileSync(temp('stream.arc.s2'), 'utf8'), 'first');
   });
 
-  it('names the folder in the error if it does not exist', () => {
+  it('fails with an error that names the folder if the folder does not exist', () => {
     assert.throws(
       () => openArchiveFile(temp('gone')),
       (error: Error & { code: string }) => error.code === 'fileAccess' && error.message.includes(temp('gone')),

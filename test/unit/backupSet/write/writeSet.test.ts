@@ -15,7 +15,7 @@ describe('createSet', () => {
   const temp = useTempDir();
   const finalPath = () => temp('backups', 'local', finalName);
 
-  it('writes to a partial folder that finish renames to the final name', async () => {
+  it('writes to a partial folder and gives it the final name when the set is finished', async () => {
     const set = await startSampleSet(temp('backups'), ['ORDERS', 'a:b']);
     await set.writeConfiguration('ORDERS', { name: 'ORDERS' }, [{ durable_name: 'NEW' }, { name: 'x|y' }]);
     await set.writeConfiguration('a:b', { name: 'a:b' }, []);
@@ -94,7 +94,7 @@ describe('createSet', () => {
     for (const path of paths) assert.equal((await readManifest(path)).files.length, 2);
   });
 
-  it('removes only the folders that it created on discard', async () => {
+  it('removes only the folders that it created when the set is discarded', async () => {
     const created = await startSampleSet(temp('new', 'backups'), ['A']);
     await writeStreamData(created, 'A');
     await created.discard();
@@ -130,7 +130,7 @@ describe('createSet', () => {
   });
 
   if (canMount()) {
-    it('finishes an intact set even if a folder cannot be removed', async () => {
+    it('finishes an intact set even if the folder of a failed stream cannot be removed', async () => {
       const set = await startSampleSet(temp('backups'), ['A', 'B', 'C']);
       await set.writeConfiguration('A', { name: 'A' }, []);
       for (const stream of ['A', 'B', 'C']) await writeStreamData(set, stream);
@@ -153,7 +153,7 @@ describe('createSet', () => {
     );
   }
 
-  it('has no data folder when no stream has data', async () => {
+  it('omits the data folder if no stream has data', async () => {
     const set = await startSampleSet(temp('backups'), ['A']);
     await set.writeConfiguration('A', { name: 'A' }, []);
     await set.createStreamFolder('A');
@@ -170,7 +170,7 @@ describe('createSet', () => {
     assert.ok(!existsSync(temp('backups')));
   });
 
-  it('names the path that prevents creating the set', async () => {
+  it('fails with an error that names the path if the backup folder is a file', async () => {
     writeFileSync(temp('file'), '');
     const blocked = createSet({ backupFolder: temp('file'), context: 'local', startedAt, streams: [] });
     await assert.rejects(blocked, (error: Error & { code: string }) => {

@@ -21,7 +21,7 @@ describe('inferSubjects', () => {
     });
   }
 
-  it('handles 100,000 subjects without blocking the event loop', async () => {
+  it('infers a wildcard from 100,000 subjects without blocking the event loop', async () => {
     const subjects = Array.from({ length: 100_000 }, (_, id) => `orders.${id}`);
     const inferred = await assertNonBlocking('the search for subjects', () => inferSubjects(subjects, () => false));
     assert.deepEqual(inferred, ['orders.>']);

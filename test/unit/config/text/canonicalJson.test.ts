@@ -53,7 +53,7 @@ describe('canonicalJson', () => {
     );
   });
 
-  it("omits only the server's three metadata keys", () => {
+  it('omits _nats.ver, _nats.level and _nats.req.level from the metadata and keeps other keys', () => {
     const kept = parseJson(
       canonicalizeStream(
         '{"name":"A","metadata":{"_nats.ver":"2.14.9","_nats.level":"4","_nats.req.level":"0","_nats.x":"y"}}',

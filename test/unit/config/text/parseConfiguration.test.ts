@@ -136,7 +136,7 @@ describe('parseConfiguration', () => {
     assertParseError('{"stream_name":"a b","name":"C","config":{}}', 'notABackup', 1, /a space/);
   });
 
-  it('reports a configuration field that is outside the "config" object', () => {
+  it('rejects a configuration field that is outside the "config" object', () => {
     const inside = '{"config":{"name":"A"},\n"sources":[{"name":"B"}]}';
     assertParseError(inside, 'notABackup', 2, /has "sources" at the same level as "config"/);
     assertParseError(
@@ -239,7 +239,7 @@ describe('parseConfiguration', () => {
     assertParseError('{}', 'notABackup', 1, /does not specify a stream name/);
   });
 
-  it('reports a field that has the wrong type', () => {
+  it('rejects a field that has the wrong type', () => {
     assertParseError(
       '{"name":"A",\n"subjects":"orders.>"}',
       'notABackup',

@@ -56,7 +56,7 @@ describe('update rules for other server versions', () => {
     ],
   ];
   for (const [description, version, from, to, expected] of cases) {
-    it(`evaluates ${description} on ${version} as: ${Object.values(expected)[0] ?? 'no change'}`, () => {
+    it(`evaluates an update (${description}) on server ${version} as: ${Object.values(expected)[0] ?? 'no change'}`, () => {
       assert.deepEqual(
         verdictsByField(evaluateStreamUpdate(stream(from), stream(to), createRuleContext(version))),
         expected,
@@ -140,7 +140,7 @@ describe('configuration change evaluation', () => {
     ]);
   });
 
-  it('names the stream whose subjects overlap', () => {
+  it('rejects overlapping subjects and names the other stream in the reason', () => {
     const server = createRuleContext('2.15.2', { streams: new AccountStreams([{ name: 'OTHER', subjects: ['o.*'] }]) });
     const [change] = evaluateStreamUpdate(stream(), stream({ subjects: ['s.>', 'o.x'] }), server);
     assert.equal(change?.verdict, 'refused');
@@ -175,7 +175,7 @@ describe('configuration change evaluation', () => {
     }
   });
 
-  it('attributes a violation to its own field even if no requested change caused it, because the entire request is rejected', () => {
+  it('reports a rejected field even if the user did not request a change to it', () => {
     const sealed = { sealed: true, deny_delete: true, deny_purge: true, discard: 'new' };
     const changes = evaluateStreamUpdate(
       stream(sealed),

@@ -141,7 +141,7 @@ describe('formatToMatch', () => {
     for (const text of ['', '[]', '{"name":', 'null']) assert.equal(format(live, text || ' '), canonical);
   });
 
-  it('formats a consumer configuration', () => {
+  it('updates a changed value in a consumer file and leaves a matching file unchanged', () => {
     const config: ConsumerConfig = { durable_name: 'NEW', name: 'NEW', ack_policy: 'explicit', max_deliver: 5 };
     const text = canonicalConsumerConfig({ ...config, max_deliver: 3 });
     const formatted = formatToMatch('consumer', config, text, server);

@@ -65,13 +65,13 @@ describe('checkCompleteness', () => {
     assert.equal(isRejected(createSummary(84, 100), idleState, after), true);
   });
 
-  it('requires the announced count if the stream was deleted or recreated during the backup', () => {
+  it('requires the message count from the start of the backup if the stream was deleted or recreated during the backup', () => {
     assert.equal(isRejected(createSummary(100, 100), idleState, undefined), false);
     assert.equal(isRejected(createSummary(60, 100), idleState, undefined), true);
     assert.equal(isRejected(createSummary(60, 100), idleState, createState(3, 1, 3)), true);
   });
 
-  it('accepts a higher count, but not a lower one, if the archive has no usable index', () => {
+  it('accepts more messages than expected, but not fewer, if the archive has no usable index', () => {
     assert.equal(isRejected(createSummary(120, 100, 'v1', false), idleState, idleState), false);
     assert.equal(isRejected(createSummary(90, 100, 'v1', false), idleState, idleState), true);
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { runInReplicationOrder } from '../../../../src/engine/jobs/backup/runInReplicationOrder';
 import type { StreamConfig } from '../../../../src/engine/model';
 
-/** Runs the streams and returns their start and end events in order. */
+/** Runs a stub task for each stream and returns the start and end events in order. */
 async function runAndRecordEvents(streams: StreamConfig[]): Promise<string[]> {
   const events: string[] = [];
   await runInReplicationOrder(
@@ -33,7 +33,7 @@ describe('runInReplicationOrder', () => {
     ]);
   });
 
-  it('starts an origin first if it deletes messages once they are consumed', async () => {
+  it('starts a work queue origin before the stream that sources from it', async () => {
     const jobs = { name: 'JOBS', retention: 'workqueue' };
     const events = await runAndRecordEvents([{ name: 'DONE', sources: [{ name: 'JOBS' }] }, jobs]);
     assert.deepEqual(events, [...eventsOf('JOBS'), ...eventsOf('DONE')]);

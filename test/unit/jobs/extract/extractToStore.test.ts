@@ -101,7 +101,7 @@ describe('extractToStore', () => {
     assert.deepEqual((await extract({ source: temp('T'), serverVersion: '2.14.9' }))[0]?.warnings, []);
   });
 
-  it('leaves nothing behind when it is canceled', async () => {
+  it('leaves the data directory empty if the extraction is canceled', async () => {
     await createBackup();
     const abortController = new AbortController();
     abortController.abort();

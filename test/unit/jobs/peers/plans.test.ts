@@ -33,7 +33,7 @@ describe('planStreamRemoval', () => {
     assert.match(await plan(createStream('n1 n2'), fourServerCluster), /its replicas are on n1 and n2/);
   });
 
-  it('requires force if the peer is online or an older server could lose the replica', async () => {
+  it('requires force if the peer is online, or if a server before 2.15 might have no replacement for the replica', async () => {
     const [online, gone] = [createStream('n1 n2 n3'), createStream('n1 n2 n3-')];
     assert.match(await plan(online, createTopology('n1 n2 n3 n4')), /the peer is online. Use the option "force"/);
     assert.equal(await plan(online, createTopology('n1 n2 n3 n4'), { force: true }), 'yes');

@@ -19,7 +19,7 @@ describe('the online check before a server removal', () => {
     };
   };
 
-  it('treats a server that did not reply as online while the meta leader is in contact with it', () => {
+  it('treats an unresponsive server as online if the meta leader was recently in contact with it', () => {
     assert.ok(isPeerOnline([createLeaderReport(0.5e9)], 'n3'));
     assert.ok(!isPeerOnline([createLeaderReport(6e9)], 'n3'));
     assert.ok(!isPeerOnline([createLeaderReport(0)], 'n3'), 'a new leader never heard it');

@@ -21,7 +21,7 @@ describe('findDifferingReplicas', () => {
   const findDiffering = async (first: ServerReport[], second: ServerReport[]) =>
     Object.fromEntries(await findDifferingReplicas(first, () => Promise.resolve(second)));
 
-  it("reports a replica that is still behind the leader's earlier position on the second check", async () => {
+  it("reports a replica that, on the second check, is still behind the leader's position from the first check", async () => {
     assert.deepEqual(
       await findDiffering(buildReports([9, 9], [9, 9], [7, 7]), buildReports([12, 12], [12, 12], [8, 8])),
       { S: ['n3'] },

@@ -60,7 +60,7 @@ describe('buildPromotionSteps', () => {
   });
 });
 
-describe('failBackSteps', () => {
+describe('buildFailbackSteps', () => {
   it('requires no action if the stream was recovered under its original name', () => {
     assert.match(
       joinStepTexts(buildFailbackSteps(mirrorOfLostOrigin, 'ORDERS')),
@@ -68,7 +68,7 @@ describe('failBackSteps', () => {
     );
   });
 
-  it('releases the subjects before copying within an account', () => {
+  it('changes the promoted stream before copying it back if the origin is in the same account', () => {
     assert.deepEqual(
       commandsOf(buildFailbackSteps(mirrorOfLostOrigin, 'COPY')).map(({ id }) => id),
       ['changeStreams', 'copyStream', 'copyStream'],

@@ -40,7 +40,7 @@ describe('buildRunbook', () => {
   const cluster = (servers = 'n1 n2 n3-', overrides = {}) =>
     createTopology(servers, { serverVersion: '2.14.9', ...overrides });
 
-  it('recovers the streams that only a dead server held before removing that server', async () => {
+  it('recovers the streams whose only replica was on a lost server before removing that server', async () => {
     const runbook = await buildRunbook(buildReport(cluster(), ...streamsAfterLoss));
     assert.deepEqual(summarizeSteps(runbook), [
       '1 startServers n3',
@@ -64,7 +64,7 @@ describe('buildRunbook', () => {
     assert.deepEqual(runbook.steps[4]?.typed, ['nats stream rm UNSAVED --context test']);
   });
 
-  it("marks steps as done when the cluster's state shows that they are", async () => {
+  it('marks steps as done when the cluster state shows that they are complete', async () => {
     const first = await buildRunbook(buildReport(cluster(), ...streamsAfterLoss));
     const removed = cluster('n1 n2 n4', { servers: cluster('n1 n2 n3- n4').servers });
     const recoveredStreams = [
@@ -103,7 +103,7 @@ describe('buildRunbook', () => {
     assert.deepEqual(summarizeSteps(after), ['1 startServers +n3', '2 restore +SAVED']);
   });
 
-  it('removes a dead peer from several streams with one command if another server is free', async () => {
+  it('removes a lost peer from several streams with one command if a spare server is available', async () => {
     const seen = ['A', 'B'].map((name) => createStream('n1 n2 n3-', { name, ...withBackup }));
     const getRemovalCommands = async (topology: RecoveryPicture) =>
       commandsOf(await buildRunbook(buildReport(topology, ...seen)))['removePeer'];
@@ -148,7 +148,7 @@ describe('buildRunbook', () => {
     assert.match(summarizeSteps(await buildRunbook(buildReport(leaderless), first)).join(), /keepDisks UNSAVED/);
   });
 
-  it('includes steps for problems other than the loss of a server', async () => {
+  it('includes steps for a stream that was emptied, needs a newer server or has no backup', async () => {
     const emptied = createStream('n1', {
       name: 'EMPTIED',
       ...withBackup,
@@ -245,10 +245,10 @@ describe('buildRunbook', () => {
   });
 });
 
-describe('offlineSteps', () => {
+describe('buildOfflineSteps', () => {
   const backups = new Map([['SAVED', sampleBackup]]);
 
-  it('bases the steps on the backups on disk', () => {
+  it('includes restore and extract steps for each stream that has a backup on disk', () => {
     const steps = buildOfflineSteps({ context: 'test', backups });
     assert.deepEqual(summarizeSteps({ steps }), [
       '1 findServers ',

@@ -135,7 +135,7 @@ describe('recovery status of a stream', () => {
       assert.equal(summarizeStatus(assess(seen, topology)), expected));
   }
 
-  it('explains what a replica change is waiting for', () => {
+  it("includes the server's reason in the explanation while a replica change is pending", () => {
     const moving = createStream('n1 n2', { replicas: 3, change: 'waiting for peer to catch up' });
     assert.match(
       assess(moving, createTopology('n1 n2 n4')).why,
@@ -143,7 +143,7 @@ describe('recovery status of a stream', () => {
     );
   });
 
-  it('counts a mirror as a recovery source only while it is reachable', () => {
+  it('counts a mirror as a recovery source only while the mirror is reachable', () => {
     const lost = createStream('n1-', { mirrors: ['COPY'] });
     const topology = createTopology('n1- n2 n3');
     const copied = assess(lost, topology, createStream('n2', { name: 'COPY' }));
@@ -220,7 +220,7 @@ describe('simulation of server loss', () => {
     report = { ...topology, streams: await assessStreams(seen, topology) };
   });
 
-  it('assesses the streams with only the remaining servers', async () => {
+  it('assesses each stream as if only the remaining servers were online', async () => {
     assert.deepEqual(await simulateLoss('n3'), [
       'noFreeServer -',
       'waitsForPeerRemoval removePeer',

@@ -41,7 +41,7 @@ describe('classifying the leftover of a failed restore', () => {
     assert.deepEqual(classifyEachStep({ error: permissionError })[4], 'nothing nothing part');
   });
 
-  it('returns "nothing" at every step if another client has the name', () => {
+  it('returns "nothing" at every step if another client has created a stream with the same name', () => {
     const nothing = steps.map(() => 'nothing nothing nothing');
     assert.deepEqual(classifyEachStep({ error: nameInUse }), nothing);
     assert.deepEqual(classifyEachStep({ error: connectionLostError, refusal: nameInUse }), nothing);

@@ -43,7 +43,7 @@ describe('explaining message differences between a restored stream and its archi
     return verdict.same ? 'same' : (verdict.why ?? 'unexplained');
   };
 
-  it('attributes to a limit only as many messages as it can remove', () => {
+  it('attributes missing messages to a limit only up to the number that the limit can remove', () => {
     assert.equal(explain({}, 200), 'same');
     assert.equal(explain({}, 199), 'unexplained');
     assert.equal(explain({ max_msgs: 10 }, 10), 'max_msgs is 10');
@@ -58,13 +58,13 @@ describe('explaining message differences between a restored stream and its archi
     assert.equal(explain({ max_age: 30 * minute }, 0), 'max_age is 30 min');
   });
 
-  it('attributes no messages to limits with discard "new", except on the oldest servers', () => {
+  it('attributes no missing messages to limits if discard is "new", except on the oldest servers', () => {
     assert.equal(explain({ max_msgs: 10, discard: 'new' }, 10), 'unexplained');
     assert.equal(explain({ max_bytes: 5000, discard: 'new' }, 50), 'unexplained');
     assert.equal(explain({ max_msgs: 10, discard: 'new' }, 10, { discardNewKeepsAll: false }), 'max_msgs is 10');
   });
 
-  it('attributes to TTLs or consumers only as many messages as they can remove', () => {
+  it('attributes missing messages to TTLs or consumers only up to the number that they can remove', () => {
     assert.match(explain({ allow_msg_ttl: true }, 190, { expiring: 10 }), /per-message TTLs have expired/);
     assert.equal(explain({ allow_msg_ttl: true }, 189, { expiring: 10 }), 'unexplained');
     assert.equal(explain({}, 190, { expiring: 10 }), 'unexplained');

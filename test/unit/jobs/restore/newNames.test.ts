@@ -7,7 +7,7 @@ describe('buildRenameWarnings', () => {
     ['ALL', 'ALL_COPY'],
   ]);
 
-  it('warns once about a stream that keeps reading the old name', () => {
+  it('warns once if a stream still mirrors or sources from the old name of a renamed stream', () => {
     const sources = [{ name: 'ORDERS', filter_subject: 'a' }, { name: 'ORDERS' }, { name: 'OTHER' }];
     const [warning, ...others] = buildRenameWarnings({ name: 'ALL' }, { name: 'ALL_COPY', sources }, names);
     assert.match(

@@ -21,12 +21,12 @@ describe('a stream that the server reports as not found', () => {
     await assert.rejects(findAssignedStream(createApi(['ORDERS']), 'ORDERS'), { code: 'timeout', message: /ORDERS/ });
   });
 
-  it('makes resuming its intake fail if the cluster still lists its name', async () => {
+  it('causes resumeIntake to fail with a timeout if the cluster still lists its name', async () => {
     const original = { name: 'ORDERS', subjects: ['orders'] };
     await assert.rejects(resumeIntake(createApi(['ORDERS']), original, 'paused'), { code: 'timeout' });
   });
 
-  it('does not count as deleted if the request for the names fails', async () => {
+  it('does not count as deleted if the request for the stream names fails', async () => {
     await assert.rejects(findAssignedStream(createApi(timeout), 'ORDERS'), timeout);
   });
 
@@ -34,12 +34,12 @@ describe('a stream that the server reports as not found', () => {
     assert.equal(await findAssignedStream(createApi(['OTHER']), 'ORDERS'), undefined);
   });
 
-  it('counts as deleted if the user may not list the names', async () => {
+  it('counts as deleted if the user lacks permission to list the stream names', async () => {
     const denied = new BackupError('permissionDenied', 'Denied.');
     assert.equal(await findAssignedStream(createApi(denied), 'ORDERS'), undefined);
   });
 
-  it('counts as deleted on a standalone server without a request for the names', async () => {
+  it('counts as deleted on a standalone server, without a request for the stream names', async () => {
     assert.equal(await findAssignedStream(createApi(timeout, false), 'ORDERS'), undefined);
   });
 });

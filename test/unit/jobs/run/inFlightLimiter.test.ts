@@ -54,7 +54,7 @@ describe('the in-flight limit for small streams', () => {
     }
   });
 
-  it('adapts when the network slows down', async () => {
+  it('keeps transfers below the server timeout while the network slows down', async () => {
     const { longestMs } = await simulate(repeatSize(200, 100_000), (at) => Math.max(125_000, 2_000_000 - at * 100));
     assert.ok(longestMs < 5000, `one took ${longestMs} ms`);
   });

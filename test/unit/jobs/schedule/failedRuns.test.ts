@@ -8,7 +8,7 @@ describe('records of failed scheduled backups', () => {
   const location = () => ({ directory: temp(), context: 'local' });
   const record = (ended: number) => recordFailedRun(location(), { ended, problem: `failure ${ended}` });
 
-  it('are limited to the newest ones', async () => {
+  it('are limited to the newest maxFailedRuns records', async () => {
     for (let ended = 1; ended <= maxFailedRuns + 3; ended++) await record(ended);
     assert.equal(readdirSync(temp('local', '.catalog', 'failed-runs')).length, maxFailedRuns);
     assert.equal((await readLastFailedRun(location(), 0))?.ended, maxFailedRuns + 3);
@@ -22,7 +22,7 @@ describe('records of failed scheduled backups', () => {
     assert.equal(await readLastFailedRun(location(), 1001), undefined);
   });
 
-  it('are skipped if the location is not writable', async () => {
+  it('are not stored, and cause no error, if the backup location is not writable', async () => {
     writeFileSync(temp('local'), '');
     await record(1000);
     assert.equal(await readLastFailedRun(location(), 0), undefined);

@@ -5,20 +5,20 @@ const hour = 3_600_000;
 const now = 1000 * hour;
 
 describe('computeNextBackup', () => {
-  it('is due immediately after a long sleep, and then one full interval later', () => {
+  it('is due immediately if the last backup is older than the interval, and otherwise one interval after that backup', () => {
     assert.ok(
       computeNextBackup({ hours: 6 }, now - 100 * hour, { ended: now - 100 * hour, failures: 0 }, now).due < now,
     );
     assert.equal(computeNextBackup({ hours: 6 }, now, { ended: now, failures: 0 }, now).due, now + 6 * hour);
   });
 
-  it('retries a failed attempt after a delay that doubles up to the interval', () => {
+  it('retries a failed attempt after a delay that doubles with each failure, up to the backup interval', () => {
     const retryDelayHours = (failures: number) =>
       (computeNextBackup({ hours: 6 }, undefined, { ended: now, failures }, now).due - now) / hour;
     assert.deepEqual([0, 1, 2, 3, 6, 5000].map(retryDelayHours), [0.25, 0.25, 0.5, 1, 6, 6]);
   });
 
-  it('retries an incomplete set early only once', () => {
+  it('schedules an early retry only after the first incomplete backup', () => {
     const due = (incomplete: number) =>
       computeNextBackup({ hours: 6 }, undefined, { ended: now, failures: 0, incomplete }, now).due;
     assert.deepEqual([1, 2].map(due), [now + hour / 4, now + 6 * hour]);
@@ -34,7 +34,7 @@ describe('computeNextBackup', () => {
     assert.deepEqual(computeNextBackup({ hours: 6 }, undefined, { ended: 2 * now, failures: 1 }, now), { due: 0 });
   });
 
-  it('is overdue one hour after it was due, also while it waits for a retry', () => {
+  it('is overdue one hour after it was due, even while a retry is pending', () => {
     const overdueSince = (age: number) =>
       computeNextBackup({ hours: 6 }, now - age * hour, { ended: now, failures: 1 }, now).overdueSince;
     assert.deepEqual([5, 6.5, 8].map(overdueSince), [undefined, undefined, now - 2 * hour]);

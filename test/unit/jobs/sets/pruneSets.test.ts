@@ -21,7 +21,7 @@ describe('pruneSets', () => {
     return sets;
   }
 
-  it('hashes the backups that it relies on, and keeps older ones instead of the damaged ones', async () => {
+  it('verifies the hashes of the sets that it would keep, and keeps an older set if they are damaged', async () => {
     const [first = '', second = '', third = '', fourth = ''] = await writeDailySets(
       fullStream,
       fullStream,
@@ -51,7 +51,7 @@ describe('pruneSets', () => {
     assert.match(sets.at(-1)?.error?.message ?? '', /is being read/);
   });
 
-  it('protects the sets that it relies on from deletion while it runs', async () => {
+  it('prevents deletion of the sets that it keeps while it is running', async () => {
     const [first = '', second = ''] = await writeDailySets(fullStream, fullStream);
     const remove = async (set: string) => {
       await assert.rejects(deleteSet(second), { code: 'fileAccess' });
@@ -86,7 +86,7 @@ describe('pruneSets', () => {
     assert.equal((await readRestorePoints(temp())).get('A')?.directory, first);
   });
 
-  it('prunes across an accepted reset and then deletes the acceptance', async () => {
+  it('removes the sets from before a reset only after the reset is accepted, and then deletes the acceptance record', async () => {
     const [first = ''] = await writeDailySets(fullStream, { first: 0, last: 0, messages: 0 });
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), []);
     await acceptResets(await readCatalog(temp(), 'test'), new Map([['A', undefined]]));

@@ -91,7 +91,7 @@ describe('backup set management', () => {
     await partialSet.discard();
   });
 
-  it('rejects a new name that is not portable, is in use or is reserved', async () => {
+  it('rejects renaming a set to a name that is not portable, is in use or is reserved', async () => {
     const set = await makeSet('2026-11-23T12:00:00Z', 'A');
     const other = await makeSet('2026-11-24T12:00:00Z', 'A');
     const rejected = ['', ' ', '..', 'a/b', 'a:b', 'con', '.hidden', 'x'.repeat(300), 'config', 'UNDO', 'data'];

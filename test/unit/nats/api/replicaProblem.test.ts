@@ -17,7 +17,7 @@ describe('replica problems of a Raft group', () => {
     assert.equal(kindOf([offline, offline], {}), 'lostQuorum');
   });
 
-  it('describes a lost quorum for a single replica', () => {
+  it('reports a lost quorum if the only replica is offline', () => {
     const { text } = findGroupReplicaProblem({ name: 'C', replicas: [offline] }, 1) ?? {};
     assert.equal(text, 'Quorum is lost: 0 of 1 replica can be reached, but 1 is needed. Offline: n4.');
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { SuspendDetector } from '../../../../src/engine/nats/stream/suspendDetector';
 
 describe('suspension detection', () => {
-  it('reports how long the computer slept and ignores other delays', () => {
+  it('reports how long the computer was suspended, and ignores short or explicitly skipped delays', () => {
     let now = 0;
     const detector = new SuspendDetector(() => now);
     now += 500;

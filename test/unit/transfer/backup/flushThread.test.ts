@@ -42,7 +42,7 @@ describe('background flushing of a large archive', () => {
     });
   });
 
-  it('does not wait for a thread that could not start', () => {
+  it('ends without hanging if the flush thread could not start', () => {
     const path = folder('archive');
     writeFileSync(path, '');
     const flushes = new FlushThread(folder('removed.js'));

@@ -6,7 +6,7 @@ import { createThreadedHash } from '../../../../src/engine/transfer/threads/hash
 import { workerFile } from '../../../support/engine/engineRun';
 
 describe('SHA-256 on a separate thread', () => {
-  it("hashes the bytes as they were when passed, even if they exceed the ring's capacity", async () => {
+  it("computes the correct hash if the caller reuses its buffer and the input exceeds the ring's capacity", async () => {
     const [hash, expected] = [await createThreadedHash(workerFile), createHash('sha256')];
     const bytes = randomBytes(1_000_003);
     for (let piece = 0; piece < 20; piece++) {

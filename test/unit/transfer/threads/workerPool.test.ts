@@ -115,7 +115,7 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 2);
   });
 
-  it('uses the spare thread only once', async () => {
+  it('gives the spare thread to the first task and starts a new worker for a second concurrent task', async () => {
     prepareThread(workerFile, 'verify');
     prepareThread(workerFile, 'verify');
     await pool.run(createSmallTask('a', 1), noop);
@@ -124,7 +124,7 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 2);
   });
 
-  it('keeps the spare thread for the next run if it has only run verifications', async () => {
+  it('keeps the spare thread for the next run if the thread has only run verifications', async () => {
     prepareThread(workerFile, 'restore');
     await pool.run(createSmallTask('a', 1), noop);
     await pool.dispose();
@@ -148,7 +148,7 @@ describe('WorkerPool', () => {
     assert.equal((await pool.run(createSmallTask('a', 2), noop)).summary.messages, 2);
   });
 
-  it('reports why a worker cannot start', async () => {
+  it('fails the task with the cause if the worker cannot start', async () => {
     const broken = new WorkerPool(temp('no-worker.js'));
     await assert.rejects(broken.run(createSmallTask('a', 1), noop), { code: 'internal', message: /no-worker\.js/ });
     await broken.dispose();

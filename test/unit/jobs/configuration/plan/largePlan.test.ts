@@ -51,7 +51,7 @@ describe(`a plan of ${streams} streams`, () => {
     }
   });
 
-  it('is compared without blocking the event loop', async () => {
+  it('is compared with the live configurations without blocking the event loop', async () => {
     const right = live.map((info) => ({ kind: 'stream' as const, stream: info.config.name, config: info.config }));
     const states = { same: 'same', differs: 'differs', onlyLeft: 'left', onlyRight: 'right' };
     const pairs = await assertNonBlocking('comparing', () => compareSides(sources, right, states, server));
