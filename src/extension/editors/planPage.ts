@@ -23,7 +23,8 @@ export function registerPlanPages(pages: PlanPages): Disposable {
       onDidChange: pages.onDidChange,
       provideTextDocumentContent: (uri) => {
         const page = pages.find(uri);
-        if (page === undefined) return t('This plan is from a previous window and is no longer available.');
+        if (page === undefined)
+          return t('This plan is no longer available. Only recent plans from the current window are kept.');
         return renderPlannedConfiguration(page, uri) ?? renderPlan(page, (path) => workspace.asRelativePath(path));
       },
     }),

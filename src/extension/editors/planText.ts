@@ -24,7 +24,7 @@ const sectionLabels: Readonly<Record<PlanPart, SectionLabels>> = {
   created: { title: t('Created'), countLabel: t('created') },
   notSent: { title: t('Not sent'), countLabel: t('not sent') },
   differs: {
-    title: t('Exists and differs: skipped because update-streams is off'),
+    title: t('Exists and differs: skipped because updates to existing streams are off'),
     countLabel: t('different but skipped'),
   },
   unchanged: { title: t('Unchanged'), countLabel: t('unchanged') },

@@ -11,7 +11,7 @@ export function registerResultPages(pages: ResultPages): Disposable {
     provideTextDocumentContent: (uri) => {
       const page = pages.find(uri);
       return page === undefined
-        ? t('This result is from a previous window and is no longer available.')
+        ? t('This result is no longer available. Only recent results from the current window are kept.')
         : renderResultPage(page);
     },
   });

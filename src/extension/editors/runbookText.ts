@@ -46,7 +46,9 @@ export function renderRunbook(page: RunbookPage): RunbookText {
   }
   if (offline !== undefined) {
     add(t('No response since {0}. {1}', describeTime(offline.since.getTime()), withLocalTimes(offline.error.message)));
-    add(t('This runbook is based on the backups on disk. While it is visible, it retries every few seconds.'));
+    add(
+      t('This runbook is based on the backups on disk. While it is visible, the server is checked every few seconds.'),
+    );
   }
   if (runbook !== undefined) {
     const { at, serverVersion } = runbook.report;
@@ -140,7 +142,7 @@ function renderStep(step: RunbookStep, number: number): string[] {
 function formatNames(names: readonly string[]): string {
   const omittedCount = names.length - maxListedNames;
   return joinNames(
-    omittedCount > 0 ? [...names.slice(0, maxListedNames), t('{0} others', groupDigits(omittedCount))] : names,
+    omittedCount > 0 ? [...names.slice(0, maxListedNames), t('{0} more', groupDigits(omittedCount))] : names,
   );
 }
 

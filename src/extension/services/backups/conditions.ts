@@ -103,7 +103,7 @@ export function verifiedCondition(time: number): Condition {
 }
 
 function damagedCondition(reasons: readonly string[]): Condition {
-  const more = reasons.length > maxReasons ? [t('And {0} more.', reasons.length - maxReasons)] : [];
+  const more = reasons.length > maxReasons ? [t('Additional problems: {0}', reasons.length - maxReasons)] : [];
   return { state: 'damaged', reason: [...reasons.slice(0, maxReasons), ...more].join('\n') };
 }
 

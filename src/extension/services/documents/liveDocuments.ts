@@ -93,7 +93,7 @@ export class LiveDocuments implements Disposable {
 
   /**
    * Returns the current text of a live document. Queries the server, unless the text was just refreshed before
-   * {@link onDidChange} fired.
+   * {@link onDidChange} fired or {@link storePrefetched} has stored a response for the document.
    */
   async textOf(uri: Uri): Promise<string> {
     const known = this.openDocuments.get(uri.toString());
@@ -103,7 +103,7 @@ export class LiveDocuments implements Disposable {
     const document = known ?? {
       uri,
       of,
-      answer: { problem: t('It has not been loaded yet.') },
+      answer: { problem: t('The configuration has not been loaded yet.') },
       text: '',
       form: '',
       fetchedAt: 0,

@@ -87,7 +87,7 @@ export class PlanPages implements Disposable {
     await window.showTextDocument(document, { preview: false, viewColumn: columnOf(page.uri) });
   }
 
-  /** Turns update-streams on or off for this plan only. */
+  /** Turns updates to existing streams on or off for this plan only. */
   setUpdateStreams(page: PlanPage, updateStreams: boolean): void {
     if (page.state !== 'open') return;
     page.plan = withUpdateStreams(page.plan, updateStreams);

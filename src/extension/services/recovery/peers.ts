@@ -105,7 +105,7 @@ export class Peers {
     );
     if (missing !== undefined) {
       const text = t(
-        'Removing {1} can lose messages from streams in context "{0}", and writing to that context was not confirmed.',
+        'Removing {1} can cause message loss in streams of context "{0}", and writing to that context was not confirmed.',
         missing,
         plan.peer,
       );

@@ -45,13 +45,23 @@ export class Removals {
       ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.undoFolders.safetyFolder() },
       otherLocations: this.undoFolders.backupLocations(context),
     };
-    const names = formatStreamNameOrCount(options.streams);
-    const title =
-      options.removal.kind === 'stream'
-        ? t('Deleting {0} from {1}', names, context)
-        : t('Deleting from {0} in {1}', names, context);
+    const title = formatProgressTitle(options, context);
     const result = await this.runner.run(title, (signal) => removeFromStreams(request, signal), token);
     this.requests.request();
     return result;
+  }
+}
+
+function formatProgressTitle({ streams, removal }: RemovalOptions, context: string): string {
+  const names = formatStreamNameOrCount(streams);
+  switch (removal.kind) {
+    case 'stream':
+      return t('Deleting {0} from {1}', names, context);
+    case 'messages':
+      return t('Purging messages from {0} in {1}', names, context);
+    case 'message':
+      return t('Deleting a message from {0} in {1}', names, context);
+    case 'consumer':
+      return t('Deleting consumer {0} from {1} in {2}', removal.consumer, names, context);
   }
 }

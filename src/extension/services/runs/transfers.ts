@@ -92,7 +92,7 @@ export class Transfers {
   /** @throws BackupError if the plan cannot be created. */
   async planRestore(requested: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
     const request = { ...(await this.buildRestoreRequest(requested)), safetyFolder: this.undoFolders.safetyFolder() };
-    const title = t('Verifying the backup for {0}', requested.context);
+    const title = t('Verifying the backup to restore into {0}', requested.context);
     return await this.runner.run(title, (signal) => planRestore(request, signal), token);
   }
 

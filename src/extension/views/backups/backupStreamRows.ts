@@ -96,7 +96,7 @@ class StreamWithDataRow extends Row {
       [t('Contents'), describeStreamCounts(this.content)],
       [t('Incomplete'), manifestEntry?.error?.message],
       [t('Comparison with the server'), manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
-      [t('Taken'), manifestEntry?.takenAt],
+      [t('Backup time'), manifestEntry?.takenAt],
       [t('Sequences'), manifestEntry && t('{0} to {1}', manifestEntry.firstSeq, manifestEntry.lastSeq)],
       [t('Consumers'), manifestEntry && String(manifestEntry.consumers)],
       [t('Consumers saved in the manifest'), missingConsumers.map((consumer) => consumer.name).join(', ')],

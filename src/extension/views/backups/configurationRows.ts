@@ -48,7 +48,7 @@ export class ConfigurationFolderRow extends Row {
     return buildTooltip(nameOfConfigurationFolder(this.path), [
       [t('Contents'), this.contentSummary],
       [t('Last modified'), describeTime(this.folder.time)],
-      [t('Saved before changes'), this.undo && countOf(this.undo.saved.length, 'time')],
+      [t('Previous configuration saved'), this.undo && countOf(this.undo.saved.length, 'time')],
       [t('Folder'), this.path],
     ]);
   }

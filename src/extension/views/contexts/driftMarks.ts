@@ -63,7 +63,7 @@ export function formatDriftLines(state: DriftState | undefined): TooltipLine[] {
   if (state?.kind !== 'differs') return [];
   const lines = state.changes.slice(0, maxFieldsShown).map(formatChangeLine);
   const omittedCount = state.changes.length - maxFieldsShown;
-  return omittedCount > 0 ? [...lines, [t('And'), countOf(omittedCount, 'more field')]] : lines;
+  return omittedCount > 0 ? [...lines, [t('Not shown'), countOf(omittedCount, 'more field')]] : lines;
 }
 
 function formatChangeLine({ field, from, to }: FieldChange): TooltipLine {

@@ -1,6 +1,5 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import { findGroupReplicaProblem, type ClusterInfo, type ReplicaInfo, type ReplicaProblem } from '../../../engine';
-import { groupDigits } from '../../../engine/helpers';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
@@ -83,7 +82,7 @@ class ReplicaRow extends Row {
     } else if (replica.current) {
       item.description = t('current');
     } else {
-      item.description = replica.lag > 0 ? t('lagging, {0} behind', groupDigits(replica.lag)) : t('not current');
+      item.description = replica.lag > 0 ? t('lagging by {0}', countOf(replica.lag, 'operation')) : t('not current');
       item.iconPath = new ThemeIcon('server', new ThemeColor('list.warningForeground'));
     }
     return item;

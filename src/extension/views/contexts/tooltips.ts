@@ -31,7 +31,7 @@ export function resetMark(backup: VerifiedBackup | undefined): RowMark | undefin
   if (backup?.reset === undefined) return undefined;
   const [time, messages] = [describeTime(Date.parse(backup.takenAt)), countOf(backup.messages, 'message')];
   const text = t(
-    'The stream was reset: {0}. Restore the backup from {1} with {2}, or accept the reset.',
+    'The stream was reset: {0}. Restore the backup from {1}, which contains {2}, or accept the reset.',
     backup.reset.reason,
     time,
     messages,
@@ -119,7 +119,7 @@ export function replicaTooltip(replica: ReplicaInfo): MarkdownString {
   const seconds = Number(replica.active) / 1e9;
   return buildTooltip(replica.name, [
     [t('State'), replica.offline ? t('offline') : replica.current ? t('current') : t('not current')],
-    [t('Behind the leader'), replica.lag > 0 ? t('{0} operations', groupDigits(replica.lag)) : ''],
+    [t('Behind the leader'), replica.lag > 0 ? countOf(replica.lag, 'operation') : ''],
     [t('Last seen'), replica.active === 0 ? '' : t('{0} s before the last refresh', seconds.toFixed(1))],
   ]);
 }

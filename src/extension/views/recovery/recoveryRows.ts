@@ -166,7 +166,7 @@ class StreamRow extends Row {
       name,
       [
         [t('Recovery status'), verdictText[verdict]],
-        [t('Quorum needed'), String(quorumNeeded)],
+        [t('Replicas needed for quorum'), String(quorumNeeded)],
         [t('Leader'), leader],
         [t('Mirrors (not backups: deletions are not replicated)'), mirrors.join(', ')],
         [t('Sourced by'), sourcedBy.join(', ')],
