@@ -8,7 +8,7 @@ import { root } from '../launch.mjs';
  * @typedef {{ what: 'backup', url: string, folder: string, parallel: number }
  *   | { what: 'restore', url: string, source: string, parallel: number }
  *   | { what: 'verify', source: string, parallel: number }
- *   | { what: 'prepare', kind: 'backup' | 'restore' }} Order
+ *   | { what: 'prepare', kind: 'backup' | 'restore' }} Task
  * @typedef {{ error?: string, directory?: string }} Answer
  */
 
@@ -23,8 +23,8 @@ const neverAbortedSignal = new AbortController().signal;
 /** Time that a fast user needs to answer a prompt. */
 const promptAnswerDelayMs = 500;
 
-process.on('message', (/** @type {Order} */ order) => {
-  executeOrder(order).then(
+process.on('message', (/** @type {Task} */ task) => {
+  executeTask(task).then(
     (answer) => process.send?.(answer),
     (error) => process.send?.({ error: String(error) }),
   );
@@ -33,34 +33,34 @@ process.on('disconnect', () => process.exit());
 process.send?.('ready');
 
 /**
- * @param {Order} order
+ * @param {Task} task
  * @returns {Promise<Answer>}
  */
-async function executeOrder(order) {
-  if (order.what === 'prepare') {
-    engine.prepareThread(workerFile, order.kind);
+async function executeTask(task) {
+  if (task.what === 'prepare') {
+    engine.prepareThread(workerFile, task.kind);
     return await delay(promptAnswerDelayMs, {});
   }
-  const { parallel } = order;
-  if (order.what === 'verify') {
-    const { source } = order;
+  const { parallel } = task;
+  if (task.what === 'verify') {
+    const { source } = task;
     const { whole, archives } = await awaitRunResult(
       engine.verifyBackup({ source, parallel, workerFile }, neverAbortedSignal),
     );
     return whole ? {} : { error: archives.flatMap(({ problems }) => problems).join('\n') };
   }
-  const settings = { context: 'bench', servers: [new URL(order.url).host], credentials: {}, apiPrefix: '$JS.API' };
+  const settings = { context: 'bench', servers: [new URL(task.url).host], credentials: {}, apiPrefix: '$JS.API' };
   const sharedOptions = { settings, parallel, workerFile };
-  if (order.what === 'backup') {
+  if (task.what === 'backup') {
     const options = { data: true, consumers: true, checkMessages: false, keepPartial: false, toolVersion: '0.0.0' };
     const result = await awaitRunResult(
-      engine.backup({ ...sharedOptions, ...options, backupFolder: order.folder }, neverAbortedSignal),
+      engine.backup({ ...sharedOptions, ...options, backupFolder: task.folder }, neverAbortedSignal),
     );
     return { ...findStreamFailure(result, 'backedUp'), directory: result.directory ?? '' };
   }
   const request = {
     ...sharedOptions,
-    source: order.source,
+    source: task.source,
     existing: /** @type {const} */ ('fail'),
     overrides: {},
     cleanUp: [],

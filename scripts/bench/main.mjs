@@ -7,7 +7,7 @@ import { root } from '../launch.mjs';
 import { getNatsCli, getNatsServer } from '../tools/nats.mjs';
 import { runProgramOrThrow } from '../tools/runProgram.mjs';
 import { messageOf, logStatus, runTimed } from '../tools/say.mjs';
-import { createNatsCliContestant, createEngineContestant } from './contestants.mjs';
+import { createNatsCliImplementation, createEngineImplementation } from './implementations.mjs';
 import { benchInVscode } from './inVscode.mjs';
 import { startRelay } from './link.mjs';
 import { parseBenchOptions } from './options.mjs';
@@ -56,25 +56,31 @@ async function benchWorkload(workload, version, { runs, parallel }) {
   const relay = await startRelay(target.url, workload.roundTripMs);
   const nc = await connect({ servers: target.url });
   const canCliVerify = workload.streams === 1 && Number(version.split('.')[1]) >= 15;
-  const contestants = [
-    createEngineContestant(parallel, workload.streams === 1),
-    createNatsCliContestant(cli, canCliVerify),
+  const implementations = [
+    createEngineImplementation(parallel, workload.streams === 1),
+    createNatsCliImplementation(cli, canCliVerify),
   ];
   try {
     const bytes = await runTimed(topic, `creating ${workload.title}`, () => createStreams(nc, workload));
     for (let run = 1; run <= runs; run++) {
       logStatus(topic, `run ${run} of ${runs}, load ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} CPUs`);
-      // Alternate the order, because the second contestant benefits from warm caches.
-      for (const contestant of run % 2 === 1 ? contestants : contestants.toReversed()) {
-        const runFolder = join(folder, `${contestant.name} ${run}`);
-        for (const [operation, cost] of await measureContestant(nc, contestant, relay.url, runFolder, target.pids)) {
+      // Alternate the order, because the second implementation benefits from warm caches.
+      for (const implementation of run % 2 === 1 ? implementations : implementations.toReversed()) {
+        const runFolder = join(folder, `${implementation.name} ${run}`);
+        for (const [operation, cost] of await measureImplementation(
+          nc,
+          implementation,
+          relay.url,
+          runFolder,
+          target.pids,
+        )) {
           const { title } = workload;
-          measurements.push({ workload: title, server: version, operation, who: contestant.name, ...cost, bytes });
+          measurements.push({ workload: title, server: version, operation, who: implementation.name, ...cost, bytes });
         }
       }
     }
   } finally {
-    for (const contestant of contestants) contestant.stop();
+    for (const implementation of implementations) implementation.stop();
     await nc.close();
     relay.stop();
     await target.stop();
@@ -84,15 +90,15 @@ async function benchWorkload(workload, version, { runs, parallel }) {
 
 /**
  * @param {import('nats').NatsConnection} nc
- * @param {import('./contestants.mjs').Contestant} contestant
+ * @param {import('./implementations.mjs').Implementation} implementation
  * @param {string} url
  * @param {string} folder
  * @param {readonly (number | undefined)[]} servers Process IDs of the servers.
  */
-async function measureContestant(nc, { name, backup, verify, restore }, url, folder, servers) {
+async function measureImplementation(nc, { name, backup, verify, restore }, url, folder, servers) {
   const originalCounts = await countMessages(nc);
   mkdirSync(folder);
-  const measureCost = async (/** @type {() => Promise<import('./contestants.mjs').Cost>} */ work) => {
+  const measureCost = async (/** @type {() => Promise<import('./implementations.mjs').Cost>} */ work) => {
     // Flush earlier writes and deletions now, or the next operation that flushes would pay for them.
     spawnSync('sync');
     const cpuSecondsBefore = readCpuSeconds(servers);

@@ -8,7 +8,7 @@ const vscodeBenchmarkId = 'vscode';
 /**
  * @typedef {object} BenchOptions
  * @property {import('./workloads.mjs').Workload[]} workloads
- * @property {number} runs Number of runs for each contestant.
+ * @property {number} runs Number of runs for each implementation.
  * @property {string[]} servers Server versions.
  * @property {number} parallel Number of streams that the engine processes concurrently, as in the VS Code setting.
  * @property {import('./inVscode.mjs').Load | undefined} inVscode Workload to measure inside VS Code, if any.

@@ -5,7 +5,7 @@
  * @property {string} operation
  * @property {string} who
  * @property {number} seconds
- * @property {number} processor CPU time of the contestant in seconds.
+ * @property {number} processor CPU time of the implementation in seconds.
  * @property {number} serverProcessor CPU time of the servers in seconds.
  * @property {number | undefined} memory Peak memory in bytes above the idle level.
  * @property {number} bytes Total size of all streams.
@@ -27,7 +27,7 @@ const header = [
 const columnWidths = [10, 9, 9, 14, 9, 14, 13, 11, 19, 19, 14];
 
 /**
- * Prints one row per operation, with the median, minimum and maximum time of both contestants.
+ * Prints one row per operation, with the median, minimum and maximum time of both implementations.
  * @param {readonly Measurement[]} measurements
  */
 export function printTable(measurements) {

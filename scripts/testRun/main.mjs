@@ -39,7 +39,7 @@ async function runTests(options) {
   const { grep } = options;
   const runNodeSuite = (/** @type {string} */ name, env = {}) =>
     tally.add(`${name.replace(/s$/, '')} tests`, (tallyEnv) =>
-      runMocha(name, { lanes: scheduler, grep, env: { ...env, ...tallyEnv } }),
+      runMocha(name, { scheduler, grep, env: { ...env, ...tallyEnv } }),
     );
   const unit = options.unit ? runNodeSuite('unit') : undefined;
   const [programEnv, served] = await Promise.all([programs, vscode]);

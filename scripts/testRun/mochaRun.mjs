@@ -10,7 +10,7 @@ import { runTestProcess } from './testProcess.mjs';
  * @property {string | undefined} grep
  * @property {NodeJS.ProcessEnv} env Environment, including JETSTREAM_TEST_TALLY, the folder in which the tests write
  * their results.
- * @property {import('./lanes.mjs').Lanes} lanes
+ * @property {import('./lanes.mjs').Lanes} scheduler
  */
 
 /**
@@ -20,11 +20,11 @@ import { runTestProcess } from './testProcess.mjs';
  * @param {MochaRun} run
  * @returns {Promise<string[]>} Problems other than failed tests.
  */
-export async function runMocha(name, { lanes, grep, env }) {
+export async function runMocha(name, { scheduler, grep, env }) {
   const folder = join('out', 'test', name);
   const { jobs, timeout } = JSON.parse(readFileSync(join(root, 'test', name, '.mocharc.json'), 'utf8'));
   const run = (/** @type {string} */ title, /** @type {string} */ files) =>
-    lanes.run(estimatedSecondsOf(title), () =>
+    scheduler.run(estimatedSecondsOf(title), () =>
       runTestProcess({ title, args: buildMochaArguments({ files, timeout, grep }), env }),
     );
   if (jobs === undefined) return await run(name, join(folder, '**', '*.test.js'));

@@ -16,7 +16,7 @@ import { readCpuSeconds } from './processor.mjs';
 
 /**
  * An implementation to benchmark. Each operation throws if it fails.
- * @typedef {object} Contestant
+ * @typedef {object} Implementation
  * @property {string} name
  * @property {(url: string, folder: string) => Promise<Cost>} backup Backs up all streams into an empty folder.
  * @property {((folder: string) => Promise<Cost>) | undefined} verify
@@ -25,21 +25,20 @@ import { readCpuSeconds } from './processor.mjs';
  */
 
 /**
- * Creates the contestant for this working tree. The engine runs in a process that is already started, as it does in VS
- * Code. A backup is verified while it is written. A restore verifies the backup first and reads the result back
- * afterward.
+ * Wraps the engine of this working tree. The engine runs in a process that is already started, as it does in VS Code. A
+ * backup is verified while it is written. A restore verifies the backup first and reads the result back afterward.
  * @param {number} parallel
- * @param {boolean} shouldRestartProcess Whether to start a new process for each operation. A reused process would hide memory use in
- * the memory that the previous operation has not released.
- * @returns {Contestant}
+ * @param {boolean} shouldRestartProcess Whether to start a new process for each operation. A reused process would hide
+ * memory use in the memory that the previous operation has not released.
+ * @returns {Implementation}
  */
-export function createEngineContestant(parallel, shouldRestartProcess) {
+export function createEngineImplementation(parallel, shouldRestartProcess) {
   /** @type {import('node:child_process').ChildProcess | undefined} */
   let engine;
   /** @type {number | undefined} */
   let idleMemory;
   let directory = '';
-  const run = async (/** @type {import('./engine.mjs').Order} */ order) => {
+  const run = async (/** @type {import('./engine.mjs').Task} */ task) => {
     if (shouldRestartProcess || engine === undefined) {
       engine?.kill();
       engine = fork(join(root, 'scripts', 'bench', 'engine.mjs'), { stdio: 'inherit', execArgv: [] });
@@ -49,18 +48,18 @@ export function createEngineContestant(parallel, shouldRestartProcess) {
     const currentMemory = resetPeakMemory(engine.pid);
     idleMemory ??= currentMemory;
     const cpuSecondsBefore = readCpuSeconds([engine.pid]);
-    if (order.what !== 'verify') {
+    if (task.what !== 'verify') {
       // As in VS Code, the first thread starts while the user answers the prompt. Its memory and CPU time are counted.
-      engine.send({ what: 'prepare', kind: order.what });
+      engine.send({ what: 'prepare', kind: task.what });
       await once(engine, 'message');
     }
     const startTime = performance.now();
-    engine.send(order);
+    engine.send(task);
     const [answer] = /** @type {[import('./engine.mjs').Answer]} */ (await once(engine, 'message'));
     const seconds = (performance.now() - startTime) / 1000;
     const processor = readCpuSeconds([engine.pid]) - cpuSecondsBefore;
     const peak = readPeakMemory(engine.pid);
-    if (answer.error !== undefined) throw new Error(`${order.what}: ${answer.error}`);
+    if (answer.error !== undefined) throw new Error(`${task.what}: ${answer.error}`);
     directory = answer.directory ?? directory;
     return {
       seconds,
@@ -78,13 +77,13 @@ export function createEngineContestant(parallel, shouldRestartProcess) {
 }
 
 /**
- * Creates the contestant for the NATS CLI, which verifies one stream at a time, and only archives from server 2.15 or
+ * Wraps the NATS CLI, which verifies one stream at a time, and only archives from server 2.15 or
  * later.
  * @param {string} program
  * @param {boolean} canVerify
- * @returns {Contestant}
+ * @returns {Implementation}
  */
-export function createNatsCliContestant(program, canVerify) {
+export function createNatsCliImplementation(program, canVerify) {
   const run = async (/** @type {string[]} */ ...args) => {
     const [startTime, cpuSecondsBefore, ownCpuUsage] = [
       performance.now(),
