@@ -1,7 +1,10 @@
 import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Flips one bit in the archive of a stream, keeping the file's size and modification time. A second call repairs it. */
+/**
+ * Flips one bit in the archive of a stream, keeping the file's size and modification time. A second call repairs the
+ * archive.
+ */
 export function flipBit(set: string, stream: string): void {
   const folder = join(set, 'data', stream);
   const path = join(folder, readdirSync(folder).find((name) => name.startsWith('stream.')) ?? '');

@@ -5,7 +5,10 @@ import type { VerifiedBackup } from '../../../src/engine/results/recoveryResults
 import type { PrunedSet } from '../../../src/engine/results/runResults';
 import { finishRun, workerFile } from './engineRun';
 
-/** Returns the restore point of each stream in and below a folder, as a process that has just started sees it. */
+/**
+ * Returns the restore point of each stream in a folder and its subfolders, using a new catalog reader with an empty
+ * cache.
+ */
 export async function readRestorePoints(
   folder: string,
   context = 'test',

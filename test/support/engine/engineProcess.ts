@@ -37,7 +37,10 @@ export class EngineProcess {
   residentMiB = 0;
   /** Peak resident memory in MiB since {@link resetPeak}. */
   peakResidentMiB = 0;
-  /** Whether the operation has reported progress. After that, it must finish with a result. */
+  /**
+   * Whether the current operation has reported progress. An operation that has reported progress must finish with a
+   * result.
+   */
   begun = false;
   /** Log messages from all operations. */
   readonly messages: string[] = [];

@@ -26,7 +26,7 @@ export async function backUpStream(url: string, stream: string, folder: string):
   return result.directory;
 }
 
-/** Plans a confirmed replace of one stream. */
+/** Plans the replacement of one stream from a backup, with the confirmation already given. */
 export async function planReplace(
   url: string,
   stream: string,
@@ -49,7 +49,7 @@ export async function runReplace(
   return result;
 }
 
-/** Backs up one stream, and returns a function that plans a confirmed replace from that backup. */
+/** Backs up one stream, and returns a function that plans the replacement of the stream from that backup. */
 export async function backUpForReplace(url: string, stream: string, folder: string) {
   const source = await backUpStream(url, stream, join(folder, 'sets'));
   return async (extra: Partial<ReplaceRequest> = {}) => {

@@ -10,7 +10,8 @@ export interface FaultPlan {
   /** Folder or remote port. Only calls on paths in this folder, or on sockets connected to this port, are counted. */
   place: string | number;
   /**
-   * One-based index of the call to hit, across all threads. Consecutive reads or writes of one file count as one call.
+   * One-based index of the call that receives the fault, counted across all threads. Consecutive reads or writes of one
+   * file count as one call.
    */
   nth: number;
   /** Whether consecutive reads or writes of one file are counted separately. */
@@ -64,7 +65,7 @@ export function setFaultPlan(plan: FaultPlan | undefined): void {
   setEnvironmentData(environmentDataKey, plan);
 }
 
-/** The last call that was counted on this thread. */
+/** Name and target of the last call that was counted on this thread. */
 let lastCallKey = '';
 
 /** Counts a call. If it is the fault's target, returns the effect and the shared state that records the hit. */

@@ -38,7 +38,8 @@ export interface CampaignOptions {
   /** Seed of the first archive. It is incremented for each further archive. */
   seed: number;
   /**
-   * Number of archives to generate. The run stops early after `enough` milliseconds if at least one archive was intact.
+   * Maximum number of archives to generate. The run stops early after `enough` milliseconds if at least one archive was
+   * intact.
    */
   count: number;
   enough?: number;

@@ -45,8 +45,8 @@ async function mutateFile({ path, content }: TarFile, stream: string, random: Se
 }
 
 /**
- * Recomputes what a server checks: the configuration checksums, the index hash, and the index's copy of the last bytes
- * of the last block.
+ * Recomputes the values that a server verifies: the configuration checksums, the index hash, and the index's copy of
+ * the last bytes of the last block.
  */
 async function repairChecksums(files: TarFile[], stream: string): Promise<void> {
   const contentOf = (path: string) => files.find((file) => file.path === path)?.content;

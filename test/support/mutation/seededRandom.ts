@@ -8,7 +8,7 @@ export class SeededRandom {
 
   /** Returns an integer from 0 to `bound` - 1. */
   intBelow(bound: number): number {
-    // Mulberry32.
+    // This is the Mulberry32 algorithm.
     this.state = (this.state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(this.state ^ (this.state >>> 15), this.state | 1);
     mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);

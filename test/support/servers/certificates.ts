@@ -7,7 +7,7 @@ export interface Certificate {
   key: string;
 }
 
-/** Options for a test certificate. All other fields are minimal. */
+/** Options for a test certificate. */
 export interface CertificateRequest {
   /** Subject alternative names: DNS names and IPv4 addresses. */
   names?: string[];

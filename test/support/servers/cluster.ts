@@ -22,7 +22,7 @@ export interface Cluster {
 
 export interface ClusterOptions {
   version: string;
-  /** Cluster name, for cases in which it is displayed. Default: a unique name. */
+  /** Cluster name, for tests that check the displayed name. Default: a unique name. */
   name?: string;
   size?: number;
   /** Text to add to each server's configuration, or a function that returns it for a server name: `n1`, `n2`, `n3`. */
@@ -107,7 +107,10 @@ async function checkClusterReady(servers: readonly NatsServer[]): Promise<void> 
   }
 }
 
-/** Defines one suite for each server version, with a cluster that its tests share. The quick tier runs only the newest. */
+/**
+ * Defines one suite for each server version, with a cluster that its tests share. The quick tier runs only the newest
+ * version.
+ */
 export function eachCluster(title: string, body: (cluster: () => Cluster, version: string) => void): void {
   for (const version of natsServerVersions) {
     describe(`${title} on a cluster of nats-server ${version}${tierSuffixFor(version)}`, () => {

@@ -34,7 +34,7 @@ export interface NatsServer {
   readonly version: string;
   readonly host: string;
   readonly port: number;
-  /** `nats://127.0.0.1:port` */
+  /** Client URL in the form `nats://127.0.0.1:port`. */
   readonly url: string;
   readonly pid: number;
   readonly storeDirectory: string;
@@ -79,7 +79,8 @@ export async function startNatsServer(options: NatsServerOptions): Promise<NatsS
     try {
       return await startOnPort(options, pickStablePort());
     } catch (error) {
-      // Retry only for the client port. No other port is chosen here, so retrying another conflict would loop forever.
+      // Retry only if the client port is in use. No other port is chosen here, so retrying any other conflict would
+      // loop indefinitely.
       if (!(error instanceof PortTakenError)) throw error;
     }
   }

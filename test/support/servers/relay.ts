@@ -3,7 +3,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { Transform } from 'node:stream';
 
 export interface RelayOptions {
-  /** `host:port` */
+  /** Address of the server, as `host:port`. */
   target: string;
   /** Bandwidth limit in each direction, in bytes per second. Default: unlimited. */
   bytesPerSecond?: number;

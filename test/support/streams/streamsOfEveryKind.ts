@@ -19,7 +19,8 @@ async function createStreams(nc: NatsConnection): Promise<void> {
   const messageHeaders = headers();
   messageHeaders.set('Trace', 'trace-1');
   for (let id = 1; id <= 1200; id += 1) nc.publish(`orders.${id % 7}`, 'x'.repeat(200), { headers: messageHeaders });
-  // A flush only shows that the server has read the messages. A consumer of new messages must start after it stored them.
+  // Wait until the messages are stored, because the consumer with deliver policy "new" must start after them. A flush
+  // only shows that the server has read them.
   await eventually(async () => assert.equal((await jsm.streams.info('ORDERS')).state.messages, 1200));
   await jsm.consumers.add('ORDERS', { durable_name: 'DISPATCH', ack_policy: AckPolicy.Explicit });
   await jsm.consumers.add('ORDERS', {

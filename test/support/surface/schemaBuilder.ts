@@ -26,7 +26,10 @@ export class SchemaBuilder {
     return /^\w+(<.*>)?$/.test(text) ? { $ref: this.define(type, text) } : this.buildObject(type);
   }
 
-  /** Merges the literals of each type into one `enum`, which keeps a record short. */
+  /**
+   * Builds the schema of a union. Merges the literals of each type into one `enum`, which keeps the recorded surface
+   * short.
+   */
   private buildUnion(types: readonly ts.Type[]): Schema {
     const members: Schema[] = [];
     for (const member of types.map((type) => this.build(type))) {

@@ -65,9 +65,9 @@ async function withApi<T>(settings: ConnectionSettings, body: (api: JetStreamApi
   const connection = await connectForRun(settings, new AbortController().signal);
   try {
     const api = await JetStreamApi.open(connection);
-    // Behind another server, only stream info reveals the exact version. This stream listens on no subjects and is kept
-    // until the end. A server removes the account folder shortly after its last stream is deleted, and creating a
-    // stream at that moment fails (10049).
+    // If the client connects through another server, only stream info reveals the exact version. This stream listens on
+    // no subjects and is kept until the end. A server removes the account folder shortly after its last stream is
+    // deleted, and creating a stream at that moment fails (10049).
     await api.createStream({ name: 'FIRST', sources: [{ name: 'NONE' }] });
     try {
       await api.detectLeaderVersions((await api.listStreams()).streams);

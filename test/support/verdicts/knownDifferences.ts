@@ -1,7 +1,7 @@
 import type { RuleContext } from '../../../src/engine/config/verdict/evaluateConfiguration';
 import type { Mismatch, VerdictCase } from './predictionChecker';
 
-/** A rejection that is left to the server, because a plan cannot predict it and it loses no data. */
+/** A known case in which the server rejects a change that a plan cannot predict. Such a rejection loses no data. */
 interface KnownDifference {
   reason: string;
   appliesTo: (server: TestedServer) => boolean;
@@ -18,7 +18,10 @@ const knownDifferences: KnownDifference[] = [
   },
 ];
 
-/** Filters out the known mismatches, and adds one for each known difference that no longer occurs. */
+/**
+ * Returns the mismatches that are not known differences, plus one mismatch for each known difference that did not
+ * occur.
+ */
 export function findUnexpectedMismatches(mismatches: readonly Mismatch[], server: TestedServer): Mismatch[] {
   const known = knownDifferences.filter(({ appliesTo }) => appliesTo(server));
   const obsolete = known.filter(({ matches }) => !mismatches.some(matches));

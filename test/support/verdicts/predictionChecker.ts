@@ -69,7 +69,7 @@ export class PredictionChecker {
    * requests.
    */
   readonly counts = { tried: 0, refusedByServer: 0, refusedByRule: 0, asked: 0 };
-  /** The responding server, as a plan sees it. */
+  /** Version and cluster mode of the server under test, as passed to the validation rules. */
   readonly server: Omit<RuleContext, 'streams'>;
   private readonly validator: ServerValidator;
 

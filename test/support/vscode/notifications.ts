@@ -8,7 +8,8 @@ import { waitTimeoutMs } from '../waitTimeout';
 export const notificationCenterShortcut = 'Control+Alt+Shift+N';
 
 /**
- * Delays before the notification center is opened: if no notification is visible, and if only other notifications are.
+ * Delays in milliseconds before the notification center is opened. The first applies if no notification is visible, and
+ * the second if only other notifications are visible.
  */
 const [delayIfNoneMs, delayIfOthersMs] = [5_000, 30_000];
 

@@ -104,17 +104,20 @@ export class ScriptedPrompts {
     for (const input of this.inputs) if (input.isOpen) input.hidden.fire();
   }
 
-  /** Waits for a message that matches and leaves it open. */
+  /** Waits for a notification or dialog whose text matches `text`, and leaves it open. */
   async waitFor(kind: PendingMessage['kind'], text: RegExp): Promise<void> {
     await eventually(() => this.findMessage(kind, text));
   }
 
-  /** Clicks a button of the modal dialog that matches, or cancels it. Returns its message and detail. */
+  /**
+   * Clicks a button of the modal dialog that matches `text`, or cancels the dialog if no button is given. Returns its
+   * message and detail.
+   */
   async answerDialog(text: RegExp, button?: string): Promise<string> {
     return await this.answer('dialog', text, button);
   }
 
-  /** Clicks a button of the notification that matches, or dismisses it. */
+  /** Clicks a button of the notification that matches `text`, or dismisses the notification if no button is given. */
   async notification(text: RegExp, button?: string): Promise<void> {
     await this.answer('notification', text, button);
   }
@@ -233,12 +236,15 @@ export function useScriptedPrompts(): ScriptedPrompts {
   return prompts;
 }
 
-/** Returns the titles of the code lenses of a document. Default document: that of the active editor. */
+/** Returns the titles of the code lenses of a document. Default: the document in the active editor. */
 export async function readLensTitles(uri = readActiveUri()): Promise<(string | undefined)[]> {
   return (await readLenses(uri)).map(({ command }) => command?.title);
 }
 
-/** Waits for a code lens with this title and returns its command. Default document: that of the active editor. */
+/**
+ * Waits for a code lens with this title and returns its command. By default, searches the document in the active
+ * editor.
+ */
 export async function findLens(title: string | RegExp, uri?: vscode.Uri): Promise<vscode.Command> {
   return await eventually(async () => {
     const lenses = await readLenses(uri ?? readActiveUri());
@@ -248,7 +254,10 @@ export async function findLens(title: string | RegExp, uri?: vscode.Uri): Promis
   });
 }
 
-/** Runs the command that {@link findLens} returns. Resolves when it ends: a command that opens a plan awaits a decision. */
+/**
+ * Runs the command that {@link findLens} returns, and resolves when the command ends. A command that opens a plan does
+ * not end until the plan is applied or canceled.
+ */
 export async function clickLens(title: string | RegExp, uri?: vscode.Uri): Promise<void> {
   const { command, arguments: args = [] } = await findLens(title, uri);
   await vscode.commands.executeCommand(command, ...(args as unknown[]));

@@ -36,7 +36,8 @@ export async function measureThreadLoad<T>(body: () => Promise<T>): Promise<Thre
     const result = await body();
     sample();
     const total = threadCpuTime() - begin;
-    // The two clocks advance in different steps, so after a few milliseconds the thread's can be ahead of the process's.
+    // Cap the share at 1. The thread and process CPU clocks have different resolutions, so in a short measurement the
+    // thread's time can exceed the process's time.
     const share = total === 0 ? 0 : Math.min(1, total / toCpuMilliseconds(process.cpuUsage(processUsage)));
     return { result, longestBlock, total, share };
   } finally {

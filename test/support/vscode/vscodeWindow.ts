@@ -27,8 +27,8 @@ const shouldTakeScreenshots = process.env['JETSTREAM_TEST_SCREENSHOTS'] === 'tru
 export const inputTimeoutMs = 10_000;
 
 /**
- * Shortcut that `openVscode` binds to toggling between the light and dark themes. The Command Palette would take
- * seconds.
+ * Shortcut that `openVscode` binds to toggling between the light and dark themes. Switching themes through the Command
+ * Palette would take seconds.
  */
 export const toggleThemeShortcut = 'Control+Alt+Shift+L';
 
@@ -113,7 +113,7 @@ export class VscodeWindow {
   }
 
   /**
-   * Drags the edge of the side bar.
+   * Resizes the side bar by dragging its edge.
    *
    * @param width Combined width of the side bar and the activity bar, in pixels.
    */

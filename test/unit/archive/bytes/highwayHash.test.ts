@@ -12,7 +12,7 @@ describe('highwayHash', () => {
     }
   });
 
-  it('accepts slices of any size while other hashes are in progress', async () => {
+  it('computes the same hash for any slice size while other hashes are in progress', async () => {
     const expected = await hashOfPackage('S-1', bytes);
     const runningHashes = [1, 31, 32, 33, 1000, 65_536].map((size) => ({
       size,

@@ -37,14 +37,14 @@ describe('itemReader', () => {
     }
   });
 
-  it('reports when the input ends inside an item', () => {
+  it('reports a partial item if the input ends inside an item', () => {
     const itemBoundaries = [4, 5, 226, 326];
     for (let size = 1; size < bytes.length; size++) {
       assert.equal(parseItems(bytes.subarray(0, size), 3).inItem, !itemBoundaries.includes(size), `${size} bytes`);
     }
   });
 
-  it('refuses to buffer an item that exceeds the size limit', () => {
+  it('rejects an item that exceeds the buffer size limit', () => {
     assert.throws(() => parseItems(Uint8Array.of(100, 1, 2), 3), { code: 'limitExceeded' });
   });
 });

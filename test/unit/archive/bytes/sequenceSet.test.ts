@@ -94,7 +94,7 @@ describe('sequenceSet', () => {
     assert.equal(set.countRange(8n, 2n ** 61n + 4n), 1);
   });
 
-  it('enforces its memory limit for members of medium density', () => {
+  it('fails with limitExceeded if members of medium density exceed its memory limit', () => {
     const set = new SequenceSet(100_000);
     const fill = () => {
       for (let low = 0; low < 20 * 65_536; low += 17) set.add(0, low);

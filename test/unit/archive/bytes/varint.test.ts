@@ -26,7 +26,7 @@ describe('varint', () => {
     }
   });
 
-  it('does not advance if the number is incomplete', () => {
+  it('does not advance the read position if the input ends inside a varint', () => {
     for (const value of values) {
       const bytes = Uint8Array.from(uvarint(value));
       for (let end = 0; end < bytes.length; end++) {
