@@ -43,7 +43,7 @@ describe('the command-line tool', () => {
     return printed;
   }
 
-  it('backs up, verifies the newest set, and detects damage', async () => {
+  it('backs up an account, verifies the newest set, and detects a truncated archive', async () => {
     const { out } = await runExpectingExit(0, 'backup');
     assert.match(out, /^Backed up and verified 3 streams \(561 messages, .*jetstream-backups.local.\S+Z\n$/);
     const { result } = await runWithJson<VerifyResult>(0, 'verify');
@@ -51,7 +51,7 @@ describe('the command-line tool', () => {
     assert.match((await runExpectingExit(4, 'verify', result.source)).out, /EVENTS[^]*is incomplete/);
   });
 
-  it('reports a set with a missing stream as incomplete, in both backup and verify', async () => {
+  it('reports a set as incomplete in both "backup" and "verify" if a requested stream does not exist', async () => {
     const { out } = await runExpectingExit(3, 'backup', '--stream', 'ORDERS', '--stream', 'GONE');
     assert.match(out, /^GONE: .*\nThe backup is incomplete\. 1 of 2 streams/);
     assert.match((await runExpectingExit(3, 'verify')).out, /^GONE: /);
@@ -92,7 +92,7 @@ describe('the command-line tool', () => {
   });
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`exits cleanly on ${signal} and leaves no partial files`, async () => {
+    it(`cancels a running backup on ${signal} and leaves no partial files`, async () => {
       const relay = await startRelay({ target: `127.0.0.1:${server.port}` });
       try {
         writeContextFiles(folder(), { local: { url: relay.url } });

@@ -24,7 +24,7 @@ describe('a scheduled backup', () => {
   const backUp = async (overrides: Partial<BackupRequest> = {}) =>
     (await runBackup(backupRequest(plainSettings(server.url), folder('sets'), overrides))).result;
 
-  it('runs in only one of the windows that find it due', async () => {
+  it('runs only once if several windows find that it is due', async () => {
     const reports = await Promise.all([1, 2, 3].map(() => createScheduleInNewWindow().runIfDue(backUp, signal)));
     assert.deepEqual(
       reports.flatMap((report) => report?.status ?? []),
@@ -67,7 +67,7 @@ describe('a scheduled backup', () => {
     assert.equal((await createScheduleInNewWindow().getNextBackup()).problem, undefined);
   });
 
-  it('pauses in all windows after a failure', async () => {
+  it('is delayed in all windows after an attempt fails', async () => {
     const runFailingBackup = () => backUp({ settings: plainSettings('nats://127.0.0.1:1') });
     const report = await createScheduleInNewWindow().runIfDue(runFailingBackup, signal);
     assert.equal(report?.status, 'failed');

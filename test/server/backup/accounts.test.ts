@@ -16,7 +16,7 @@ const config = `
 describe('a backup of several accounts', () => {
   const folder = useTempDir();
 
-  it('names the context in the error of a failed account', () =>
+  it('includes the context name in the error if one account fails, and backs up the other account', () =>
     withNatsServer({ version, config }, async ({ url }) => {
       const credentials = { user: 'orders', pass: 'p' };
       await withClient(url, (_, jsm) => jsm.streams.add({ name: 'NEW', subjects: ['new'] }), credentials);

@@ -141,7 +141,7 @@ eachServerTiered('snapshot archives', (server, version) => {
   });
 
   for (const [stream, createStream] of Object.entries(streamFactories)) {
-    it(`summarizes ${stream} to match the server state before the backup and after a restore`, async () => {
+    it(`match the state of stream ${stream} both before the backup and after a restore`, async () => {
       await createStream(nc, jsm);
       const live = await readStreamState(jsm, stream);
       const archive = await backUpWithCli(stream);
@@ -162,7 +162,7 @@ eachServerTiered('snapshot archives', (server, version) => {
     });
   }
 
-  it('detects truncation and changed bytes in a real archive', async () => {
+  it('fail verification if they are truncated or their content is changed', async () => {
     await streamFactories['CONSUMERS']!(nc, jsm);
     const archive = await backUpWithCli('CONSUMERS');
     for (let size = 0; size < archive.length; size += 1 + (archive.length >> 6)) {
@@ -178,7 +178,7 @@ eachServerTiered('snapshot archives', (server, version) => {
     }
   });
 
-  it('verifies archives of a stream with concurrent publishes and deletes', async () => {
+  it('pass verification if messages are published and deleted during the snapshot', async () => {
     // nats-server 2.9 aborts a snapshot if an entire block is removed while it runs, so no limit is set on that
     // version.
     await addStream(jsm, 'LIVE', version.startsWith('2.9.') ? {} : { max_msgs: 4000 });
@@ -206,7 +206,7 @@ eachServerTiered('snapshot archives', (server, version) => {
   });
 
   if (format === 'v2') {
-    it('reads archives of memory streams', async () => {
+    it('can be read for streams with memory storage', async () => {
       await addStream(jsm, 'MEMORY', { storage: StorageType.Memory });
       await publish(nc, (i) => `MEMORY.${i}`, 100);
       await jsm.consumers.add('MEMORY', { durable_name: 'C', ack_policy: AckPolicy.Explicit, mem_storage: true });
@@ -214,7 +214,7 @@ eachServerTiered('snapshot archives', (server, version) => {
       assert.deepEqual([messages, lastSeq, consumers.length], [100, 100n, 1]);
     });
 
-    it('reads archives that the NATS CLI edited or recorded', async () => {
+    it('can be read if the NATS CLI edited or recorded them', async () => {
       await streamFactories['CONSUMERS']!(nc, jsm);
       await backUpWithCli('CONSUMERS');
       await cli('backup', 'edit', temp('CONSUMERS'), temp('edited'), '--first-seq', '11', '--subject', 'CONSUMERS.1');

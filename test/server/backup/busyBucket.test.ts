@@ -101,7 +101,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     await assertRestoresLiveStream(result, 'KV_B', 'engine');
   });
 
-  it('applies the history limit and does not revive the values of a purged key @full', async () => {
+  it('applies the history limit and does not restore the old values of a purged key @full', async () => {
     const kv = await createBucket(nc, { history: 2 });
     const duringSnapshot = async () => {
       for (const value of ['2', '3', '4']) await overwriteHotKeys(kv, value);
@@ -112,7 +112,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     await assertRestoresLiveStream((await backUpWithPauses(request(), { duringSnapshot })).result);
   });
 
-  it('completes a bucket in memory @full', async () => {
+  it('includes the overwritten keys of a bucket with memory storage @full', async () => {
     const kv = await createBucket(nc, { storage: StorageType.Memory });
     const { result } = await backUpWithPauses(request(), { duringSnapshot: () => overwriteHotKeys(kv, 'new') });
     assert.equal(result.streams[0]?.messages, fillerCount + 5);
@@ -123,7 +123,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     });
   });
 
-  it('drops everything before a rollup of the whole stream @full', async () => {
+  it('omits all messages that precede a rollup of the entire stream @full', async () => {
     await (await nc.jetstreamManager()).streams.add({ name: 'S', subjects: ['s.>'], allow_rollup_hdrs: true });
     for (let id = 0; id < fillerCount; id += 1) await nc.jetstream().publish(`s.${id}`, createFillerBody());
     const rollup = headers();
@@ -148,7 +148,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     await assertRestoresLiveStream((await backUpWithPauses(request(), { duringSnapshot })).result, 'OBJ_O');
   });
 
-  it('attributes only a missing start of the stream to expiry @full', async () => {
+  it('treats missing messages as expired only if they are at the start of the stream and older than max_age @full', async () => {
     const kv = await nc.jetstream().views.kv('B', { ttl: 3_600_000 });
     for (let id = 0; id < fillerCount; id += 1) await kv.put(`key.${id}`, 'value');
     const { config, state } = await (await nc.jetstreamManager()).streams.info('KV_B');
@@ -169,7 +169,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     );
   });
 
-  it('keeps a full work queue within its limit and counts as complete if jobs were consumed @full', async () => {
+  it('is reported as complete and stays within max_msgs if jobs are consumed from a full work queue @full', async () => {
     const jsm = await nc.jetstreamManager();
     const limits = { max_msgs: fillerCount, max_msgs_per_subject: 1, discard: DiscardPolicy.New };
     await jsm.streams.add({ name: 'S', subjects: ['s.*'], retention: RetentionPolicy.Workqueue, ...limits });
@@ -208,7 +208,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     assertIncomplete(result, /recreated during the backup/);
   });
 
-  it('keeps nothing if canceled while reading the tail of the stream @full', async () => {
+  it('leaves no files if it is canceled while the tail of the stream is read @full', async () => {
     const kv = await createBucket(nc);
     const abort = new AbortController();
     const actions = {
@@ -236,11 +236,11 @@ describe('a busy bucket behind a leaf node @full', () => {
     }
   }
 
-  it('is incomplete if a reply could exceed max_payload', async () => {
+  it('is backed up incompletely if a reply could exceed max_payload', async () => {
     assertIncomplete(await backUpThroughLeaf({}), /leaf node connection.*max_msg_size to 761856 or less/);
   });
 
-  it('is complete if its values are limited to a safe size', async () => {
+  it('is backed up completely if its maximum value size keeps replies below max_payload', async () => {
     const result = await backUpThroughLeaf({ maxValueSize: 761_856 });
     assert.deepEqual([reportBackup(result).status, result.streams[0]?.messages], ['ok', fillerCount + 5]);
   });
@@ -249,7 +249,7 @@ describe('a busy bucket behind a leaf node @full', () => {
 describe('a V1 snapshot during which objects are replaced @full', () => {
   const folder = useTempDir();
 
-  it('is incomplete on nats-server 2.9.10, which omits them', async () => {
+  it('is incomplete on nats-server 2.9.10, which omits the replaced objects', async () => {
     await withNatsServer({ version: '2.9.10', threads: 2 }, async ({ url }) => {
       await withClient(url, async (nc) => {
         const store = await nc.jetstream().views.os('O');

@@ -107,7 +107,7 @@ eachServerTiered('a backup that fails', (server, version) => {
   });
 
   if (canMount()) {
-    itOnNewestServer('reports a full disk and keeps nothing', async () => {
+    itOnNewestServer('reports a full disk and leaves no files', async () => {
       await withFullDisk(folder('small'), 8, async (smallDiskFolder) => {
         const fullDiskRun = await runBackup({
           ...request(),

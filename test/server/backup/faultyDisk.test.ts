@@ -31,7 +31,7 @@ describe('a backup with a fault injected at one file system call @full', () => {
   });
   after(() => server.stop());
 
-  it('keeps a complete set, or keeps nothing and reports the cause, whichever call fails', async () => {
+  it('either writes a complete set or leaves no files and reports the cause, regardless of which call fails', async () => {
     const failed = await injectAtEachCall(
       () => ({ fail: 'ENOSPC' }),
       (error, hit) => {
@@ -42,7 +42,7 @@ describe('a backup with a fault injected at one file system call @full', () => {
     assert.ok(failed > 20, `only ${failed} calls were found`);
   });
 
-  it('keeps a complete set or nothing, whichever call it is canceled at', async () => {
+  it('either writes a complete set or leaves no files, regardless of the call during which it is canceled', async () => {
     await injectAtEachCall(
       (cancel) => () => Promise.resolve(cancel.abort()),
       (error, hit) => assert.equal(error.code, 'cancelled', hit),

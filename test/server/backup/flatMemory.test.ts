@@ -32,7 +32,7 @@ describe('memory usage of a transfer @full', () => {
     [newestV2, 1024],
   ] as const) {
     if (version === undefined) continue;
-    it(`stays flat for ${megabytes} MiB on nats-server ${version}, even if the disk cannot keep up`, async () => {
+    it(`stays below a fixed limit for a ${megabytes} MiB stream on nats-server ${version}, even if the disk is slow`, async () => {
       await withNatsServer({ version }, async (server) => {
         await createBigStream(server.url, { name: 'BIG', megabytes, messageSize: 512 * 1024, mixed: true });
         const skipReason = await findSlowDiskSkipReason();

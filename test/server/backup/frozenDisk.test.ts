@@ -40,7 +40,7 @@ describe('a backup to a frozen disk @full', () => {
     for (const server of servers) await server.stop();
   });
 
-  it(`survives a freeze of ${freezeDurationMs / 1000} s on nats-server ${newestVersionPerFormat.join(' and ')}`, async () => {
+  it(`completes after the disk is frozen for ${freezeDurationMs / 1000} s on nats-server ${newestVersionPerFormat.join(' and ')}`, async () => {
     await withFrozenBackups(servers, undefined, async (disk, results) => {
       await delay(freezeDurationMs);
       await disk.thaw();

@@ -109,7 +109,7 @@ eachServerTiered('the backup of a stream in use', (server, version) => {
     assert.equal(await assertRestores(result.directory ?? ''), stream.messages);
   });
 
-  it('is intact or fails with a cause if a limit removes messages concurrently', async () => {
+  it('is either intact or fails with an error if a limit removes messages concurrently', async () => {
     const limit = (megabytes * 1024) / 32;
     const { result, published } = await backUpLive({ max_msgs: limit });
     assert.ok(published > 0, 'messages must be published during the backup');

@@ -29,7 +29,7 @@ describe('many small streams in one account @full', () => {
 
   for (const [version, count] of streamCountsByVersion) {
     if (version === undefined) continue;
-    it(`are all backed up and all restored: ${count} on nats-server ${version}`, async () => {
+    it(`are all backed up and restored (${count} streams on nats-server ${version})`, async () => {
       const names = Array.from({ length: count }, (_, index) => `S${String(index).padStart(3, '0')}`);
       const set = await withNatsServer({ version }, async (server) => {
         await createStreams(server.url, names);
@@ -80,7 +80,7 @@ describe('many small streams in one account @full', () => {
     });
   }
 
-  it('do not leak their archives through the shared connection', async () => {
+  it('have their archives garbage-collected while the shared connection is still open', async () => {
     const version = natsServerVersions.at(-1) ?? '';
     await withNatsServer({ version }, async ({ url }) => {
       await createStreams(url, ['ONE']);

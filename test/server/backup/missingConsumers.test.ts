@@ -80,7 +80,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     assert.equal(await restoreAndReadNextSequence('INTEREST'), 11);
   });
 
-  it('receives no messages older than itself if its deliver policy is new', async () => {
+  it('receives no messages that were published before it was created if its deliver policy is "new"', async () => {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'NEWS', subjects: ['NEWS.*'], storage: StorageType.File });
       for (let id = 1; id <= 40; id += 1) await nc.jetstream().publish(`NEWS.${id}`, `body ${id}`);

@@ -78,7 +78,7 @@ eachCluster('the backup of a stream with a consumer whose only server is down @f
     });
   });
 
-  it('is also incomplete if it is configuration-only', async () => {
+  it('is incomplete even if only the configuration is backed up', async () => {
     const result = await backUp('ALONE', false);
     assert.equal(reportBackup(result).status, 'incomplete');
     assert.match(result.streams[0]?.error?.message ?? '', /is missing consumer OFFLINE/);
@@ -90,7 +90,7 @@ eachCluster('the backup of a stream with a consumer whose only server is down @f
     assert.deepEqual(result.streams[0]?.missingConsumers, []);
   });
 
-  it('keeps the exported file of the consumer', async () => {
+  it('does not remove the configuration file of the offline consumer', async () => {
     const { gone, removed, failed } = await exportFiles();
     assert.deepEqual([gone, removed], [[], []]);
     assert.deepEqual(failed.map(({ stream, consumer }) => `${stream} ${consumer}`).sort(), [

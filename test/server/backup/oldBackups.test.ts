@@ -104,7 +104,7 @@ describe('old backups @full', () => {
       assert.deepEqual(problems, []);
     });
 
-    it('restores the data of the last stream, the only one with data in a flat folder', async () => {
+    it('restores only the last stream of a flat folder, because the other streams have no data', async () => {
       const source = await inspectSource(legacyBackupFolder);
       const streamsWithData = source.streams.map(({ name }) => name);
       assert.deepEqual([source.kind, streamsWithData.length], ['flatFolder', 1]);

@@ -185,7 +185,7 @@ eachServerTiered('verification', (server, version) => {
       ],
     ];
     for (const [name, damage, problems] of damages) {
-      it(`finds ${name}`, async () => {
+      it(`detects ${name}`, async () => {
         const copy = copyBackupFolder(set);
         damage(copy);
         const { result, events } = await verify(copy);
@@ -265,7 +265,7 @@ eachServerTiered('verification', (server, version) => {
       ],
     ];
     for (const [name, damage, problems] of damages) {
-      it(`finds ${name}`, async () => {
+      it(`detects ${name}`, async () => {
         const copy = copyBackupFolder(fixtureDir('account'));
         damage(copy);
         const { result } = await verify(copy);

@@ -69,7 +69,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
 
   afterEach(deleteAllStreams);
 
-  it('keeps reporting a wiped stream, and its last good backup, until the reset is accepted', async () => {
+  it('reports a reset stream and keeps its last pre-reset backup until the reset is accepted', async () => {
     await recreateStream(500);
     const goodBackup = await backUp();
     await recreateStream(0);
@@ -86,7 +86,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 3 })), [goodBackup.directory]);
   });
 
-  it('accepts a reset that only the live stream shows', async () => {
+  it('can accept a reset that is visible on the server but not yet in any backup', async () => {
     await recreateStream(20);
     const goodBackup = await backUp();
     await recreateStream(3);
@@ -97,7 +97,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     assert.equal((await backUp()).resets, undefined);
   });
 
-  it('does not treat the safety backup of a repair, or an earlier empty backup, as the latest backup', async () => {
+  it('treats the restored backup as the latest one after a replace, not the safety backup or an empty backup', async () => {
     await recreateStream(500);
     const goodBackup = await backUp();
     await recreateStream(0);
@@ -109,7 +109,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     assert.equal((await backUp()).resets, undefined);
   });
 
-  it('closes a reset that another tool repaired', async () => {
+  it('stops reporting a reset after the stream is deleted and restored from an earlier backup', async () => {
     await recreateStream(20);
     const goodBackup = await backUp();
     await recreateStream(0);
@@ -127,7 +127,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     'a deletion without a backup': () => remove({ kind: 'stream' }, false).then(() => recreateStream(1)),
   };
   for (const [changeDescription, change] of Object.entries(confirmedChanges)) {
-    it(`does not report ${changeDescription} that the user confirmed as a reset`, async () => {
+    it(`does not report a reset after the user confirms ${changeDescription}`, async () => {
       await recreateStream(10);
       const older = await backUp();
       await publish(10);
@@ -138,7 +138,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     });
   }
 
-  it('reports a purge by another client', async () => {
+  it('reports a reset if another client purges the stream', async () => {
     await recreateStream(20);
     await backUp();
     await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
@@ -146,7 +146,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   });
 
   for (const operation of ['a verification', 'a restore plan']) {
-    it(`remembers damage that ${operation} found`, async () => {
+    it(`skips a backup that ${operation} found damaged until it passes verification again`, async () => {
       await recreateStream(500);
       const [intact, damaged] = [await backUp(), await backUp()];
       const source = damaged.directory;
@@ -212,7 +212,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     assert.deepEqual([directory, safety], [deleted?.savedIn, 'delete']);
   });
 
-  it('finds no reset after drained queues, limits, overwritten keys, a restart and a move to another server', async () => {
+  it('reports no reset after consumed work queues, limit evictions, overwritten keys, a restart or a move to another server', async () => {
     const [originalServer, targetServer] = await Promise.all([
       startNatsServer({ version }),
       startNatsServer({ version }),

@@ -37,7 +37,7 @@ for (const { folder, record } of fixtures) {
   describe(`files written by ${record.commit} from nats-server ${record.serverVersion}`, () => {
     const pathInCopy = useFixtureCopy(folder);
 
-    it('are checked in completely, byte for byte', () => {
+    it('match their recorded checksum', () => {
       const message = 'A file is missing or changed. Fixtures contain .gitignore files, so add them with --force.';
       assert.equal(hashFolder(pathInCopy()), record.sha256, message);
     });
@@ -68,7 +68,7 @@ for (const { folder, record } of fixtures) {
 
     if (record.schedule !== undefined) {
       const { path, schedule, recordedAt, problem } = record.schedule;
-      it('still report the failed attempt of a schedule', async () => {
+      it('preserve the failed attempt of a scheduled backup', async () => {
         // An attempt with a future timestamp is ignored, so the test must not depend on the real clock.
         const now = mock.method(Date, 'now', () => recordedAt);
         const next = new ScheduledBackup(schedule, pathInCopy(path)).getNextBackup();

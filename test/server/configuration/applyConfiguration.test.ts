@@ -168,7 +168,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     assert.deepEqual([config.description, config.max_msgs], ['meanwhile', -1]);
   });
 
-  it('continues after a failure and reports unreadable files', async () => {
+  it('reports unreadable files and applies the remaining items after one fails', async () => {
     await backUp();
     await withManager((manager) => manager.streams.delete('ORDERS'));
     writeFileSync(configFilePath('BROKEN'), '{ "name": "BROKEN",');

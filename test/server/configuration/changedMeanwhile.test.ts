@@ -51,7 +51,7 @@ eachServerTiered('changes between planning and applying', (server, version) => {
   });
   after(() => otherServer.stop());
 
-  it('rejects a plan if the context connects to a different server', async () => {
+  it('cause the plan to be rejected if the context connects to a different server', async () => {
     const folder = await exportAll();
     const setFolder = (await runBackup(backupRequest(settings(), temp('sets')))).result.directory ?? '';
     await deleteStream(server().url, 'ORDERS');
@@ -71,7 +71,7 @@ eachServerTiered('changes between planning and applying', (server, version) => {
     assert.equal((await apply(plan)).applied.length, 1);
   });
 
-  it('requires confirmation before deleting messages that arrived after planning', async () => {
+  it('require confirmation if the plan would delete messages that arrived after planning', async () => {
     const change = { max_msgs: 1 };
     const request = { settings: settings(), streams: ['ORDERS'], change };
     const plan = (await finishRun(planStreamChange(request, neverAborted))).result;
@@ -91,7 +91,7 @@ eachServerTiered('changes between planning and applying', (server, version) => {
     assert.equal((await apply(plan, settings(), ['ORDERS'])).applied.length, 1);
   });
 
-  it('does not apply a file that was edited after planning', async () => {
+  it('prevent a file from being applied if it was edited after planning', async () => {
     const file = join(await exportAll(), 'stream_ORDERS.json');
     const text = readFileSync(file, 'utf8');
     const setDescription = (description: string) =>

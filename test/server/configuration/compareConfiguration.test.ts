@@ -103,7 +103,7 @@ eachServerTiered('configuration comparison', (server) => {
     );
   });
 
-  it('reports each differing field from backup to live, including integers above 2^53', async () => {
+  it('reports the backup value and the live value of each differing field, including integers above 2^53', async () => {
     const folder = await exportConfiguration();
     replaceInFile(join(folder, 'stream_ORDERS.json'), /"max_msgs": -1/, '"max_msgs": 9007199254740993');
     replaceInFile(join(folder, 'stream_ORDERS_consumer_DISPATCH.json'), /"max_deliver": 5/, '"max_deliver": 7');

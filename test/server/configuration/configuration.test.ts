@@ -77,7 +77,7 @@ eachServerTiered('configuration backup and restore', (server) => {
     assert.deepEqual(readFolderFiles(folder), before);
   });
 
-  it('reports the files of deleted streams and consumers, and on request removes only those it wrote', async () => {
+  it('reports the files of deleted streams and consumers, and with removeGone removes only unedited exported files', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     await withClient(server().url, async (_, jsm) => {
       for (const name of ['GONE', 'EDITED']) {
@@ -111,7 +111,7 @@ eachServerTiered('configuration backup and restore', (server) => {
     assert.equal(left['stream_EDITED.json'], edited);
   });
 
-  it('removes only files that were confirmed and have not changed since', async () => {
+  it('removes an obsolete file only if it was confirmed and has not changed since the confirmation', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     await withClient(server().url, async (_, jsm) => {
       for (const name of ['FIRST', 'SINCE', 'TOUCHED']) await jsm.streams.add({ name, subjects: [`${name}.>`] });

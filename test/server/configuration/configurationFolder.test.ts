@@ -38,12 +38,12 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     }),
   );
 
-  it('tolerates a missing folder if there is nothing to write', async () => {
+  it('tolerate a missing folder if there is nothing to write', async () => {
     const { failed, gone } = await backUp({ streams: ['NOT_THERE'] });
     assert.deepEqual([failed.map(({ error }) => error.code), gone], [['streamNotFound'], []]);
   });
 
-  it('treats files with CRLF line endings as unchanged, including those of deleted streams', async () => {
+  it('treat files with CRLF line endings as unchanged, including those of deleted streams', async () => {
     await withManager((manager) => manager.streams.add({ name: 'LEFT', subjects: ['left'] }));
     const { written } = await backUp();
     await withManager((manager) => manager.streams.delete('LEFT'));
@@ -57,7 +57,7 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     );
   });
 
-  it('keeps a restorable copy of an overwritten or removed consumer file', async () => {
+  it('keep a restorable copy of an overwritten or removed consumer file', async () => {
     await withManager((manager) =>
       manager.consumers.add('ORDERS', { durable_name: 'OLD', ack_policy: AckPolicy.Explicit }),
     );
@@ -85,7 +85,7 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     assert.deepEqual(await listConfigurations(streamRemovalResult.replaced), ['LOST', 'LOST/C']);
   });
 
-  it('keeps one file per stream and consumer if names differ only in case', async () => {
+  it('keep one file per stream and consumer if names differ only in case', async () => {
     const consumer = { ack_policy: AckPolicy.Explicit };
     await backUp();
     const before = readdirSync(temp('config'));
@@ -111,7 +111,7 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     assert.deepEqual(readdirSync(temp('config')), before);
   });
 
-  it('rejects a folder that is inside a backup set', async () => {
+  it('reject a target folder that is inside a backup set', async () => {
     const { directory: set = '' } = (await runBackup(backupRequest(plainSettings(server().url), temp()))).result;
     symlinkSync(join(set, 'config'), temp('link'));
     for (const directory of [set, join(set, 'config'), join(set, 'new'), temp('link')]) {

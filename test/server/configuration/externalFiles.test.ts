@@ -34,7 +34,7 @@ eachServerTiered('configuration files written by a user or another tool', (serve
   const actionsOf = ({ items }: ConfigurationPlan) =>
     items.map(({ change }) => `${change.consumer ?? change.stream} ${change.action}`);
 
-  it('accepts null for unset fields', async () => {
+  it('may use null for unset fields', async () => {
     writeConfigFile('stream_NULLS.json', {
       name: 'NULLS',
       subjects: ['nulls'],
@@ -48,7 +48,7 @@ eachServerTiered('configuration files written by a user or another tool', (serve
     assert.deepEqual(actionsOf(await plan()), ['NULLS unchanged']);
   });
 
-  it('accepts the JSON output of nats stream info and nats consumer info', async () => {
+  it('may be the JSON output of "nats stream info" or "nats consumer info"', async () => {
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.add({ name: 'TOLD', subjects: ['told'] });
       await jsm.consumers.add('TOLD', { durable_name: 'C', ack_policy: AckPolicy.Explicit });
@@ -62,7 +62,7 @@ eachServerTiered('configuration files written by a user or another tool', (serve
     assert.deepEqual([applyResult.applied.length, applyResult.failed], [1, []]);
   });
 
-  it('finds no difference if a file omits fields that the server inherits from a stream', async () => {
+  it('show no difference if they omit fields that the server inherits from a stream', async () => {
     const limits = isServerVersionAtLeast(version, 10) ? { consumer_limits: { max_ack_pending: 50 } } : {};
     const files = {
       'stream_LIMITED.json': { name: 'LIMITED', ...limits },

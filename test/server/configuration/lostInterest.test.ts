@@ -70,7 +70,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     return failed.map(({ consumer: name, error }) => `${name} ${error.code}`);
   }
 
-  it('counts the messages that a narrower filter deletes, and requires confirmation', async () => {
+  it('report how many messages a narrower filter deletes, and require confirmation', async () => {
     await createFilledStream('C');
     const plan = await planConsumers(createConsumerConfig('C', { filter_subject: 'S.a' }));
     if (isServerVersionAtLeast(version, 10)) {
@@ -83,7 +83,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     await eventually(async () => assert.equal(await readMessageCount(), remaining));
   });
 
-  it('counts messages once if two consumers drop the same subject', async function () {
+  it('count each message once if two consumers stop filtering on the same subject', async function () {
     if (!isServerVersionAtLeast(version, 10)) this.skip();
     await createFilledStream('A', 'B');
     const narrowFilter = { filter_subject: 'S.a' };
@@ -94,7 +94,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     assert.equal(await readMessageCount(), 10);
   });
 
-  it('recounts the messages immediately before sending a change', async function () {
+  it('recount the affected messages immediately before the change is sent', async function () {
     if (!isServerVersionAtLeast(version, 10)) this.skip();
     await createFilledStream('A', 'B');
     const plan = await planConsumers(createConsumerConfig('A', { filter_subject: 'S.a' }));
@@ -103,7 +103,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     assert.equal(await readMessageCount(), 10);
   });
 
-  it('counts the messages that are lost when inactive_threshold deletes the consumer', async () => {
+  it('count the messages that are lost when inactive_threshold deletes the consumer', async () => {
     await createFilledStream('C');
     const plan = await planConsumers(createConsumerConfig('C', { inactive_threshold: 100_000_000 }));
     assert.deepEqual(predictedDeletions(plan), [['C', 10, true]]);

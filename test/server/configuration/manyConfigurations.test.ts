@@ -21,7 +21,7 @@ const consumerCount = streamCount / 10;
 eachServer(`the configuration of ${streamCount} streams @full`, (server) => {
   const temp = useTempDir();
 
-  it('is exported, deleted, restored and exported again to the same bytes', async () => {
+  it('exports to identical files after all streams are deleted and restored', async () => {
     const settings = plainSettings(server().url);
     const numbers = Array.from({ length: streamCount }, (_, index) => index);
     await withClient(server().url, async (_, jsm) => {

@@ -31,7 +31,7 @@ eachServerTiered(
       return (await finishRun(planConfiguration(request, neverAborted))).result;
     }
 
-    it('counts consumers that clients created toward the limit', async () => {
+    it('count consumers that other clients created toward the limit', async () => {
       const api = await JetStreamApi.open(await connectForRun(settingsOf('FEW'), neverAborted));
       try {
         await api.createStream({ name: 'S', storage: 'memory' });
@@ -48,7 +48,7 @@ eachServerTiered(
       }
     });
 
-    it('warns about consumers above the default limit of 1,000 from 2.15 on', async () => {
+    it('warn about consumers above the default limit of 1,000 on nats-server 2.15 and later', async () => {
       const plan = await planConsumers('MANY', 1002);
       const consumersWithWarnings = plan.items.flatMap(({ change }) =>
         change.warnings.length > 0 ? [change.consumer] : [],

@@ -91,14 +91,14 @@ eachServerTiered('messagesAtStake', (server, version) => {
       it('counts no messages if the new limit is above the current count', () =>
         assertExactPrediction({ storage, max_msgs: 5000 }, { max_msgs: 500 }, 0));
 
-      it('counts the messages above max_msgs with discard "new" only on 2.9', () =>
+      it('counts the messages above max_msgs only on nats-server 2.9 if the discard policy is "new"', () =>
         assertExactPrediction(
           { storage, discard: 'new' },
           { max_msgs: 10 },
           isServerVersionAtLeast(version, 10) ? 0 : storedCount - 10,
         ));
 
-      it('counts the messages that discard "new" kept if discard changes to "old"', async () => {
+      it('counts the messages above max_msgs if the discard policy changes from "new" to "old"', async () => {
         await createFilledStream({ storage, discard: 'new' });
         const first = await applyChange({ max_msgs: 10 });
         const second = await applyChange({ max_msgs: 10, discard: 'old' });
@@ -150,7 +150,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
         assert.ok(removed >= 40, `${removed} removed`);
       });
 
-      it('counts all messages from 2.14 on if a stream without consumers changes to interest retention, which 2.9 rejects', async () => {
+      it('counts all messages on 2.14 and later if a stream without consumers changes to interest retention (2.9 rejects the change)', async () => {
         if (isServerVersionAtLeast(version, 10))
           return await assertExactPrediction(
             { storage },

@@ -107,7 +107,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
   const findPlannedChange = (result: ConfigurationPlan, stream: string, durable?: string) =>
     result.items.find(({ change }) => change.stream === stream && change.consumer === durable)?.change;
 
-  it('rejects unreachable streams and consumers with a cause and advice, and plans the rest', async () => {
+  it('reject unreachable streams and consumers with a cause and advice, and include the reachable ones', async () => {
     const result = await plan();
     const rejected: [name: string, stream: string, durable: string | undefined, text: RegExp][] = [
       ['offline', names.alone, undefined, /^Stream ALONE: no server replied.*Start its servers, then try again/],
@@ -126,7 +126,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
     await assert.rejects(api.updateStream({ name: names.alone, subjects: ['alone'], description: 'x' }));
   });
 
-  it('applies the changes to the reachable streams and consumers', async () => {
+  it('apply the changes to the reachable streams and consumers', async () => {
     const result = await plan();
     const request = { settings, confirmed: [], undoFolder: temp('undo') };
     const { applied, failed } = (await finishRun(applyConfiguration(request, result, neverAborted))).result;
@@ -140,7 +140,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
     assert.equal((await api.streamInfo(names.three)).config['description'], 'changed');
   });
 
-  it('plans a bulk change only for the reachable streams', async () => {
+  it('apply a bulk change only to the reachable streams', async () => {
     const request = { settings, streams: [names.alone, names.pair, names.three], change: { max_msgs: 7 } };
     const result = (await finishRun(planStreamChange(request, neverAborted))).result;
     assert.deepEqual(

@@ -43,7 +43,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     assert.match(plan.streams[0].error?.message ?? '', field);
   }
 
-  it('rejects a stream that republishes sourced messages to an API subject', async () => {
+  it('are rejected if a stream republishes sourced messages to an API subject', async () => {
     const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: deleteCommandSubject } };
     await assertRejected(
       { format, config },
@@ -51,13 +51,13 @@ eachServerTiered('backups that would make the server publish commands', (server,
     );
   });
 
-  it('rejects a push consumer that delivers to an API subject', async () => {
+  it('are rejected if a push consumer delivers to an API subject', async () => {
     const consumers = [{ name: 'C', config: pushConsumerConfig }];
     const config = { name: 'S', subjects: ['s'] };
     await assertRejected({ format, config, subjects: ['s'], consumers }, /Consumer C of stream S: its deliver_subject/);
   });
 
-  it('rejects a push consumer whose messages could purge another stream', async () => {
+  it('are rejected if the messages of a push consumer could purge another stream', async () => {
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.update('VICTIM', { subjects: ['victim'], allow_rollup_hdrs: true });
     });
@@ -68,7 +68,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     await assertRejected({ format, config, subjects: ['s'], consumers }, reason);
   });
 
-  it('rejects a configuration file of a push consumer that delivers to an API subject', async () => {
+  it('are rejected if a configuration file has a push consumer that delivers to an API subject', async () => {
     mkdirSync(folder('config'));
     writeFileSync(folder('config', 'stream_ORIGIN.json'), '{"name":"ORIGIN","subjects":["origin"]}');
     writeFileSync(folder('config', 'stream_ORIGIN_consumer_C.json'), JSON.stringify(pushConsumerConfig));
@@ -80,7 +80,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     assert.match(consumer.change.error?.message ?? '', /deliver_subject would make the server publish/);
   });
 
-  it('restores a sourcing stream without republish if the destination is a wildcard', async () => {
+  it('are restored without republish if a sourcing stream republishes to a wildcard destination', async () => {
     const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: '>' } };
     const source = await writeStreamFolder(folder('S'), { format, config });
     const { plan, result } = await runRestore(restoreRequest(plainSettings(server().url), source));
@@ -90,7 +90,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     assert.equal(restored.config.republish, undefined);
   });
 
-  it('warns about a push consumer that delivers into another stream', async () => {
+  it('cause a warning if a push consumer delivers into another stream', async () => {
     const consumers = [{ name: 'C', config: { ...pushConsumerConfig, deliver_subject: 'victim' } }];
     const config = { name: 'S', subjects: ['s'] };
     const source = await writeStreamFolder(folder('S'), { format, config, subjects: ['s'], consumers });

@@ -62,7 +62,7 @@ eachServer('configurations that crash old servers', (server, version) => {
     );
   });
 
-  it('rejects a huge max_waiting of a consumer that is only in the manifest on affected versions', async () => {
+  it('rejects a huge max_waiting on affected versions if the consumer appears only in the manifest', async () => {
     await withClient(server().url, (_, jsm) => jsm.streams.add(config));
     const { result } = await runBackup(backupRequest(settings(), folder('backups'), { streams: ['S'] }));
     await withClient(server().url, (_, jsm) => jsm.streams.delete('S'));
@@ -75,7 +75,7 @@ eachServer('configurations that crash old servers', (server, version) => {
     await assertRestoreOutcome(set, /Consumer C of stream S: A max_waiting of 9007199254740992 would crash .*\. Set/);
   });
 
-  it('rejects such configuration files in a plan on affected versions', async () => {
+  it('rejects configuration files with 0 partitions or a huge max_waiting on affected versions', async () => {
     mkdirSync(folder('config'));
     writeFileSync(folder('config', 'stream_S.json'), JSON.stringify(zeroPartitionStream));
     writeFileSync(folder('config', 'stream_T.json'), JSON.stringify({ name: 'T', subjects: ['t'] }));

@@ -137,7 +137,7 @@ eachServer(
       assert.match(planned.asked.unasked.join(), /no permission for publish on "\$JS\.API\.STREAM\.UPDATE\./);
     });
 
-    it('keeps a rejected change that an earlier change in the plan may make valid', async () => {
+    it('keeps a change that the server rejects if an earlier change in the plan may make it valid', async () => {
       const limited = { ...orders, name: 'SMALL', subjects: ['small.>'], max_msg_size: 100 };
       const mirror = { name: 'MIRROR', mirror: { name: 'SMALL' }, max_msg_size: 50 };
       await withManager((manager) => manager.streams.add(limited));

@@ -58,7 +58,7 @@ eachServerTiered('moving subjects between streams or consumers', (server) => {
     assert.deepEqual([applied.length, failed], [2, []]);
   });
 
-  it('shifts filter subjects along a chain of work queue consumers', async () => {
+  it('succeeds if each work queue consumer takes over the filter subject of the next one', async () => {
     const consumers = (offset: number) =>
       chainNumbers.map((number) => ({
         durable_name: `C${number}`,
@@ -76,7 +76,7 @@ eachServerTiered('moving subjects between streams or consumers', (server) => {
     }
   });
 
-  it('shifts subjects along a chain of streams', async () => {
+  it('succeeds if each stream takes over the subject of the next one', async () => {
     const shiftedStreams = (offset: number) =>
       chainNumbers.map((number) => ({ name: `ROW${number}`, subjects: [`row.${number + offset}`] }));
     await withClient(server().url, async (_, jsm) => {

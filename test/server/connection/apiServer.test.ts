@@ -83,7 +83,7 @@ if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVers
       return { set, streams, version: (await readManifest(set)).server.version };
     };
 
-    it(`backs up with the features of ${newestVersion} through ${hubVersion}, and restores only to the newer server`, async () => {
+    it(`backs up with the features of the ${newestVersion} leaf node when connected to a ${hubVersion} hub, and restores only to the leaf node`, async () => {
       const { set, ...found } = await backUp(newestViaHubSettings);
       const expected = ['backedUp', 'v2', true];
       assert.deepEqual(found, {
@@ -114,14 +114,14 @@ if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVers
       );
     });
 
-    it(`backs up with the features of ${hubVersion} through ${newestVersion}`, async () => {
+    it(`backs up with the features of the ${hubVersion} hub when connected to a ${newestVersion} leaf node`, async () => {
       const { streams, version } = await backUp(hubViaNewestSettings);
       const memory = ['HUB-memory', 'configurationOnly', undefined, false];
       assert.deepEqual(streams, [['HUB-file', 'backedUp', 'v1', true], memory]);
       assert.equal(version, hubVersion);
     });
 
-    it('creates the same backup for a user who may not read the account info', async () => {
+    it('detects the version of the API server even if the user may not read the account info', async () => {
       const credentials = { user: 'little', password: 'little' };
       const { streams, version } = await backUp({ ...newestViaHubSettings, credentials });
       assert.deepEqual([streams[1], version], [['LEAF-memory', 'backedUp', 'v2', true], newestVersion]);

@@ -166,7 +166,7 @@ describe('a failing connection attempt', () => {
     });
   });
 
-  it('does not dial if the signal is already aborted', async () => {
+  it('opens no socket if the signal is already aborted', async () => {
     const recorder = await record('INFO {}\r\n');
     const connecting = attemptConnection(settingsOf([`127.0.0.1:${recorder.port}`]), 5000, AbortSignal.abort());
     await assert.rejects(connecting, { code: 'cancelled' });
@@ -186,7 +186,7 @@ describe('a failing connection attempt', () => {
 
 describe('a lost connection', () => {
   const { connect, start, record } = useResources();
-  it('closes with the reason if it is a transfer connection', async () => {
+  it('closes with a "connectionLost" error if it is a transfer connection', async () => {
     const server = await start();
     const connection = await connect(settingsOf([`127.0.0.1:${server.port}`]), { purpose: 'transfer' });
     await server.stop();
@@ -217,7 +217,7 @@ describe('a lost connection', () => {
     });
   });
 
-  it('reconnects automatically and reports it if it is a shared connection', async () => {
+  it('reconnects automatically and emits status events if it is a shared connection', async () => {
     const first = await start();
     const events = collectStatusEvents();
     const settings = settingsOf([`127.0.0.1:${first.port}`]);

@@ -74,7 +74,7 @@ describe('a connection that requires TLS', () => {
     });
   }
 
-  it('sends only a TLS hello if the handshake comes first', async () => {
+  it('sends only a TLS ClientHello if "tls_first" is set and the server does not use TLS', async () => {
     const recorder = await record('INFO {"version":"2.15.2"}\r\n');
     const ended = recorder.waitForNextClose();
     const connecting = connect(settingsOf(`127.0.0.1:${recorder.port}`, { handshakeFirst: true }));
@@ -85,7 +85,7 @@ describe('a connection that requires TLS', () => {
   });
 
   for (const version of natsServerVersions) {
-    it(`fails against nats-server ${version} without TLS`, async () => {
+    it(`fails if nats-server ${version} has no TLS configured`, async () => {
       const { port } = await start(version);
       await assert.rejects(connect(settingsOf(`127.0.0.1:${port}`, {})), { code: 'tlsFailed' });
     });
@@ -111,7 +111,7 @@ describe("a server's certificate", () => {
     ['its name', ['localhost'], 'localhost'],
   ];
   for (const [title, names, host] of trustedCases) {
-    it(`is accepted for ${title}`, async () => {
+    it(`is accepted if it is valid for ${title}`, async () => {
       const certificate = createCertificate('server', { issuer: authority, names });
       const { port } = await start(newestVersion, writeTlsConfig(certificate));
       const connection = await connect(settingsOf(`${host}:${port}`, { ca: authority.cert }));
@@ -166,7 +166,7 @@ describe("a server's certificate", () => {
 
 describe('a context without TLS settings', () => {
   const { connect, start } = useResources();
-  it('connects like the NATS CLI if the server offers TLS without requiring it', async () => {
+  it('connects if the server offers TLS without requiring it, as the NATS CLI does', async () => {
     const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
     const config = `${writeTlsConfig(certificate)}\nallow_non_tls: true`;
     const { port } = await start(newestVersion, config);

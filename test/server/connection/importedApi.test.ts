@@ -84,7 +84,7 @@ eachServerTiered(
       assert.equal(await imported(settingsForUser('OWNER', '$JS.API')), false);
     });
 
-    it('fails a backup promptly and names the required exports if the data is not imported', async () => {
+    it('makes a backup fail quickly with a list of the required exports if the inbox subjects are not imported', async () => {
       const results = await Promise.all(['API_ONLY', 'BUSY'].map((user) => backUp(user)));
       for (const { name, outcome, error } of results.flatMap(({ streams }) => streams)) {
         assert.equal(outcome, 'failed');
@@ -101,7 +101,7 @@ eachServerTiered(
       });
     }
 
-    it('supports a backup if everything is exported, but rejects a restore', async () => {
+    it('supports a backup but rejects a restore if all required subjects are imported', async () => {
       const { streams, directory = '' } = await backUp('WITH_ALL', 'BIG');
       assert.equal(streams[0]?.outcome, 'backedUp', streams[0]?.error?.message);
       await withClient(server().url, (_, jsm) => jsm.streams.delete('BIG'), { user: 'OWNER', pass: 'p' });

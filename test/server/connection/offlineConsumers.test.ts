@@ -7,7 +7,7 @@ import { startCluster } from '../../support/servers/cluster';
 import { withClient } from '../../support/streams/sampleStreams';
 
 describe('a consumer whose only server is offline @full', () => {
-  it('is listed once, as missing, although the servers also list it without a name', async () => {
+  it('is reported once as missing, even though the server response also has an unnamed entry for it', async () => {
     const cluster = await startCluster({ version: '2.14.9' });
     try {
       const [onlineConsumers, offlineConsumers] = await withClient(cluster.url, async (_, jsm) => {

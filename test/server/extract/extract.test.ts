@@ -80,7 +80,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       });
     });
 
-    it('receives every message and consumer of a backup', async () => {
+    it('contains every message and consumer after a backup is extracted into it', async () => {
       mkdirSync(temp('store', 'jetstream'), { recursive: true });
       const result = await runExtractToStore({ source, storeDirectory: temp('store') });
       const folder = temp('store', 'jetstream', '$G', 'streams');
@@ -101,7 +101,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       assert.deepEqual(readdirSync(folder).sort(), streams);
     });
 
-    it('accepts an exported file extracted with "tar xzf", and the file also verifies as a backup', async () => {
+    it('can be populated with "tar xzf" from an exported .tgz file, which also passes verification', async () => {
       const request = { source, target: temp('files'), parallel: 2, workerFile };
       const { files } = (await finishRun(exportTgz(request, neverAborted))).result;
       assert.deepEqual(

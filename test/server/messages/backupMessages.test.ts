@@ -79,7 +79,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     return page.messages;
   };
 
-  it('matches the server, without messages that were deleted, purged or removed by limits', async () => {
+  it('matches the live stream and omits messages that were deleted, purged or removed by limits', async () => {
     for (const stream of ['LOG', 'KEYS', 'EMPTY']) {
       const messages = await assertMatchesLive(stream, { from: 0n, limit: 200 });
       assert.equal(messages.length, (await api.streamInfo(stream)).state.messages);
@@ -124,7 +124,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     await assertMatchesLive('LOG', { subject: 'log.2', limit: 20 }, temp('flat'));
   });
 
-  it('fails once the archive is damaged, even if its size and modification time are unchanged', async () => {
+  it('cannot be read after the archive is damaged, even if its size and modification time are unchanged', async () => {
     const source = temp('damaged');
     cpSync(dirname(await findArchivePath('KEYS')), source, { recursive: true });
     const path = await findArchivePath('KEYS', source);

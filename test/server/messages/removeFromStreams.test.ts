@@ -58,7 +58,7 @@ eachServerTiered('removeFromStreams', (server, version) => {
       await jsm.consumers.add('LOG', { durable_name: 'READER', ack_policy: AckPolicy.Explicit });
     });
 
-  it('keeps the first message of a stream that was empty when it was backed up', async () => {
+  it('does not purge a message published after the safety backup of an empty stream', async () => {
     await recreateStream();
     const purged = await removeWithConcurrentChange(publishLateMessage, { kind: 'messages' });
     assert.deepEqual([purged.outcome, purged.messages, await readMessageCount()], ['removed', 0, 1]);
@@ -80,7 +80,7 @@ eachServerTiered('removeFromStreams', (server, version) => {
     assert.deepEqual([error?.code, await readMessageCount()], ['changedMeanwhile', 1]);
   });
 
-  it('rejects a message or consumer that does not exist, and a message that differs from the one shown', async () => {
+  it('rejects deleting a missing message or consumer, or a message whose timestamp differs from the expected one', async () => {
     for (const removal of [
       { kind: 'message', seq: 11n },
       { kind: 'consumer', consumer: 'LATER' },
@@ -92,7 +92,7 @@ eachServerTiered('removeFromStreams', (server, version) => {
     assert.deepEqual([error?.code, await readMessageCount()], ['changedMeanwhile', 10]);
   });
 
-  it('deletes a stream and reports a backup that restores it completely', async () => {
+  it('deletes a stream and returns a safety backup from which all messages can be restored', async () => {
     const { outcome, savedIn = '', error } = await remove({ kind: 'stream' });
     assert.deepEqual([outcome, error], ['removed', undefined]);
     await assert.rejects(readMessageCount(), /not found/);

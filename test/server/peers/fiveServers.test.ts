@@ -27,7 +27,7 @@ describe('peer removal in a five-server cluster @full', () => {
       return report;
     });
 
-  it('re-replicates a stream that has a spare server, and keeps one without a spare running on its quorum', async () => {
+  it('re-replicates a stream if a spare server exists, and otherwise keeps it available on its remaining replicas', async () => {
     const { settings, systemSettings } = cluster;
     const serverNames = ['n1', 'n2', 'n3', 'n4', 'n5'];
     await cluster.createStream('FIVE', serverNames);

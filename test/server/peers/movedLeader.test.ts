@@ -23,7 +23,7 @@ eachCluster('a leader change during a transfer @full', (cluster) => {
     return await stepDown({ settings: plainSettings(cluster().url), stream: 'BIG' }, new AbortController().signal);
   };
 
-  it('completes the backup, and either completes the restore or fails it without leftovers', async () => {
+  it('does not interrupt a backup, and lets a restore either complete or fail without leftovers', async () => {
     await createBigStream(cluster().url, { name: 'BIG', megabytes, replicas: 3 });
     const messages = (megabytes * 1024) / 32;
     const request = backupRequest(plainSettings(relay.url), temp('sets'));
