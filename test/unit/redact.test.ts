@@ -78,7 +78,7 @@ describe('a registered secret', () => {
   ];
   for (const [text, redacted] of secretCases) it(`is removed from ${text}`, () => assert.equal(redact(text), redacted));
 
-  it('is not redacted where it is part of another word or is also a common word, number or registered name', () => {
+  it('is not redacted if it is part of another word or is also a common word, number or registered name', () => {
     const text = 'Context "orders": a sesamebun, nats-server 2.14.9 at nats://orders:4711 holds 4,711 messages';
     assert.equal(redact(text), text);
   });
