@@ -86,7 +86,7 @@ for (const version of natsServerVersions) {
         await eventually(() => prod.planRemoval('n3'));
       });
 
-      it('reports a lost stream as lost although it is healthy on the cluster of the system context', async () => {
+      it('reports a stream as lost even if the system context connects to a cluster where a stream of that name is healthy', async () => {
         const request = { settings: prod.settings, systemSettings: staging.systemSettings, backups: new Map() };
         const { result } = await finishRun(assessRecovery(request, neverAborted));
         assert.equal(result.streams.find(({ name }) => name === 'ORDERS')?.verdict, 'noWayBack');
@@ -101,7 +101,7 @@ for (const version of natsServerVersions) {
         assert.equal(plan.atStake.filter(({ name }) => name === 'ORDERS').length, 1);
       });
 
-      it('lists the streams of another account instead of the warning if its context is given', async () => {
+      it("lists another account's streams at risk, instead of warning that they are unknown, if a context for that account is given", async () => {
         const plan = await prod.planRemoval('n3', { others: toAccountContexts(prod.billingSettings) });
         assert.deepEqual(plan.notSeen, []);
         assert.ok(plan.atStake.some(({ context, name }) => context === 'billing' && name === 'BILLS'));

@@ -9,7 +9,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 const neverAborted = new AbortController().signal;
 
 describe('recovery assessment of many streams', () => {
-  it("sends a number of requests that depends on the listing's pages, not on the number of streams", async () => {
+  it('sends the same number of requests for 300 and 500 streams, because both listings have two pages', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       await withClient(url, async (_, jsm) => {
         const createStreams = (first: number, end: number) =>

@@ -45,7 +45,8 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
   const temp = useTempDir();
   const [oldest = '', older = '', newest = ''] = natsServerVersions;
 
-  it('is promoted under its own name after its lost origin is deleted', () => runClusterScenario(older, 'MIRROR'));
+  it("keeps the mirror's own name if requested, after deleting the lost origin", () =>
+    runClusterScenario(older, 'MIRROR'));
 
   // Run the scenarios concurrently, because they mostly wait for unresponsive servers.
   it('replaces the origin without losing messages, in a cluster and across domains @full', async () => {

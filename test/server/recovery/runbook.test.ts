@@ -88,7 +88,7 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
     assert.doesNotMatch(reply.string(), /"error"/);
   };
 
-  it('recovers or deletes the streams that only a lost server held before that server is removed', async () => {
+  it('blocks the removal of a lost server until the streams that were only on it are restored or deleted', async () => {
     const streams = ['THREE', 'SAVED'];
     await runBackup(backupRequest(plainSettings(cluster.url), folder('backups'), { streams }));
     await waitForSteps('backUp UNSAVED');
@@ -110,7 +110,7 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
   });
 
   if (serverRules(version).supportsMetaRescue) {
-    it('guides a rescue of a cluster that has lost its quorum', async () => {
+    it('lists the steps to regain a quorum after the cluster has lost it', async () => {
       runbook = undefined;
       await withClient(cluster.url, (_, jsm) => jsm.streams.delete('SAVED'));
       cluster.servers[1]?.signal('SIGTERM');

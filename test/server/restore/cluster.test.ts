@@ -134,7 +134,7 @@ eachCluster('backup and restore', (cluster, version) => {
     assert.equal(replicas?.length, 2);
   });
 
-  it('replaces a stream with three replicas and restores a copy under a new name', async () => {
+  it('can replace a three-replica stream and restore a copy of it under a new name', async () => {
     await withClusterClient(async (nc, jsm) => {
       await createStream(nc, jsm, 'SPREAD', 3);
       await jsm.consumers.add('SPREAD', { durable_name: 'DONE', ack_policy: AckPolicy.Explicit });

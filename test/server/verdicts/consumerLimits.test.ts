@@ -85,7 +85,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         }
       });
 
-      it('accepts a new limit if a consumer is unlimited', async () => {
+      it("accepts a new max_ack_pending limit if a consumer's max_ack_pending is unlimited", async () => {
         await api.createStream({ name: 'S', subjects: ['S.>'] });
         await eventually(() =>
           api.createConsumer('S', { durable_name: 'D', ack_policy: 'explicit', max_ack_pending: -1 }),

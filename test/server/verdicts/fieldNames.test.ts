@@ -38,7 +38,7 @@ eachServer('configuration field names', (server) => {
     return reply['config'] as JsonObject | undefined;
   }
 
-  it('are accepted only if the server interprets them the same way', async () => {
+  it('are accepted by the local parser only if the server interprets them the same way', async () => {
     const defaultConfig = (await parseOnServer('{"name":"NAMES"}')) ?? {};
     const accepted: string[] = [];
     for (const members of jsonMemberVariants) {

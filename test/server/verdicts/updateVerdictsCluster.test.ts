@@ -103,7 +103,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       );
     });
 
-    it('leaves replica counts and placements that the cluster cannot satisfy to the servers', async () => {
+    it('defers to the cluster on whether a replica count or placement can be satisfied', async () => {
       for (const overrides of [
         { num_replicas: 5 },
         { placement: { tags: ['tape'] } },
@@ -128,7 +128,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       await assertApplies({ placement: { cluster: name() } }, {}, ['placement applies']);
     });
 
-    it("follows the cluster's checks if they differ from a standalone server's", async () => {
+    it("applies the cluster's rules if they differ from those of a standalone server", async () => {
       const counterStreamConfig = createStreamConfig({ allow_msg_counter: true, subject_delete_marker_ttl: 3600e9 });
       assert.deepEqual(formatVerdicts(evaluateCreate('stream', counterStreamConfig, createRuleContext())), [
         'allow_msg_ttl refused',
@@ -155,7 +155,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       );
     });
 
-    it('still validates a consumer on the server if the cluster would not reply for another consumer', async () => {
+    it('validates the other consumers on the server if a local rule rejects one that would get no reply', async () => {
       await api.createStream(createStreamConfig({}));
       const writeConfigFile = (file: string, config: JsonObject) => writeFileSync(temp(file), JSON.stringify(config));
       writeConfigFile('stream_S.json', createStreamConfig({}));

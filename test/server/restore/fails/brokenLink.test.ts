@@ -32,7 +32,7 @@ describe('a restore with a brief connection loss @full', () => {
   });
   afterEach(() => relay.cut());
 
-  it('ends when the server aborts the restore if the last chunk was in flight', async () => {
+  it('waits for the server to abort the restore and then fails if the last chunk was in flight', async () => {
     await withClient(server.url, async (nc) => {
       const request = restoreRequest(plainSettings(relay.url), set);
       const plan = (await finishRun(planRestore(request, neverAborted))).result;

@@ -86,7 +86,7 @@ eachServerTiered(
       if ((await listStreamNames()).includes('BIG')) await deleteBigStream();
     });
 
-    it('reports a cancellation during the upload and its leftovers', async () => {
+    it('reports a cancellation during the upload and any partial stream that remains', async () => {
       const cancel = new AbortController();
       void relay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
       const { result } = await runRestore(request(), cancel.signal);
@@ -107,7 +107,7 @@ eachServerTiered(
       assert.equal(again.result.streams[0]?.outcome, 'restored', 'the name can be restored immediately');
     });
 
-    itOnNewestServer('reports a lost connection with unknown leftovers', async () => {
+    itOnNewestServer('reports a lost connection and that a partial stream may remain', async () => {
       void relay.waitForBytes(bytesBeforeFault).then(() => relay.cut());
       const { result, messages } = await runRestore(request());
       assertFailed(result.streams[0], 'connectionLost', /cannot be resumed; start it again/);

@@ -32,7 +32,7 @@ describe('a restore whose connection fails @full', () => {
     ['write', 'before a write'],
     ['data', 'before a read'],
   ] as const) {
-    it(`${when} reports a connection error and the correct server state`, async () => {
+    it(`${when} either completes or reports a connection error with the correct server state`, async () => {
       // Fail only every second call to keep the test short.
       for (let nth = 1; ; nth += 2) {
         const fault = { calls: [call], place: server.port, nth, effect: { fail: 'ECONNRESET' } };

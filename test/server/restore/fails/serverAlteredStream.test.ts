@@ -65,7 +65,7 @@ describe('a stream that the server does not restore identically', () => {
     for (let id = 0; id < count; id += 1) await nc.jetstream().publish(subject, 'body');
   }
 
-  it(`is reported to lack messages that no consumer has interest in on nats-server ${newestVersion}`, async () => {
+  it(`has its missing messages explained in the result if nats-server ${newestVersion} drops them for lack of consumer interest`, async () => {
     const startPosition = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 3 };
     const { explained } = await runRoundTrip(newestVersion, RetentionPolicy.Interest, async (nc, jsm) => {
       await jsm.consumers.add('ODD', { durable_name: 'FROM3', ack_policy: AckPolicy.Explicit, ...startPosition });

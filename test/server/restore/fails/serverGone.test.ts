@@ -51,7 +51,7 @@ describe('an operation on 40 streams', () => {
       signal,
     );
 
-  it('ends and reports every unstarted stream if the server is killed', async () => {
+  it('stops and reports each remaining stream as not started if the server is killed during a restore', async () => {
     const planned = await plan();
     const runResult = await interruptAfterThreeStreams(startRestore(planned), () => server.signal('SIGKILL'));
     const restoredCount = runResult.streams.filter(({ outcome }) => outcome === 'restored').length;

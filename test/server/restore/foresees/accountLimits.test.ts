@@ -108,7 +108,7 @@ eachServerTiered(
       await assertRestored(options);
     });
 
-    it('counts memory and file storage separately', async function () {
+    it('is checked against the memory and file storage limits separately', async function () {
       if (!hasArchiveV2(version)) this.skip();
       const sets = [await backUp('FILES'), await backUp('MEMORY', StorageType.Memory)] as const;
       const before = (await createRestorePlan(request('SMALL_FILES', sets[1]))).streams;

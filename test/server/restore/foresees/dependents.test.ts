@@ -141,7 +141,7 @@ eachServerTiered('the restore of a stream that is mirrored or sourced @full', (s
     );
   });
 
-  it('warns about mirrors and sourcing streams in the same restore that are ahead of it', async () => {
+  it('warns if a mirror or sourcing stream in the same restore is ahead of the restored origin', async () => {
     await addStream({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
     await addStream({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
     await waitForOrder('ALL', 5);

@@ -66,7 +66,7 @@ describe('a restored sourcing stream whose server was upgraded before the backup
   const folder = useTempDir();
 
   for (const [version, target] of v1Versions.flatMap((each) => v2Versions.map((to) => [each, to] as const))) {
-    it(`has each message once, from nats-server ${version} to ${target}`, async () => {
+    it(`contains no duplicate messages after an upgrade from nats-server ${version} to ${target}`, async () => {
       const storeDirectory = folder(`store-${version}`);
       await withNatsServer({ version, storeDirectory }, async ({ url }) => {
         await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));

@@ -72,7 +72,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     assert.match(combinedLimitsResult.because ?? '', /^max_/);
   });
 
-  it('do not explain the loss of more messages than they remove', async () => {
+  it('do not prevent a "restoredDiffers" error if more messages are missing than they would remove', async () => {
     await createStream();
     const fullSet = await backUp();
     await withClient(server().url, (_, jsm) => jsm.streams.purge('BIG', { keep: 1 }));
@@ -96,7 +96,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     }
   });
 
-  it('count only the messages per subject that remain in the archive', async () => {
+  it('apply max_msgs_per_subject only to the messages that remain in the archive', async () => {
     await createStream({ max_msgs_per_subject: 3 });
     const set = await backUp();
     await deleteStream(server().url, 'BIG');

@@ -55,7 +55,7 @@ describe('a restore to an older server', () => {
   });
 
   /** A server accepts all older index versions, so it can validate an index in the oldest format. */
-  it('sends a valid index, so that messages removed by limits stay removed', async () => {
+  it('converts the index to the oldest format, so that messages removed by limits stay removed', async () => {
     const { archivePath } = upload.source;
     assert.ok(upload.summary.index);
     const olderFormatFolder = folder('older');

@@ -71,7 +71,7 @@ eachServer('a restore plan @full', (server, version) => {
     assert.deepEqual(await withClient(url, async (_, jsm) => await jsm.streams.names().next()), before);
   }
 
-  it('rejects an existing stream, or skips it if requested', async () => {
+  it('rejects restoring an existing stream, or skips it if "existing" is "skip"', async () => {
     await addStream({ name: 'ORDERS' });
     await assertRestoreRejected({}, 'streamExists', /^Stream ORDERS already exists$/);
     const { plan, result } = await runRestore(request({ existing: 'skip' }));
@@ -195,7 +195,7 @@ eachServer('a restore plan @full', (server, version) => {
     assert.equal((await readStream(server().url, 'ORDERS')).messages.length, 20);
   });
 
-  it('warns that limits will remove some messages without reporting a failure', async () => {
+  it('warns if a limit will remove messages, and the restore still succeeds', async () => {
     const { plan, result } = await runRestore(request({ overrides: { config: { max_msgs: 10 } } }));
     assert.match(plan.streams[0]?.warnings.join() ?? '', /max_msgs is 10/);
     assert.equal(plan.streams[0]?.trimmed, true);
@@ -238,7 +238,7 @@ eachServer('a restore plan @full', (server, version) => {
     assert.match(result.streams[0].error.message, /NONE is not in .*Available streams: ORDERS/);
   });
 
-  it('accounts for streams from another backup in the same restore', async () => {
+  it('rejects subjects that overlap a stream from another backup in the same restore', async () => {
     await addStream({ name: 'OTHER', subjects: ['ORDERS.1', 'OTHER.*'] });
     const { result } = await runBackup(backupRequest(plainSettings(server().url), folder('more')));
     await withServerClient((_, jsm) => jsm.streams.delete('OTHER'));

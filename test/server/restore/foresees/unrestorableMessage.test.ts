@@ -87,7 +87,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     assert.match(stream.error?.message ?? '', /is unchanged, because its safety backup would fail to restore/);
   }
 
-  it('is rejected by the plan if it exceeds the size limit of the stream or the server', async () => {
+  it('makes the plan reject the restore if it exceeds max_msg_size or max_payload', async () => {
     await createThreeMessageStream(server.url, 'BIG', 40_000);
     const set = await backUpAndDelete(server.url, 'BIG');
     const limited = { overrides: { config: { max_msg_size: 30_000 } } };

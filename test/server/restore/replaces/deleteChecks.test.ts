@@ -18,7 +18,7 @@ describe('a planned deletion of streams @full', () => {
   const folder = useTempDir();
 
   for (const backUpFirst of [true, false]) {
-    it(`spares a stream that was recreated since the plan, ${backUpFirst ? 'with' : 'without'} a safety backup`, () =>
+    it(`does not delete a stream that was recreated after planning, ${backUpFirst ? 'with' : 'without'} a safety backup`, () =>
       withNatsServer({ version }, ({ url }) =>
         withClient(url, async (_, jsm) => {
           await jsm.streams.add({ name: 'A' });
@@ -33,7 +33,7 @@ describe('a planned deletion of streams @full', () => {
       ));
   }
 
-  it('retries the last of several streams behind a leaf node, where no other stream identifies the server', async () => {
+  it('is retried behind a leaf node if the last remaining stream changes during its safety backup', async () => {
     const link = await startHubAndLeaf(version, version);
     const [target = ''] = link.settings.servers;
     try {

@@ -79,7 +79,7 @@ describe('replacing a stream that is listed as missing', () => {
       assert.equal(result.archives[0]?.messages, 100);
     });
 
-    it(`keeps a stream that is merely unresponsive on nats-server ${version} @full`, async () => {
+    it(`does not delete a stream that is unresponsive but not reported as lost on nats-server ${version} @full`, async () => {
       const { leader, url, plan } = await startClusterWithBackup(version, 1);
       leader.signal('SIGKILL');
       const { error } = await (await plan()).run();
@@ -88,7 +88,7 @@ describe('replacing a stream that is listed as missing', () => {
       assert.equal((await waitForStreamInfo(url)).state.messages, 100);
     });
 
-    it(`keeps a stream whose lost server returned and crashed after the plan on nats-server ${version} @full`, async () => {
+    it(`does not delete the stream if its lost server restarted and crashed again after planning, on nats-server ${version} @full`, async () => {
       const { leader, url, plan } = await startClusterWithBackup(version, 1);
       await leader.end();
       const { planned, run } = await plan();
@@ -106,7 +106,7 @@ describe('replacing a stream that is listed as missing', () => {
 
   const newestVersion = natsServerVersions.at(-1) ?? '';
 
-  it('keeps a stream without a quorum whose last replica is running @full', async () => {
+  it('is rejected if the stream has no quorum but one replica is still running @full', async () => {
     const { cluster, url, plan } = await startClusterWithBackup(newestVersion, 3, 5);
     for (const server of cluster.servers.slice(0, 2)) await server.end();
     // A leader that has lost its followers steps down only after some seconds.
@@ -121,7 +121,7 @@ describe('replacing a stream that is listed as missing', () => {
     assert.match(planned.error.message, /a running replica still holds 100 messages/);
   });
 
-  it('keeps the origin of a promoted mirror if the origin is merely unresponsive @full', async () => {
+  it('does not delete the origin during a mirror promotion if the origin is unresponsive but not reported as lost @full', async () => {
     const { cluster, leader, url } = await startClusterWithBackup(newestVersion, 1);
     const placement = { cluster: cluster.name, tags: ['n1'] };
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' }, placement }));

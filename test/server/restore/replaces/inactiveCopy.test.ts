@@ -70,7 +70,7 @@ const defineCopyTests = (replicas: number) => (server: () => { url: string }, ve
   }
 
   for (const feed of ['mirror', 'source']) {
-    it(`takes no jobs from a work queue through a ${feed} if it is inactive @full`, async () => {
+    it(`has no ${feed} that could consume jobs from a work queue if it is inactive @full`, async () => {
       await withClient(server().url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'JOBS', subjects: ['jobs.>'], retention: RetentionPolicy.Workqueue });
         const origin = feed === 'mirror' ? { mirror: { name: 'JOBS' } } : { sources: [{ name: 'JOBS' }] };
@@ -115,7 +115,7 @@ const defineCopyTests = (replicas: number) => (server: () => { url: string }, ve
     });
   });
 
-  it('fires and republishes a schedule again only if it is active @full', async function () {
+  it('runs its message schedules and republishes messages only if it is active @full', async function () {
     if (version === natsServerVersions[0]) this.skip();
     await withClient(server().url, async (nc, jsm) => {
       const outputs = { allow_msg_schedules: true, republish: { src: '>', dest: 'out.>' } };

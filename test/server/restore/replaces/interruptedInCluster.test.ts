@@ -28,7 +28,7 @@ eachCluster('an interrupted replace of a replicated stream @full', (cluster) => 
   const createReplicatedStream = (name: string) =>
     withClient(cluster().url, (_, jsm) => jsm.streams.add({ name, subjects: [name], num_replicas: 3 }));
 
-  it('is rolled back after a kill in the middle of the upload', async () => {
+  it('can be rolled back after its process is killed during the upload', async () => {
     const { url } = cluster();
     const relay = cleanUp(await startRelay({ target: new URL(url).host, bytesPerSecond: 4e6 }), (each) => each.cut());
     await createReplicatedStream('KILLED');
@@ -51,7 +51,7 @@ eachCluster('an interrupted replace of a replicated stream @full', (cluster) => 
     assert.deepEqual(await readPayloads(url, 'KILLED'), ['only on the server']);
   });
 
-  it('keeps its subjects if its leader crashes while they are swapped', async () => {
+  it("restores the stream's subjects if the leader crashes while the placeholder subject is set", async () => {
     const { cluster: group } = await createReplicatedStream('CRASH');
     await publish('CRASH', 'first');
     const leader = cluster().servers.find((_, index) => `n${index + 1}` === group?.leader);

@@ -73,7 +73,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     return planned;
   };
 
-  it('is reported by the next plan and rolled back from its safety backup after the delete', async () => {
+  it('is reported by the next plan and can be rolled back from its safety backup if the stream was already deleted', async () => {
     await killReplace('DELETE');
     const [operation] = await listOperations();
     assert.deepEqual([operation?.stream, operation?.isRunning], ['ORDERS', false]);
@@ -85,7 +85,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.equal((await publish('next')).seq, 3);
   });
 
-  it('is finished with the planned configuration after the delete @full', async () => {
+  it('can be finished with the planned configuration if the stream was already deleted @full', async () => {
     await killReplace('DELETE', { overrides: { config: { max_msgs: 77 } } });
     await resolveFirstOperation('finish', []);
     assert.deepEqual(await readOrderPayloads(), ['old']);
@@ -93,7 +93,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.deepEqual([config.max_msgs, config.subjects], [77, ['orders']]);
   });
 
-  it('gets its subjects back in a rollback after the swap @full', async () => {
+  it("restores the stream's subjects on rollback if the placeholder subject was already set @full", async () => {
     await killReplace('UPDATE');
     await assert.rejects(publish('rejected'), /503/);
     const [planned] = (await plan()).plan.streams;
@@ -106,7 +106,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.deepEqual(await readOrderPayloads(), ['old', 'new', 'next']);
   });
 
-  it('is finished after the swap only if the stream is confirmed @full', async () => {
+  it('requires confirmation of the stream name to finish if the placeholder subject was already set @full', async () => {
     await killReplace('UPDATE');
     await assert.rejects(resolveFirstOperation('finish', []), { code: 'confirmationRequired' });
     await resolveFirstOperation('finish');
@@ -114,7 +114,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.deepEqual(await readOrderPayloads(), ['old', 'next']);
   });
 
-  it('is rolled back from the middle of the upload @full', async () => {
+  it('can be rolled back if it was killed during the upload @full', async () => {
     for (let count = 0; count < 40; count += 1) await publish(randomBytes(150_000).toString('base64'));
     source = await backUpStream(server().url, 'ORDERS', temp('large'));
     await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
@@ -133,14 +133,14 @@ eachServerTiered('an operation that is killed', (server, version) => {
     ['DELETE', 'finish', []],
     ['DELETE', 'rollBack', ['ORDERS']],
   ] as const) {
-    it(`is resolved with ${resolution} after the ${request} request of a deletion @full`, async () => {
+    it(`can be resolved with "${resolution}" if it was a stream deletion killed after its ${request} request @full`, async () => {
       await killDuring(deleteRequest(relay.url, 'ORDERS', temp('safe')), dropReplyAndAwaitRequest(request));
       await resolveFirstOperation(resolution);
       assert.deepEqual(await listStreamNames(), streams);
     });
   }
 
-  it('is not resolved on another server @full', async () => {
+  it('cannot be resolved on a different server @full', async () => {
     await killReplace('DELETE');
     await withNatsServer({ version }, ({ url }) =>
       assert.rejects(resolveFirstOperation('rollBack', [], url), { code: 'changedMeanwhile' }),
@@ -171,7 +171,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.equal(await getPruneAction(), 'remove');
   });
 
-  it('has changed nothing if its record cannot be written @full', async () => {
+  it('fails without changing the stream if its operation record cannot be written @full', async () => {
     await backUpStream(server().url, 'ORDERS', temp('safe'));
     writeFileSync(temp('safe', '.operations'), '');
     const { error, replaced } = await runReplace(await plan());

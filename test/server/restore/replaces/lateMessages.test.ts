@@ -82,7 +82,7 @@ function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useRelaye
     assert.deepEqual(await stream.subjects(), [`${stream.name()}.*`]);
   });
 
-  it('is in the safety backup if it arrives just before the subjects are swapped @full', async () => {
+  it('is included in the safety backup if it arrives just before the placeholder subject is set @full', async () => {
     await stream.create();
     const planned = await stream.plan();
     const isAcknowledged = stream.publishDuring('UPDATE');
@@ -139,7 +139,7 @@ eachServerTiered(
       assert.deepEqual((await findOperations(stream.safetyFolder())).operations, []);
     });
 
-    it('is accepted again after a cancel during the swap @full', async () => {
+    it('is accepted again if the replace is canceled while the placeholder subject is being set @full', async () => {
       await stream.create();
       const [planned, cancel] = [await stream.plan(), new AbortController()];
       void stream.during('UPDATE', () => Promise.resolve(cancel.abort()));
@@ -158,24 +158,24 @@ eachServerTiered(
       assert.ok(planned.plan.streams[0]?.warnings.includes(warning), 'the plan has the same warning');
     };
 
-    it('is reported as at risk if the user may not update the stream @full', async () => {
+    it('is reported as possibly lost if the user may not update the stream @full', async () => {
       await stream.create();
       await assertMessageLossWarning(/may not update/, 'no_update');
     });
 
-    it('is reported as at risk for a mirror @full', async () => {
+    it('is reported as possibly lost if the stream is a mirror @full', async () => {
       await stream.create({ subjects: [], mirror: { name: 'ORIGIN' } });
       await assertMessageLossWarning(/its origin/);
     });
 
-    it('is reported as at risk for a sourcing stream, which still rejects its own publishers @full', async () => {
+    it('is reported as possibly lost if the stream has sources, although direct publishes are still rejected @full', async () => {
       await stream.create({ sources: [{ name: 'ORIGIN' }] });
       const isAcknowledged = stream.publishDuring('DELETE');
       await assertMessageLossWarning(/its sources/);
       assert.equal(await isAcknowledged, false);
     });
 
-    it('is reported as at risk if the server rejects the swap because of republish @full', async function () {
+    it('is reported as possibly lost if the server rejects the placeholder subject because of republish @full', async function () {
       if (!version.startsWith('2.9.')) this.skip();
       await stream.create({ republish: { src: `${stream.name()}.new`, dest: 'copies' } });
       await assertMessageLossWarning(/rejects the update.*10052/);

@@ -15,12 +15,12 @@ const neverAborted = new AbortController().signal;
 
 describe('a stream whose only server is lost', () => {
   const temp = useTempDir();
-  it('is replaced with only its name confirmed if the cluster reports that server offline', async () => {
+  it('can be replaced without "assumeLost" if the cluster reports its server as offline', async () => {
     await replaceLostStream(natsServerVersions.at(-1) ?? '', true);
   });
 
   // The versions run concurrently, because most of the time is spent waiting for elections.
-  it('is replaced on every version, after a crash only if it is assumed lost @full', async () => {
+  it('can be replaced on every server version, with "assumeLost" if its server crashed @full', async () => {
     await Promise.all(natsServerVersions.map((version) => replaceLostStream(version, false)));
     await Promise.all(natsServerVersions.slice(0, -1).map((version) => replaceLostStream(version, true)));
   });

@@ -55,7 +55,7 @@ describe('an operation whose context points to a different server than it was pl
     assert.equal(existsSync(folder('unused')), false);
   });
 
-  it('is not confused with a restart of a server that has only the replaced stream @full', async () => {
+  it('is not assumed if the planned server merely restarted and has no other streams @full', async () => {
     const replace = await plan(folder('safe'));
     await plannedServer.stop();
     plannedServer = await plannedServer.restart();
@@ -65,7 +65,7 @@ describe('an operation whose context points to a different server than it was pl
 
   for (const removal of [{ kind: 'stream' }, { kind: 'messages' }] satisfies Removal[]) {
     for (const backUpFirst of [true, false]) {
-      it(`deletes no ${removal.kind} ${backUpFirst ? 'with' : 'without'} a safety backup`, async () => {
+      it(`does not delete the ${removal.kind} on the other server, ${backUpFirst ? 'with' : 'without'} a safety backup`, async () => {
         const request = { ...deleteRequest(plannedServer.url, 'ORDERS', folder('unused')), removal, backUpFirst };
         const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
         const redirectedRequest = { ...request, server, settings: plainSettings(otherServer.url) };
@@ -76,7 +76,7 @@ describe('an operation whose context points to a different server than it was pl
     }
   }
 
-  it('promotes no mirror', async () => {
+  it('does not promote a mirror on the other server', async () => {
     for (const { url } of [plannedServer, otherServer]) {
       await withClient(url, (_, jsm) => jsm.streams.add({ name: 'MIRROR', mirror: { name: 'GONE' } }));
     }

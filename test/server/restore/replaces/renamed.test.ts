@@ -63,12 +63,12 @@ for (const version of natsServerVersions) {
       assert.match(planned?.error?.message ?? '', /Stream TWIN uses subject .* overlaps .* of stream ORDERS/);
     });
 
-    it('has every message while the original exists, including after a server restart', async () => {
+    it('restores every message while the original stream still exists, and the copy survives a server restart', async () => {
       await restoreAs('LIMITED', 'A_COPY_OF_LIMITED', { overrides: { config: { subjects: ['copied.>'] } } });
       await restoreAs('EVENTS', 'E', { overrides: { config: { subjects: ['e'] } } });
     });
 
-    it('has every consumer and its position if the original was deleted', async () => {
+    it('restores every consumer with its position if the original stream was deleted', async () => {
       await restoreAs('ORDERS', 'A_COPY_OF_ORDERS');
     });
   });

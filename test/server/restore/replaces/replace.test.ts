@@ -159,7 +159,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
     assert.deepEqual(await readOrdersStream(), before);
   });
 
-  it('is intact in the reported safety backup if the rollback also fails', async () => {
+  it('can be restored from the reported safety backup if both the restore and the rollback fail', async () => {
     const { source } = await backUpThenPublish();
     const before = await readOrdersStream();
     const { result } = await replace(source, requestAsUser('no_restore'));

@@ -44,7 +44,7 @@ eachServerTiered('the plan of a replace', (server) => {
     assert.match(consumer ?? '', /BILLING is reset from ack floor 0 to 150: up to 150 messages/);
   });
 
-  it('counts every message that a stream received after it was rewound @full', async () => {
+  it('counts as newer every message that was published after an older backup was restored @full', async () => {
     const planOlder = await backUp();
     await publish(server().url, 100);
     const planNewer = await backUp();
@@ -66,7 +66,7 @@ eachServerTiered('the plan of a replace', (server) => {
     ]);
   });
 
-  it('reports acknowledgments above an ack floor that one message holds back @full', async () => {
+  it('warns that messages acknowledged above the ack floor will be redelivered @full', async () => {
     const stuckConsumerConfig = { durable_name: 'STUCK', ack_policy: AckPolicy.Explicit };
     await withClient(server().url, (_, jsm) => jsm.consumers.add('ORDERS', stuckConsumerConfig));
     const plan = await backUp();
@@ -81,7 +81,7 @@ eachServerTiered('the plan of a replace', (server) => {
     assert.equal(hasCosts, true);
   });
 
-  it('reports a different stream if the backup is of an unrelated stream with the same name @full', async () => {
+  it('warns that the existing stream is a different one if the backup is of an unrelated stream with the same name @full', async () => {
     const plan = await withNatsServer({ version: server().version }, async ({ url }) => {
       await createOrdersStream(url);
       await publish(url, 10);
@@ -118,7 +118,7 @@ eachCluster('a replace with a placement that does not fit @full', (cluster) => {
     assert.deepEqual([error?.serverCode, replaced?.now], [10005, 'asItWas']);
   });
 
-  it('leaves no probe stream behind if the placement turns out to fit', async () => {
+  it('succeeds and leaves no probe stream behind if the probe shows that the placement fits', async () => {
     const plan = await backUpForReplace(cluster().url, 'ORDERS', temp());
     const { planned, run } = await plan({ overrides: { cluster: cluster().name } });
     assert.equal(planned.needsPlacementProbe, true);

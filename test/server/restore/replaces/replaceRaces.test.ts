@@ -51,7 +51,7 @@ describe('a stream with concurrent events during a replace', () => {
     return undefined;
   }
 
-  it('is kept without a safety backup if a client publishes after every backup attempt', async () => {
+  it('is not replaced, and no safety backup is kept, if a client publishes after every backup attempt', async () => {
     await withClient(server.url, async (nc) => {
       const result = await replace(server.url, new AbortController().signal, async (event) => {
         const isSaved = event.kind === 'message' && event.text.startsWith('Received');
@@ -67,7 +67,7 @@ describe('a stream with concurrent events during a replace', () => {
     original = await readOrdersStream();
   });
 
-  it('is rolled back after the server restarts', async () => {
+  it('is rolled back if the server is killed during the upload and then restarts', async () => {
     let isKilled = false;
     const result = await replace(server.url, new AbortController().signal, async (event) => {
       if (event.kind === 'progress' && event.progress.phase === 'upload' && !isKilled) {

@@ -43,17 +43,17 @@ eachCluster('a delete without a reply @full', (cluster) => {
     assert.deepEqual(live.config.subjects, config.subjects);
   }
 
-  it('keeps its record and restores the subjects after a timeout', async () => {
+  it("keeps the operation record and restores the stream's subjects after a timeout", async () => {
     timeOutDeletes();
     await assertKeepsRecord(cluster().url, 'ORDERS', { subjects: ['orders'] });
   });
 
-  it('keeps its record after a timeout if the stream has no subjects to swap', async () => {
+  it('keeps the operation record after a timeout if the stream has no subjects', async () => {
     timeOutDeletes();
     await assertKeepsRecord(cluster().url, 'MIRROR', { mirror: { name: 'ORIGIN' } });
   });
 
-  it('keeps its record and restores the subjects after the connection is lost', async () => {
+  it("keeps the operation record and restores the stream's subjects after the connection is lost", async () => {
     const hold = (bytes: Buffer) => {
       if (!bytes.includes('STREAM.DELETE.CUT')) return undefined;
       relay.dropConnections();
