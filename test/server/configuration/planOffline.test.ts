@@ -140,7 +140,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
     assert.equal((await api.streamInfo(names.three)).config['description'], 'changed');
   });
 
-  it('apply a bulk change only to the reachable streams', async () => {
+  it('accept a bulk change only for the reachable streams', async () => {
     const request = { settings, streams: [names.alone, names.pair, names.three], change: { max_msgs: 7 } };
     const result = (await finishRun(planStreamChange(request, neverAborted))).result;
     assert.deepEqual(
