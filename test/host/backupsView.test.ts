@@ -361,9 +361,9 @@ describe('the rows of the Backups view', () => {
       'stream_B.json | 12 B',
       'Previous configurations | saved 1 time',
     ]);
-    const [saved = ''] = await readRowTexts(tree, /prod/, /Before/);
+    const [saved = ''] = await readRowTexts(tree, /prod/, /Previous configurations/);
     assert.match(saved, /^Before the change at 2026-11-2\d \d\d:\d\d:00$/);
-    assert.deepEqual(await readRowTexts(tree, /prod/, /Before/, /Before/), ['stream_A.json | 12 B']);
+    assert.deepEqual(await readRowTexts(tree, /prod/, /Previous configurations/, /Before/), ['stream_A.json | 12 B']);
     rmSync(join(context, 'config'), { recursive: true });
     await eventually(async () => {
       assert.equal((await readRowTexts(tree))[0], 'Previous configurations | prod:eu · saved 1 time');

@@ -45,7 +45,7 @@ export class Configurations {
   /**
    * Returns the folder for a context's configuration files, which is next to its dated backup sets.
    *
-   * @throws BackupError `invalidOptionError`
+   * @throws BackupError `invalidOption`
    */
   folderOf(context: string, backupFolder = this.backupFolder()): string {
     return configurationFolderOf(backupFolder, context);

@@ -50,7 +50,7 @@ export class ContextGuard implements Disposable {
    * Issues a permit to write to a context.
    *
    * @param confirmed The context name that the user typed or that an options object provides as confirmation.
-   * @throws BackupError `readOnlyContextError`, or `confirmationRequired` if the context is protected and `confirmed` is not
+   * @throws BackupError `readOnlyContext`, or `confirmationRequired` if the context is protected and `confirmed` is not
    * its name.
    */
   permit(context: string, confirmed?: string): WritePermit {
