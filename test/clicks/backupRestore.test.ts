@@ -96,9 +96,9 @@ describe('backup and restore in the workbench', () => {
     await statusBarItem('BIG').waitFor();
     await vscode.screenshot('backup-running-status-bar');
     await statusBarItem('OTHER').click();
-    await vscode.waitForNotification(/Nothing was saved\. OTHER was canceled/);
+    await vscode.waitForNotification(/Nothing was saved\. The backup of OTHER was canceled/);
     await statusBarItem('BIG').click();
-    await vscode.waitForNotification(/Nothing was saved\. BIG was canceled/);
+    await vscode.waitForNotification(/Nothing was saved\. The backup of BIG was canceled/);
     assert.deepEqual(readdirSync(backupFolder), ['local']);
 
     await beginBackup('BIG');
@@ -115,7 +115,7 @@ describe('backup and restore in the workbench', () => {
     await vscode.screenshot('backup-running');
     await progress.hover();
     await progress.getByRole('button', { name: 'Cancel' }).click();
-    await vscode.waitForNotification(/Nothing was saved\. BIG was canceled/);
+    await vscode.waitForNotification(/Nothing was saved\. The backup of BIG was canceled/);
     await vscode.screenshot('backup-canceled');
     assert.deepEqual(readdirSync(backupFolder), ['local']);
   });

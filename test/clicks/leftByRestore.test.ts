@@ -45,7 +45,7 @@ describe('Leftovers of failed restores in the workbench', () => {
     await vscode.waitForDialog(/Restore SAVED into shop\?.*No backup will be taken/);
     await vscode.screenshot('left-by-restore-restore');
     await vscode.answerDialog('Delete and Replace');
-    await vscode.waitForDialog(/shop does not report SAVED as lost/);
+    await vscode.waitForDialog(/The cluster of shop does not report SAVED as lost/);
     await vscode.answerDialog('Delete Without Backup');
     await vscode.typeInput('SAVED');
     await vscode.waitForNotification(/Restored SAVED into shop: 60 messages/);

@@ -104,7 +104,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.screenshot('recovery-restore');
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('SAVED');
-    await vscode.waitForNotification(/Restored SAVED into shop: 1 message.*for which no server replied, was deleted/);
+    await vscode.waitForNotification(/Restored SAVED into shop: 1 message.*which did not respond, was deleted/);
     await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
     await expectInRunbook(/✓ \d\. ORDERS has a verified backup/);
     await expectInRunbook(/✓ \d\. SAVED is available again/);
@@ -145,7 +145,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.screenshot('promotion-restore');
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('COPIED');
-    await vscode.waitForNotification(/Restored COPIED into shop: 1 message.*for which no server replied, was deleted/);
+    await vscode.waitForNotification(/Restored COPIED into shop: 1 message.*which did not respond, was deleted/);
     await vscode.clickNotification(/step 2 of \d is done/, 'Next Step…');
     await vscode.quickPickRow('4. Resume publishing, and back up COPIED.').waitFor();
     await vscode.screenshot('promotion-next');

@@ -53,7 +53,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.treeRow('Contexts', /^ORDERS.*reset/);
     assert.match(await vscode.readRowTooltip('Contexts', /^ORDERS/, 'reset-tooltip'), /was reset.*500 messages/s);
     await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Restore Streams…');
-    await vscode.quickPickRow('ORDERS was reset, so there is no default. Choose a backup below.').waitFor();
+    await vscode.quickPickRow('ORDERS was reset, so no backup is preselected. Choose a backup below.').waitFor();
     await vscode.screenshot('reset-picker');
     await vscode.page.keyboard.press('Escape');
 
@@ -68,7 +68,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.typeInput('ORDERS');
     await vscode.treeRow('Recovery', /^ORDERS.*healthy/);
     assert.equal((await readPayloads(url, 'ORDERS')).length, 500);
-    await vscode.treeRow('Backups', /safety backup before a replace/);
+    await vscode.treeRow('Backups', /safety backup before a replacement/);
 
     await vscode.clickRowButton('Recovery', /^EVENTS/, 'Accept Reset…');
     await vscode.waitForDialog(/Accept the reset of EVENTS\?.*20 messages/);

@@ -38,7 +38,7 @@ describe('Warnings before a restore in the workbench', () => {
     await vscode.waitForInputPrompt(/^New name for/);
     await vscode.typeInput('COPY');
     await vscode.pickQuickPick('Prefix with the new name');
-    await vscode.waitForDialog(/COPY is restored inactive/);
+    await vscode.waitForDialog(/COPY is restored as an inactive stream/);
     await vscode.screenshot('restore-inactive-copy');
     await vscode.answerDialog('Keep Outputs Active…');
     await vscode.waitForDialog(/WORKER of COPY still delivers to work/);
@@ -54,7 +54,7 @@ describe('Warnings before a restore in the workbench', () => {
     await vscode.waitForDialog(/This deletes JOBS on the server\. No backup will be taken/);
     await vscode.screenshot('restore-lost-plan');
     await vscode.answerDialog('Delete and Replace');
-    await vscode.waitForDialog(/shop does not report JOBS as lost/);
+    await vscode.waitForDialog(/The cluster of shop does not report JOBS as lost/);
     await vscode.screenshot('restore-assume-lost');
     await vscode.answerDialog('Cancel');
     assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), ['JOBS']);

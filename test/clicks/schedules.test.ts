@@ -28,7 +28,7 @@ describe('a failed scheduled backup @full', () => {
     await vscode.pickQuickPick('Configuration and data');
     await vscode.quickPickRow('Keep all backups').waitFor();
     await vscode.screenshot('schedule-retention');
-    await vscode.pickQuickPick('Delete old backups by a retention rule…');
+    await vscode.pickQuickPick('Delete old backups using a retention rule…');
     await vscode.pickQuickPick('The last 10');
     await vscode.waitForNotification(/scheduled backup of prod did not succeed/);
     await Promise.all([icon.waitFor(), badge.waitFor()]);

@@ -43,18 +43,18 @@ describe('Replace operations whose process was killed', () => {
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url: relay.url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.view('Recovery').locator('.pane-header').click();
-    await vscode.treeRow('Recovery', /^Unfinished replace of ORDERS/);
-    await vscode.waitForNotification(/replace of stream EVENTS in shop.*did not finish/);
+    await vscode.treeRow('Recovery', /^Unfinished replacement of ORDERS/);
+    await vscode.waitForNotification(/replacement of stream EVENTS in shop.*did not finish/);
     await vscode.screenshot('unfinished-reported');
-    await vscode.clickNotification(/replace of stream ORDERS in shop.*did not finish/, 'Roll Back…');
+    await vscode.clickNotification(/replacement of stream ORDERS in shop.*did not finish/, 'Roll Back…');
     await vscode.waitForDialog(/Roll back the operation on stream ORDERS in shop\?.*2 messages/);
     await vscode.screenshot('unfinished-roll-back');
     await vscode.answerDialog('Roll Back');
     await vscode.waitForNotification(/Restored ORDERS into shop: 2 messages/);
-    await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replace of ORDERS/);
+    await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replacement of ORDERS/);
     assert.deepEqual(await readPayloads(url, 'ORDERS'), ['old', 'new']);
 
-    await vscode.clickRowButton('Recovery', /^Unfinished replace of EVENTS/, 'Resolve Unfinished Operation…');
+    await vscode.clickRowButton('Recovery', /^Unfinished replacement of EVENTS/, 'Resolve Unfinished Operation…');
     await vscode.screenshot('unfinished-choices');
     await vscode.pickQuickPick('Finish…');
     await vscode.waitForDialog(/Finish the operation on stream EVENTS in shop\?.*existing stream will be deleted/);
@@ -62,7 +62,7 @@ describe('Replace operations whose process was killed', () => {
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('EVENTS');
     await vscode.waitForNotification(/Restored EVENTS into shop: 1 message/);
-    await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replace of EVENTS/);
+    await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replacement of EVENTS/);
     await publish('EVENTS', 'next');
     assert.deepEqual(await readPayloads(url, 'EVENTS'), ['old', 'next']);
 

@@ -74,7 +74,10 @@ describe('the prompts of a restore', () => {
       await prompts.pick('Restore under a new name…');
       await prompts.type(/New name for CACHE in origin/, 'COPY');
       await prompts.pick('Prefix with the new name');
-      await prompts.answerDialog(/COPY is restored inactive/, shouldKeepOutputs ? 'Keep Outputs Active…' : 'Restore');
+      await prompts.answerDialog(
+        /COPY is restored as an inactive stream/,
+        shouldKeepOutputs ? 'Keep Outputs Active…' : 'Restore',
+      );
       if (shouldKeepOutputs) await prompts.answerDialog(/PUSH of COPY still delivers to work/, 'Restore');
       await prompts.notification(/Restored COPY into origin/);
       await command;

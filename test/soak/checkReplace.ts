@@ -35,7 +35,7 @@ export async function checkReplace(
     }
     if (reported?.outcome !== 'restored' || reported.compared === 'differs') continue;
     const problem = compareStreamCopy(after.get(name), { ...observed, before: backedUp, after: backedUp }, name, []);
-    if (problem !== undefined) findings.push({ broken: 'false success', text: `replace of ${name}: ${problem}` });
+    if (problem !== undefined) findings.push({ broken: 'false success', text: `replacement of ${name}: ${problem}` });
   }
   return findings;
 }

@@ -87,7 +87,7 @@ describe('comparison of a backup with the server state', () => {
       assert.equal(stream?.outcome, 'backedUp', stream?.error?.message);
       assert.equal(stream.verified, true);
       assert.equal(stream.compared, 'notCompared');
-      assert.match(stream.notComparedBecause ?? '', /no permission for publish on "\$JS.API.STREAM.INFO.BIG"/);
+      assert.match(stream.notComparedBecause ?? '', /no permission to publish to "\$JS.API.STREAM.INFO.BIG"/);
       assert.match(messages.join('\n'), /BIG was backed up and verified, but not compared with the server/);
       await assertManifestMatches(result.directory, stream);
     });

@@ -189,7 +189,7 @@ eachServerTiered(
         result,
         'ORDERS',
         'permissionDenied',
-        /no permission for publish on "\$JS.API.STREAM.SNAPSHOT.ORDERS"/,
+        /no permission to publish to "\$JS.API.STREAM.SNAPSHOT.ORDERS"/,
       );
       assert.equal(result.streams.find((stream) => stream.name === 'EVENTS')?.outcome, 'backedUp');
       assert.deepEqual(readdirSync(`${result.directory}/data`), ['EVENTS']);
@@ -197,7 +197,7 @@ eachServerTiered(
 
     it('reports a missing permission to publish acknowledgments', async () => {
       const { result } = await runBackup({ ...request('noack'), streams: ['BIG'] });
-      assertFailed(result, 'BIG', 'permissionDenied', /no permission for publish on "\$JS.SNAPSHOT.ACK.BIG/);
+      assertFailed(result, 'BIG', 'permissionDenied', /no permission to publish to "\$JS.SNAPSHOT.ACK.BIG/);
       assert.deepEqual(readdirSync(folder()), []);
     });
 

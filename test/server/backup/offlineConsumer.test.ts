@@ -65,7 +65,7 @@ eachCluster('the backup of a stream with a consumer whose only server is down @f
     const result = await backUp('ORDERS', true);
     assert.equal(reportBackup(result).status, 'incomplete');
     assert.deepEqual([result.streams[0]?.outcome, result.streams[0]?.messages], ['backedUp', 5]);
-    assert.match(reportBackup(result).details.join('\n'), /is missing consumer OFFLINE, because no server replied/);
+    assert.match(reportBackup(result).details.join('\n'), /is missing consumer OFFLINE, because it did not respond/);
     await withNatsServer({ version }, async ({ url }) => {
       const request = restoreRequest(plainSettings(url), result.directory ?? '', { overrides: { replicas: 1 } });
       const { plan, result: restored } = await runRestore(request);

@@ -96,7 +96,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     const source = await writeStreamFolder(folder('S'), { format, config, subjects: ['s'], consumers });
     const { plan } = await runRestore(restoreRequest(plainSettings(server().url), source));
     assert.deepEqual(plan.streams[0]?.warnings, [
-      'Consumer C delivers to victim, which stream VICTIM stores as new messages.',
+      'Consumer C delivers to victim, so stream VICTIM stores each delivery as a new message.',
     ]);
     await eventually(async () => {
       const { state } = await withClient(server().url, (_, jsm) => jsm.streams.info('VICTIM'));

@@ -134,7 +134,7 @@ eachServer(
         ['ORDERS', 'update', 'unknown'],
       ]);
       assert.equal(planned.asked.questions, 1);
-      assert.match(planned.asked.unasked.join(), /no permission for publish on "\$JS\.API\.STREAM\.UPDATE\./);
+      assert.match(planned.asked.unasked.join(), /no permission to publish to "\$JS\.API\.STREAM\.UPDATE\./);
     });
 
     it('keeps a change that the server rejects if an earlier change in the plan may make it valid', async () => {

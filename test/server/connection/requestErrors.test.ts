@@ -98,7 +98,7 @@ eachServerTiered(
       await withConnection(ownInboxSettings(), async (connection) => {
         const error = (await captureRequestError(connection, '$JS.API.STREAM.CREATE.X')) as Error & { code: string };
         assert.equal(error.code, 'permissionDenied');
-        assert.match(error.message, /no permission for publish on "\$JS\.API\.STREAM\.CREATE\.X"/);
+        assert.match(error.message, /no permission to publish to "\$JS\.API\.STREAM\.CREATE\.X"/);
       });
     });
 
@@ -106,7 +106,7 @@ eachServerTiered(
       await withConnection(settingsOf(server(), { credentials }), async (connection) => {
         const error = (await captureRequestError(connection, '$JS.API.INFO')) as Error & { code: string };
         assert.equal(error.code, 'permissionDenied');
-        assert.match(error.message, /no permission for subscription on "_INBOX\..*set "inbox_prefix"/);
+        assert.match(error.message, /no permission to subscribe to "_INBOX\..*set "inbox_prefix"/);
       });
     });
 
@@ -119,7 +119,7 @@ eachServerTiered(
           const status = await promise;
           assert.equal(status.kind, 'refused');
           assert.equal(status.error?.code, 'permissionDenied');
-          assert.match(status.error.message, /no permission for publish on "\$JS\.SNAPSHOT\.ACK\.X\.1"/);
+          assert.match(status.error.message, /no permission to publish to "\$JS\.SNAPSHOT\.ACK\.X\.1"/);
         },
         (status) => resolve(status),
       );

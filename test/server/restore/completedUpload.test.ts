@@ -61,7 +61,7 @@ eachServer(
       const [stream] = result.streams;
       assert.equal(stream?.outcome, 'restored', stream?.error?.message);
       assert.equal(stream.compared, 'notCompared');
-      assert.match(stream.notComparedBecause ?? '', /no permission for publish on "\$JS\.API\.CONSUMER\.LIST\.BIG"/);
+      assert.match(stream.notComparedBecause ?? '', /no permission to publish to "\$JS\.API\.CONSUMER\.LIST\.BIG"/);
       assert.equal(stream.actual?.messages, messageCount);
       assert.doesNotMatch(messages.join('\n'), /delete/i);
       await assertComplete();

@@ -56,7 +56,7 @@ describe('findReset', () => {
     ],
     'was rewound and grew again': [/starts at sequence 1, but/, { first: 1, last: 900 }, { first: 501, last: 600 }],
     'is a queue of another server with later sequences': [
-      /9000 is older than/,
+      /its first message \(sequence 9000\) is older than/,
       { first: 9000, last: 9010, created: created - dayMs, config: { retention: 'workqueue' } },
     ],
     'was purged': [/none of the 500 messages/, { first: 501, last: 500 }],

@@ -43,7 +43,7 @@ describe('the notification after a backup', () => {
     assert.equal(
       formatNotification([...createMany(2380, backedUpStream), ...cancelled]),
       'The backup was canceled. Backed up and verified 2,380 of 10,000 streams: 2,380 messages, 0 B, in 2.0 s. ' +
-        '7,620 streams were canceled. Written to set.',
+        'The backups of 7,620 streams were canceled. Written to set.',
     );
   });
 
@@ -95,7 +95,7 @@ describe('the notification after a restore', () => {
         ...createMany(229, (name) => stream(name, { outcome: 'cancelled', error: cancelError(name) })),
       ]),
       'The restore was canceled. Restored 71 of 300 streams into prod: 0 messages in 2.0 s. ' +
-        'The restored state was read back and matches the backup. 229 streams were canceled.',
+        'The restored state was read back and matches the backup. The restores of 229 streams were canceled.',
     );
   });
 

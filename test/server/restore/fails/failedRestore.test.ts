@@ -128,10 +128,10 @@ eachServerTiered(
 
     it('reports missing permissions immediately and leaves nothing behind', async () => {
       const deniedRequestRun = await runRestore({ ...request(), settings: settings(server().url, 'norestore') });
-      assertFailed(deniedRequestRun.result.streams[0], 'permissionDenied', /publish on "\$JS.API.STREAM.RESTORE.BIG"/);
+      assertFailed(deniedRequestRun.result.streams[0], 'permissionDenied', /publish to "\$JS.API.STREAM.RESTORE.BIG"/);
       assert.equal(deniedRequestRun.result.streams[0]?.leftBehind, 'nothing');
       const deniedUploadRun = await runRestore({ ...request(), settings: settings(server().url, 'noupload') });
-      assertFailed(deniedUploadRun.result.streams[0], 'permissionDenied', /publish on "\$JS.SNAPSHOT.RESTORE.BIG/);
+      assertFailed(deniedUploadRun.result.streams[0], 'permissionDenied', /publish to "\$JS.SNAPSHOT.RESTORE.BIG/);
       assert.equal(deniedUploadRun.result.streams[0]?.leftBehind, 'nothing');
       assert.deepEqual(await listStreamNames(), []);
     });

@@ -8,6 +8,7 @@ import {
   type NatsConnection,
 } from 'nats';
 import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
+import { countOf } from '../../../../src/engine/util/countOf';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
@@ -110,7 +111,10 @@ describe('a stream that the server does not restore identically', () => {
         assert.equal((await jsm.streams.info('ODD')).state.messages, held);
       });
       assert.deepEqual([backup?.announced, backup?.messages], [held, archived]);
-      assert.equal(backup?.differsBecause, `${reappearing} had been removed, but the server did not record which`);
+      assert.equal(
+        backup?.differsBecause,
+        `${countOf(reappearing, 'message')} had been removed, but the server did not record which`,
+      );
       assert.match(
         warnings?.join() ?? '',
         new RegExp(`^${reappearing} messages? removed before the backup will reappear`),

@@ -27,7 +27,7 @@ const rejectedStreamCases = {
       createArchivedConsumer('B', { filter_subject: 'SHARED.1' }),
     ],
     serverError: /10100|not unique/,
-    plan: /Consumer B of stream SHARED.*overlaps consumer A, which is not allowed/,
+    plan: /Consumer B of stream SHARED.*subjects overlap those of consumer A, which is not allowed/,
   },
   UNACKNOWLEDGED: {
     config: { retention: 'workqueue' },

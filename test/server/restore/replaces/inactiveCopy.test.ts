@@ -64,7 +64,10 @@ const defineCopyTests = (replicas: number) => (server: () => { url: string }, ve
         assert.deepEqual([config.deliver_subject, isBound], [`_INACTIVE.${copyName}.work`, undefined]);
         assert.deepEqual([deliveries, (await jsm.streams.info(copyName)).state.messages], [['job'], 1]);
         assert.equal(compared, 'equal');
-        assert.equal(warnings?.[0], `${copyName} is restored inactive: push consumer WORKER does not deliver to work.`);
+        assert.equal(
+          warnings?.[0],
+          `${copyName} is restored as an inactive stream: push consumer WORKER does not deliver to work.`,
+        );
       });
     });
   }
@@ -79,7 +82,7 @@ const defineCopyTests = (replicas: number) => (server: () => { url: string }, ve
         await eventually(async () => assert.equal((await jsm.streams.info('READER')).state.messages, 1));
         const restoreCopy = await backUp();
         const { warnings } = await restoreCopy({ streams: ['READER'], overrides: {}, inactive: true });
-        assert.equal(warnings?.[0], `${copyName} is restored inactive: it no longer reads from JOBS.`);
+        assert.equal(warnings?.[0], `${copyName} is restored as an inactive stream: it no longer reads from JOBS.`);
         const { config, state } = await jsm.streams.info(copyName);
         assert.deepEqual([config.mirror, config.sources, state.messages], [undefined, undefined, 1]);
       });

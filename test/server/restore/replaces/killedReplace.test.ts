@@ -78,7 +78,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     const [operation] = await listOperations();
     assert.deepEqual([operation?.stream, operation?.isRunning], ['ORDERS', false]);
     const [warning = ''] = (await plan()).plan.streams[0]?.warnings ?? [];
-    assert.match(warning, /replace of stream ORDERS .* did not finish/);
+    assert.match(warning, /replacement of stream ORDERS .* did not finish/);
     assert.ok(warning.includes(operation?.original?.savedIn ?? '?'));
     await resolveFirstOperation('rollBack', []);
     assert.deepEqual(await readOrderPayloads(), ['old', 'new']);

@@ -77,7 +77,10 @@ function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useRelaye
     const result = await runReplace(planned);
     assert.equal(result.outcome, 'restored', result.error?.message);
     assert.equal(await isAcknowledged, false);
-    assert.match(planned.plan.streams[0]?.warnings.join(' ') ?? '', /Publishers get errors during the replace/);
+    assert.match(
+      planned.plan.streams[0]?.warnings.join(' ') ?? '',
+      /Publishers get errors while the stream is being replaced/,
+    );
     assert.equal(result.replaced?.warnings, undefined);
     assert.deepEqual(await stream.subjects(), [`${stream.name()}.*`]);
   });

@@ -73,7 +73,7 @@ describe('a stream whose only server is lost', () => {
       );
       assert.match(
         withOriginalPlacement.plan.streams[0]?.error?.message ?? '',
-        /not be deleted for a restore that may fail.*tags n3/,
+        /not be deleted, because the restore may fail.*tags n3/,
       );
       assert.match(accepted.streams[0]?.warnings[0] ?? '', /will be deleted without a safety backup/);
       const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };

@@ -133,7 +133,7 @@ describe('parseConfiguration', () => {
     assert.deepEqual(parseConsumerInfo('{"durable_name":"C"}'), { ...durable, config: { durable_name: 'C' } });
     // Older servers report an ephemeral consumer's name only outside its configuration.
     assert.deepEqual(parseConsumerInfo('{"ack_policy":"none"}').config, { ack_policy: 'none', name: 'C' });
-    assertParseError('{"stream_name":"a b","name":"C","config":{}}', 'notABackup', 1, /a space/);
+    assertParseError('{"stream_name":"a b","name":"C","config":{}}', 'notABackup', 1, /whitespace/);
   });
 
   it('rejects a configuration field that is outside the "config" object', () => {
@@ -206,8 +206,8 @@ describe('parseConfiguration', () => {
       ['..', /two consecutive dots/],
       ['a/b', /a slash/],
       ['a\\b', /a backslash/],
-      ['a b', /a space/],
-      ['a\tb', /a space/],
+      ['a b', /whitespace/],
+      ['a\tb', /whitespace/],
       ['a*', /a wildcard/],
       ['>', /a wildcard/],
       ['a\0', /a NUL byte/],

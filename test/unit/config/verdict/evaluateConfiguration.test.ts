@@ -144,7 +144,7 @@ describe('configuration change evaluation', () => {
     const server = createRuleContext('2.15.2', { streams: new AccountStreams([{ name: 'OTHER', subjects: ['o.*'] }]) });
     const [change] = evaluateStreamUpdate(stream(), stream({ subjects: ['s.>', 'o.x'] }), server);
     assert.equal(change?.verdict, 'refused');
-    assert.match(change?.reason ?? '', /o\.x overlaps o\.\* of stream OTHER/);
+    assert.match(change?.reason ?? '', /o\.x overlaps subject o\.\* of stream OTHER/);
   });
 
   it('reports the other fields that the server sets when a stream is sealed', () => {

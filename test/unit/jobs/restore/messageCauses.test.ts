@@ -113,6 +113,6 @@ describe('explaining message differences between a restored stream and its archi
     assert.equal(explain({}, 230), 'unexplained');
     assert.match(explain({}, 230, {}, false), /does not record all deletions/);
     assert.equal(explain({ max_age: 30 * minute }, 0, { lastSeq: 0n }), 'unexplained');
-    assert.match(explain({}, 200, { lastSeq: 190n }, false), /arrived while it was created/);
+    assert.match(explain({}, 200, { lastSeq: 190n }, false), /arrived during the backup/);
   });
 });

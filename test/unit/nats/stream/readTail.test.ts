@@ -75,6 +75,9 @@ describe('readTail', () => {
       for (let id = 0; id < 2000; id += 1) bucket.put('hot');
       for (const reply of requests) reply();
     };
-    await assert.rejects(readTailSubjects(replyToRound, bucket, 20), { code: 'timeout', message: /written faster/ });
+    await assert.rejects(readTailSubjects(replyToRound, bucket, 20), {
+      code: 'timeout',
+      message: /receives messages faster than they can be read/,
+    });
   });
 });
