@@ -119,7 +119,7 @@ export class FollowedSchedule implements Disposable {
     if (resets > 0)
       notifier.warn(
         t(
-          'Messages may have been lost: the scheduled backup of {0} detected a reset in {1}.',
+          'Messages may have been lost: the scheduled backup of {0} detected a reset of {1}.',
           context,
           countOf(resets, 'stream'),
         ),
