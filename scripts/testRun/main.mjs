@@ -25,9 +25,9 @@ try {
 } catch (error) {
   tally.fail('npm test', messageOf(error));
 }
-const code = tally.printSummary();
+const exitCode = tally.printSummary();
 // Exit explicitly, so that downloads still in progress after a failure print nothing after the summary line.
-process.stdout.write('', () => process.exit(code));
+process.stdout.write('', () => process.exit(exitCode));
 
 /** @param {import('./options.mjs').TestOptions} options */
 async function runTests(options) {

@@ -17,7 +17,7 @@ try {
     });
     await runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
   });
-  await runTimed('icon', 'media/icon.png', drawIcon);
+  await runTimed('icon', 'media/icon.png', renderIcon);
   const { takePictures } = await import(pathToFileURL(join(root, 'out', 'test', 'pictures', 'takePictures.js')).href);
   await runTimed('pictures', folder, () => takePictures(versions.demoServer, folder));
 } catch (error) {
@@ -26,7 +26,7 @@ try {
 }
 
 /** Renders the icon as a PNG, because the marketplaces do not accept SVG. */
-async function drawIcon() {
+async function renderIcon() {
   const browser = await startBrowser();
   try {
     const page = await browser.newPage({ viewport: { width: 256, height: 256 } });

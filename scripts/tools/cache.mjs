@@ -19,7 +19,7 @@ export function cacheFolder() {
 export async function fillCacheFolder(folder, fill) {
   mkdirSync(dirname(folder), { recursive: true });
   removeStaleTemporaryFolders(dirname(folder));
-  const temporary = mkdtempSync(join(dirname(folder), `.${basename(folder)}${ownerMark}${process.pid}-`));
+  const temporary = mkdtempSync(join(dirname(folder), `.${basename(folder)}${ownerMarker}${process.pid}-`));
   try {
     await fill(temporary);
     try {
@@ -36,7 +36,7 @@ export async function fillCacheFolder(folder, fill) {
  * Marker that precedes the process ID in a temporary folder's name. It includes the hostname because containers may
  * share the cache.
  */
-const ownerMark = `-${hostname()}-`;
+const ownerMarker = `-${hostname()}-`;
 
 /**
  * Removes the temporary folders that killed processes on this machine left behind.
@@ -44,7 +44,7 @@ const ownerMark = `-${hostname()}-`;
  */
 function removeStaleTemporaryFolders(folder) {
   for (const name of readdirSync(folder)) {
-    const pid = name.startsWith('.') ? name.split(ownerMark)[1]?.split('-')[0] : undefined;
+    const pid = name.startsWith('.') ? name.split(ownerMarker)[1]?.split('-')[0] : undefined;
     if (pid !== undefined && !isProcessRunning(Number(pid)))
       rmSync(join(folder, name), { recursive: true, force: true });
   }

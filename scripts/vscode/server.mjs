@@ -59,7 +59,7 @@ export async function startVscodeServer(options) {
   try {
     const port = await waitForListeningPort(child, (text) => (log += text));
     const authority = `127.0.0.1:${port}`;
-    return { authority, pageOf: pageOf(authority, token), log: () => log, stop };
+    return { authority, pageOf: createPageUrlBuilder(authority, token), log: () => log, stop };
   } catch (error) {
     await stop();
     throw new Error(`the VS Code server did not start:\n${log}`, { cause: error });
@@ -91,7 +91,7 @@ function commonArguments(options) {
  * @param {string} token
  * @returns {VscodeServer['pageOf']}
  */
-function pageOf(authority, token) {
+function createPageUrlBuilder(authority, token) {
   return (folder, payload = []) => {
     if (folder !== undefined && !existsSync(folder)) throw new Error(`${folder} does not exist`);
     const page = new URL(`http://${authority}/`);

@@ -50,12 +50,12 @@ export function readArguments(args: string[]): Invocation | 'help' | 'version' {
   if (values.version) return 'version';
   const [command = '', ...sources] = positionals;
   if (!isCommand(command)) throw usageError('The command must be backup, verify or drift.');
-  const seenOptions = new Set<string>();
+  const parsedOptions = new Set<string>();
   for (const { name, value } of tokens.filter((token) => token.kind === 'option')) {
     if (!optionsByCommand[command].includes(name)) throw usageError(`The ${command} command has no option --${name}.`);
     if (value === '') throw usageError(`--${name} must not be empty.`);
-    if (seenOptions.has(name) && name !== 'stream') throw usageError(`--${name} was specified more than once.`);
-    seenOptions.add(name);
+    if (parsedOptions.has(name) && name !== 'stream') throw usageError(`--${name} was specified more than once.`);
+    parsedOptions.add(name);
   }
   const [source] = sources;
   if (command === 'backup' && source !== undefined)

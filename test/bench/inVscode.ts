@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { commands, extensions, TreeItem, window, workspace } from 'vscode';
 import type { BackupResult, RestoreResult, VerifyResult } from '../../src/extension/api';
 import { viewIds } from '../../src/extension/ids';
-import type { Drift } from '../../src/extension/services/configuration/drift';
+import type { DriftTracker } from '../../src/extension/services/configuration/drift';
 import { Disposables } from '../../src/extension/services/disposables';
 import { createRowView } from '../../src/extension/views/rowTree';
 import { eventually } from '../support/eventually';
@@ -105,7 +105,7 @@ async function measureLargeSet(steps: MeasurementRecorder, folder: string): Prom
  * Measures listing the account in a real tree view, which stays open. The benchmark needs its own rows to detect when
  * VS Code has received them.
  */
-async function measureAccountListing(steps: MeasurementRecorder, disposables: Disposables): Promise<Drift> {
+async function measureAccountListing(steps: MeasurementRecorder, disposables: Disposables): Promise<DriftTracker> {
   const { tree, drift } = createContextsTree(disposables);
   const view = disposables.add(createRowView(viewIds.contexts, tree));
   const context = (await tree.getChildren()).find((row) => row.context === 'bench');
@@ -123,7 +123,7 @@ async function measureAccountListing(steps: MeasurementRecorder, disposables: Di
   return drift;
 }
 
-async function measureAccountCopy(steps: MeasurementRecorder, drift: Drift, directory: string): Promise<void> {
+async function measureAccountCopy(steps: MeasurementRecorder, drift: DriftTracker, directory: string): Promise<void> {
   const { directory: source = '' } = await steps.measure('account: backup', () => backUp('bench', directory));
   const compare = () => commands.executeCommand('jetstream.compareWithLive', { context: 'bench', source });
   await steps.measure('account: comparison', compare);

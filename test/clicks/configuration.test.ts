@@ -21,11 +21,12 @@ describe('a draft of a stream change @full', () => {
     vscode = cleanUp(await openWithContexts(folder(), { local: { url: server.url } }), (each) => each.close());
   });
 
-  const lens = (text: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: text }).first();
+  const findCodeLens = (text: string) =>
+    vscode.page.locator('.codelens-decoration a').filter({ hasText: text }).first();
   const maxMsgsLine = () => vscode.page.locator('.view-line').filter({ hasText: '"max_msgs"' });
 
   it('still offers a preview of its changes after Save As and a window reload', async () => {
-    const planLens = lens('Preview Changes to 2 Streams in local');
+    const planLens = findCodeLens('Preview Changes to 2 Streams in local');
     const tab = vscode.page.locator('.tab').filter({ hasText: 'Other.jsonc' });
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^local/);
@@ -74,10 +75,10 @@ describe('a draft of a stream change @full', () => {
     await vscode.page.keyboard.press('Control+/');
     for (const key of ['End', 'ArrowLeft', 'Backspace', 'Backspace']) await vscode.page.keyboard.press(key);
     await vscode.page.keyboard.type('100000');
-    await lens('Preview Changes to 2 Streams in local').click();
-    await lens('Apply (2)').waitFor();
+    await findCodeLens('Preview Changes to 2 Streams in local').click();
+    await findCodeLens('Apply (2)').waitFor();
     await vscode.screenshotInBothThemes('change-streams-plan');
-    await lens('Apply (2)').click();
+    await findCodeLens('Apply (2)').click();
 
     // `chooseFolder` needs a subfolder to detect that the dialog has listed the folder.
     mkdirSync(folder('chosen', 'other'), { recursive: true });

@@ -144,7 +144,8 @@ describe('Contexts view in the workbench', () => {
   it("shows a stream's details and messages, then deletes a message, a consumer and the stream after typed confirmations @full", async () => {
     await createStreamsOfEveryKind(server.url, shopUser);
     const vscode = await openWorkbench();
-    const lens = (title: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();
+    const findCodeLens = (title: string) =>
+      vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();
     const expectInEditor = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
     await vscode.expandTreeRow('Contexts', /^shop/);
     await vscode.expandTreeRow('Contexts', /^ORDERS1/);
@@ -163,24 +164,24 @@ describe('Contexts view in the workbench', () => {
     await vscode.runContextMenuEntry('Contexts', /^ORDERS1/, 'Show Messages');
     await expectInEditor(/^Messages of Stream ORDERS in shop\s+1200 /);
     await vscode.screenshotInBothThemes('messages');
-    await lens('Older').click();
+    await findCodeLens('Older').click();
     await expectInEditor(/in shop\s+1180 /);
-    await lens('Newer').click();
+    await findCodeLens('Newer').click();
     await expectInEditor(/in shop\s+1200 /);
-    await lens('Go to Sequence or Time').click();
+    await findCodeLens('Go to Sequence or Time').click();
     await vscode.typeInput('7');
     await expectInEditor(/in shop\s+26 /);
-    await lens('Show Hex').click();
+    await findCodeLens('Show Hex').click();
     await expectInEditor(/0000 {2}([0-9a-f]{2} )+/);
     await vscode.screenshotInBothThemes('messages-bytes');
-    await lens('Subject: All').click();
+    await findCodeLens('Subject: All').click();
     await vscode.typeInput('orders.none');
     await expectInEditor(/Subject filter: orders\.none\s+No messages found/);
     await vscode.runCommand('View: Close All Editors');
 
     await vscode.runContextMenuEntry('Contexts', /^ORDERS1/, 'Show Messages');
     // The code lenses shift the lines when they appear.
-    await lens('Subject: All').waitFor();
+    await findCodeLens('Subject: All').waitFor();
     await vscode.page.locator('.editor-instance .view-line').filter({ hasText: /^1199/ }).click();
     await vscode.runCommand('JetStream: Delete Message…');
     await vscode.page.locator('.quick-input-list .monaco-list-row.focused').filter({ hasText: '1199' }).waitFor();

@@ -31,7 +31,7 @@ describe('configuration drift @full', () => {
   it('is marked in the Contexts view and can be resolved from its rows', async () => {
     await backUpConfiguration();
     await compareFromBackupsView();
-    await checkMarks();
+    await checkDriftDecorations();
     await createMissingStream();
     await overwriteChangedFile();
   });
@@ -60,7 +60,7 @@ describe('configuration drift @full', () => {
     await diffTab().waitFor({ state: 'detached' });
   }
 
-  async function checkMarks(): Promise<void> {
+  async function checkDriftDecorations(): Promise<void> {
     writeFileSync(file('stream_RETURNS.json'), '{"name":"RETURNS","subjects":["returns"]}');
     writeFileSync(file('stream_ORDERS_consumer_OLD.json'), '{"durable_name":"OLD","ack_policy":"explicit"}');
     rmSync(file('stream_EVENTS.json'));

@@ -91,10 +91,11 @@ describe('Recovery view in the workbench', () => {
     await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
     const expectInRunbook = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
     await expectInRunbook(/Start n3 if its disk is intact/);
-    const lens = (text: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: text }).first();
-    await lens('Back Up ORDERS').waitFor();
+    const findCodeLens = (text: string) =>
+      vscode.page.locator('.codelens-decoration a').filter({ hasText: text }).first();
+    await findCodeLens('Back Up ORDERS').waitFor();
     await vscode.screenshotInBothThemes('runbook-lost');
-    await lens('Back Up ORDERS').click();
+    await findCodeLens('Back Up ORDERS').click();
 
     await vscode.clickRowButton('Recovery', /^SAVED/, 'Restore Streams…');
     await vscode.quickPickRow('Delete the lost stream and restore from backup…').waitFor();
@@ -109,7 +110,7 @@ describe('Recovery view in the workbench', () => {
     await expectInRunbook(/✓ \d\. ORDERS has a verified backup/);
     await expectInRunbook(/✓ \d\. SAVED is available again/);
     await vscode.treeRow('Recovery', /^shopunrecoverable: 1 · waiting for peer removal: 1.* · healthy: 1/);
-    await lens('Restore SAVED').waitFor({ state: 'detached' });
+    await findCodeLens('Restore SAVED').waitFor({ state: 'detached' });
     await vscode.screenshotInBothThemes('runbook-restored');
 
     await vscode.clickRowButton('Recovery', /^shop/, 'Open Recovery Report…');

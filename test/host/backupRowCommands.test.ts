@@ -85,7 +85,7 @@ describe('commands on the rows of the Backups view', () => {
     const command = prompts.run('pruneBackups', setRow(sets[1]));
     await prompts.pick('Other…');
     await prompts.type(/^Enter the number of most recent, daily, weekly and monthly backups to keep/, 'last 1');
-    const [removed] = await prompts.items(/^The selected backups will be deleted \(1 of 2 backups\)/);
+    const [removed] = await prompts.readQuickPickItems(/^The selected backups will be deleted \(1 of 2 backups\)/);
     assert.match(removed?.label ?? '', /^2026-01-0/);
     assert.equal(removed?.detail, 'Newer verified backups replace everything in it.');
     prompts.escape();

@@ -24,7 +24,7 @@ import type { Row } from '../../src/extension/views/row';
 import type { RowTree } from '../../src/extension/views/rowTree';
 import { createAbandonedSet, createBackup, createSampleSet } from '../support/disk/backupSetFixtures';
 import { eventually } from '../support/eventually';
-import { newMemento } from '../support/vscode/extensionState';
+import { createInMemoryMemento } from '../support/vscode/extensionState';
 import { runNatsCliOrThrow, backUpWithOldNatsCli } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
 import { createSampleStreams } from '../support/streams/sampleStreams';
@@ -79,7 +79,7 @@ describe('the rows of the Backups view', () => {
     rmSync(backupFolder, { recursive: true, force: true });
     outsideFolder = mkdtempSync(join(tmpdir(), 'elsewhere-'));
     requests = new RefreshRequests();
-    opened = new OpenedFolders(newMemento());
+    opened = new OpenedFolders(createInMemoryMemento());
     sets = new BackupSets(new Settings(), opened, requests);
     tree = createBackupsTree(sets);
   });

@@ -61,21 +61,21 @@ describe('Contexts tree rows of a cluster', () => {
 
   it('show the replica warning instead of the drift decoration if a stream has both @full', async () => {
     const leader = await createReplicatedStreams();
-    const expectMark = (kind: RegExp, ...path: string[]) =>
+    const expectDecoration = (kind: RegExp, ...path: string[]) =>
       eventually(async () => assert.match(await tree.readDecoration(context, ...path), kind));
     await tree.rows(context, 'THREE');
     mkdirSync(join(backupFolder, 'config'), { recursive: true });
     const config = { name: 'THREE', subjects: ['three', 'four'], num_replicas: 3 };
     writeFileSync(join(backupFolder, 'config', 'stream_THREE.json'), JSON.stringify(config));
-    await expectMark(/^differs$/, 'THREE');
-    await expectMark(/^withoutFile$/, 'THREE', 'READER');
+    await expectDecoration(/^differs$/, 'THREE');
+    await expectDecoration(/^withoutFile$/, 'THREE', 'READER');
 
     // The tree is connected to n1, so that server keeps running.
     const lost = leader === 'n2' ? 'n3' : 'n2';
     await cluster.servers[Number(lost.slice(1)) - 1]?.stop();
     // OTHER is never expanded, so its mark can only come from the stream listing.
-    await expectMark(/^(offline|lagging)Replica$/, 'OTHER');
-    await expectMark(/^(offline|lagging)Replica$/, 'THREE');
+    await expectDecoration(/^(offline|lagging)Replica$/, 'OTHER');
+    await expectDecoration(/^(offline|lagging)Replica$/, 'THREE');
     await eventually(async () => {
       const replicas = await tree.rows(context, 'THREE', '3 replicas');
       assert.match(replicas.join('\n'), new RegExp(`^${lost} \\| (offline|lagging|not current)`, 'm'));

@@ -6,7 +6,7 @@ import { commands, workspace } from 'vscode';
 import { canonicalStreamConfig, type StreamConfig } from '../../src/engine';
 import { parseJson } from '../../src/engine/helpers';
 import { Disposables } from '../../src/extension/services/disposables';
-import type { Drift } from '../../src/extension/services/configuration/drift';
+import type { DriftTracker } from '../../src/extension/services/configuration/drift';
 import type { ContextsTree } from '../../src/extension/views/contexts/contextsView';
 import type { Row } from '../../src/extension/views/row';
 import { eachServer } from '../support/servers/eachServer';
@@ -26,7 +26,7 @@ const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'je
 /** A Contexts tree with its own services. */
 class DriftTreeDriver {
   private readonly owned = new Disposables();
-  readonly drift: Drift;
+  readonly drift: DriftTracker;
   private readonly tree: ContextsTree;
 
   constructor(private readonly context: string) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { RecoveryReport, SavedStream, StreamRecovery } from '../../src/engine';
-import type { StreamOrder } from '../../src/extension/ui/verdicts';
+import type { StreamOrder } from '../../src/extension/ui/recoveryStatusLabels';
 import { buildRecoveryRows } from '../../src/extension/views/recovery/recoveryRows';
 import type { Row } from '../../src/extension/views/row';
 

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { commands, ConfigurationTarget, workspace, type ThemeIcon } from 'vscode';
 import { Disposables } from '../../src/extension/services/disposables';
 import { RefreshRequests } from '../../src/extension/services/refreshRequests';
-import type { ScheduleServices } from '../../src/extension/services/schedules/followedSchedule';
+import type { ScheduleServices } from '../../src/extension/services/schedules/scheduleRunner';
 import { Schedules } from '../../src/extension/services/schedules/schedules';
 import { readSchedules } from '../../src/extension/services/schedules/scheduleSetting';
-import { contextsBadge } from '../../src/extension/views/contexts/contextsBadge';
+import { createContextsBadge } from '../../src/extension/views/contexts/contextsBadge';
 import { backdateSet, createBackup } from '../support/disk/backupSetFixtures';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
@@ -61,7 +61,7 @@ describe('backup schedules', () => {
       assert.ok(schedules.stateOf(context));
       return {
         isWarned: (row.item().iconPath as ThemeIcon).id === 'warning',
-        badge: contextsBadge(schedules.listContextsWithWarnings(), new Map())?.value,
+        badge: createContextsBadge(schedules.listContextsWithWarnings(), new Map())?.value,
         tooltip: (row.tooltip()?.value ?? '').replaceAll('&nbsp;', ' '),
       };
     };

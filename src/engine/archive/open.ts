@@ -81,7 +81,7 @@ class Verifier implements ArchiveVerifier {
   }
 
   get uncompressedBytes(): number {
-    return this.s2.plainBytes;
+    return this.s2.uncompressedBytes;
   }
 
   write(bytes: Uint8Array): void {

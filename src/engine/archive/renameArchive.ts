@@ -9,7 +9,7 @@ type Chunks = AsyncGenerator<Uint8Array, void, undefined>;
 type WriteBytes = (bytes: Uint8Array) => void;
 
 /** Converts the uncompressed content of an archive while it streams through. */
-interface Converter {
+interface ArchiveConverter {
   take(bytes: Uint8Array): void;
   finish(): void;
 }
@@ -56,7 +56,7 @@ export function convertToStoreTar(chunks: AsyncIterable<Uint8Array>, changes: St
 
 async function* convertArchive(
   chunks: AsyncIterable<Uint8Array>,
-  createConverter: (write: WriteBytes) => Converter,
+  createConverter: (write: WriteBytes) => ArchiveConverter,
   toChunk: (slice: Uint8Array) => Uint8Array,
 ): Chunks {
   const writer = new S2Writer(toChunk);

@@ -38,7 +38,7 @@ export interface FolderUsage {
  * @throws BackupError `fileAccess` if the directory is in use; `confirmationRequired` if that cannot be determined.
  */
 export async function assertServerStopped(store: string, confirm?: string): Promise<void> {
-  const { openBy, uncertainty } = await findFolderUsers(store);
+  const { openBy, uncertainty } = await detectFolderUsage(store);
   if (openBy.length > 0) {
     const text = `${store} is in use by ${openBy.join(', ')}. Stop every process that has files open there, then try again.`;
     throw new BackupError('fileAccess', text, { option: 'storeDirectory' });
@@ -53,7 +53,7 @@ export async function assertServerStopped(store: string, confirm?: string): Prom
  *
  * @param folder Absolute path of the data directory, with symbolic links resolved.
  */
-export async function findFolderUsers(folder: string): Promise<FolderUsage> {
+export async function detectFolderUsage(folder: string): Promise<FolderUsage> {
   if (process.platform !== 'linux')
     return { openBy: [], uncertainty: 'Open files cannot be detected on this operating system.' };
   const { dev, ino } = await withFileErrors('inspect the data directory', folder, () => stat(folder));

@@ -61,8 +61,8 @@ export class RestoreSender {
   ): Promise<RestoreTaskSuccess> {
     const rules = serverRules(task.serverVersion);
     const hash = createHash('sha256');
-    const memory = new ChunkBufferPool();
-    const chunks = await openArchiveForRestore(task, rules, hash, memory, signal);
+    const bufferPool = new ChunkBufferPool();
+    const chunks = await openArchiveForRestore(task, rules, hash, bufferPool, signal);
     const source = new HashedSource(task, hash, new ReadAhead(chunks, uploadChunkSize(connection, rules)));
     const upload = new UploadTracker(task, emit);
     let releaseLock: () => void = () => undefined;
@@ -80,11 +80,11 @@ export class RestoreSender {
         {
           reached: (step) => {
             failure.step = step;
-            upload.reached(step === 'last' ? 'recover' : 'upload');
+            upload.setPhase(step === 'last' ? 'recover' : 'upload');
             if (step === 'last') releaseLock();
           },
           uploaded: (bytes, count) => {
-            memory.releaseAcknowledged(bytes);
+            bufferPool.releaseAcknowledged(bytes);
             upload.recordAcknowledged(bytes, count);
           },
           refused: (error) => (failure.refusal = toPlainError(error)),
@@ -116,7 +116,7 @@ class UploadTracker {
   private bytes = 0;
   private chunks = 0;
   private startedAt = 0;
-  private uploaded = 0;
+  private uploadFinishedAt = 0;
 
   constructor(
     private readonly task: RestoreTask,
@@ -124,11 +124,11 @@ class UploadTracker {
   ) {}
 
   begin(): void {
-    this.startedAt = this.uploaded = performance.now();
+    this.startedAt = this.uploadFinishedAt = performance.now();
   }
 
-  reached(phase: Phase): void {
-    if (phase === 'recover') this.uploaded = performance.now();
+  setPhase(phase: Phase): void {
+    if (phase === 'recover') this.uploadFinishedAt = performance.now();
     this.phase = phase;
     this.report();
   }
@@ -139,8 +139,8 @@ class UploadTracker {
   }
 
   statistics(): Pick<RestoreTaskSuccess, 'chunks' | 'archiveBytes' | 'uploadSeconds' | 'recoverSeconds'> {
-    const uploadSeconds = (this.uploaded - this.startedAt) / 1000;
-    const recoverSeconds = (performance.now() - this.uploaded) / 1000;
+    const uploadSeconds = (this.uploadFinishedAt - this.startedAt) / 1000;
+    const recoverSeconds = (performance.now() - this.uploadFinishedAt) / 1000;
     return { chunks: this.chunks, archiveBytes: this.bytes, uploadSeconds, recoverSeconds };
   }
 

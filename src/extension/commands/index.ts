@@ -1,6 +1,6 @@
 import type { RowCommandName } from '../ids';
 import type { BackupSets } from '../services/backups/backupSets';
-import type { SetKeeper } from '../services/backups/setKeeper';
+import type { BackupSetManager } from '../services/backups/backupSetManager';
 import type { Extractions } from '../services/backups/extractions';
 import type { BackupVerifier } from '../services/backups/verifier';
 import type { Comparisons } from '../services/configuration/comparisons';
@@ -57,7 +57,7 @@ import { ContextConnection } from './contexts/contextConnection';
 import { ContextPrompts } from './contexts/contextPrompts';
 import { createDeleteCommands } from './delete/deleteCommands';
 import { DeletePrompts } from './delete/deletePrompts';
-import { DeletionPrompts } from './plan/deletionPrompts';
+import { MessageLossPrompts } from './plan/messageLossPrompts';
 import { exportTgz } from './restore/exportTgz';
 import { extractToStore } from './restore/extractToStore';
 import { ExistingStreamPrompts } from './restore/existingStreamPrompts';
@@ -71,7 +71,7 @@ import { assessRecovery } from './recovery/assessRecovery';
 import { openRunbook } from './recovery/openRunbook';
 import { createRecoveryRowCommands } from './recovery/recoveryRowCommands';
 import { removePeer } from './recovery/removePeer';
-import { RemovalPrompts } from './recovery/removalPrompts';
+import { PeerRemovalPrompts } from './recovery/peerRemovalPrompts';
 import { scaleReplicas } from './recovery/scaleReplicas';
 import { stepDown } from './recovery/stepDown';
 import { SystemContexts } from './recovery/systemContexts';
@@ -95,7 +95,7 @@ import { connectContext } from './contexts/connectContext';
 export interface CommandServices {
   backupSets: BackupSets;
   verifier: BackupVerifier;
-  setManager: SetKeeper;
+  setManager: BackupSetManager;
   extractions: Extractions;
   log: Log;
   notifier: Notifier;
@@ -136,16 +136,16 @@ export function createCommands(services: CommandServices): {
   const writePrompts = new WritePrompts(guard);
   const contextPrompts = new ContextPrompts(services.access, connection);
   const editor = new ContextEditor(services.contexts);
-  const contextTools = { contexts: services.contexts, editor, prompts: contextPrompts, connection, notifier };
+  const contextCommandServices = { contexts: services.contexts, editor, prompts: contextPrompts, connection, notifier };
   const backupPrompts = new BackupPrompts(transfers, contextPrompts, notifier, services.backupSets);
-  const deletionPrompts = new DeletionPrompts(backupPrompts);
+  const messageLossPrompts = new MessageLossPrompts(backupPrompts);
   const sources = new ConfigurationSources(configurations, services.backupSets);
   const configurationPrompts = new ConfigurationPrompts(
     configurations,
     contextPrompts,
     sources,
     plans,
-    deletionPrompts,
+    messageLossPrompts,
     writePrompts,
     notifier,
   );
@@ -172,7 +172,7 @@ export function createCommands(services: CommandServices): {
   );
   const { recoveries, peers } = services;
   const systemContexts = new SystemContexts(services.settings, services.access, contextPrompts, peers);
-  const removalPrompts = new RemovalPrompts(
+  const peerRemovalPrompts = new PeerRemovalPrompts(
     peers,
     recoveries,
     contextPrompts,
@@ -182,8 +182,8 @@ export function createCommands(services: CommandServices): {
     notifier,
   );
   const table: CommandTable = {
-    addContext: addContext(contextTools),
-    editContext: editContext(contextTools),
+    addContext: addContext(contextCommandServices),
+    editContext: editContext(contextCommandServices),
     removeContext: removeContext(editor, contextPrompts),
     selectContext: selectContext(editor, contextPrompts),
     testContext: testContext(services.connections, connection, contextPrompts),
@@ -206,7 +206,7 @@ export function createCommands(services: CommandServices): {
     promoteMirror: promoteMirror(services.promotions, guard, promotionPrompts),
     acceptReset: acceptReset(services.resets, contextPrompts, notifier),
     assessRecovery: assessRecovery(recoveries, contextPrompts),
-    removePeer: removePeer(peers, guard, removalPrompts),
+    removePeer: removePeer(peers, guard, peerRemovalPrompts),
     stepDown: stepDown(peers, guard, {
       contexts: contextPrompts,
       systems: systemContexts,

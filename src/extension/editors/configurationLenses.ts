@@ -1,7 +1,7 @@
 import { CodeLens, EventEmitter, languages, Range, workspace, type Disposable, type TextDocument } from 'vscode';
 import { detectConfigurationKind } from '../../engine';
 import { commandId, type CommandTarget } from '../ids';
-import { setTimeOf } from '../services/configuration/comparisons';
+import { parseFolderTimestamp } from '../services/configuration/comparisons';
 import type { FileContexts, ContextOfFile } from '../services/configuration/fileContexts';
 import { Disposables } from '../services/disposables';
 import { t } from '../ui/l10n';
@@ -47,7 +47,7 @@ async function buildLenses(document: TextDocument, contexts: FileContexts): Prom
   const found = await contexts.of(document.fileName);
   const target = [new FileTarget(document.fileName, found)];
   // A file in a backup can be compared and restored, but must not be presented as a working file to edit and apply.
-  const isBackup = found.isBackup ?? setTimeOf(document.fileName) !== undefined;
+  const isBackup = found.isBackup ?? parseFolderTimestamp(document.fileName) !== undefined;
   return [
     new CodeLens(firstLine, {
       title: formatCompareTitle(found),

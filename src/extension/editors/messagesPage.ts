@@ -5,7 +5,7 @@ import type { MessagePages, ShownMessages } from '../services/documents/messageP
 import { registerDocumentProvider } from '../ui/documents';
 import { t } from '../ui/l10n';
 import { sanitizeLine, escapeIcons } from '../ui/sanitize';
-import { messagesText } from './messagesText';
+import { renderMessagesDocument } from './messagesText';
 
 /** Command argument for a messages document. It is a class so that it can be distinguished from an options object. */
 class MessagesTarget implements CommandTarget {
@@ -29,7 +29,7 @@ export function registerMessagePages(pages: MessagePages): Disposable {
           const page = pages.find(uri);
           return page === undefined
             ? t('These messages are no longer cached. Run JetStream: Show Messages to load them again.')
-            : messagesText(page);
+            : renderMessagesDocument(page);
         },
       },
       'asStored',
@@ -52,20 +52,21 @@ export function registerMessagePages(pages: MessagePages): Disposable {
  */
 function buildLenses(page: ShownMessages | undefined, lineCount: number): CodeLens[] {
   if (page === undefined) return [];
-  const { query, form, page: found } = page;
+  const { query, form, page: messagePage } = page;
   const target = new MessagesTarget(page.uri.toString());
   const createLens = (line: number, title: string, commandName: MessagesCommandName) =>
     new CodeLens(new Range(line, 0, line, 0), {
       ...{ title: escapeIcons(sanitizeLine(title)), command: commandId(commandName), arguments: [target] },
     });
-  const olderLenses = (line: number) => (found.hasOlder ? [createLens(line, t('Older'), 'showOlderMessages')] : []);
+  const createOlderPageLenses = (line: number) =>
+    messagePage.hasOlder ? [createLens(line, t('Older'), 'showOlderMessages')] : [];
   return [
-    ...olderLenses(0),
-    ...(found.hasNewer ? [createLens(0, t('Newer'), 'showNewerMessages')] : []),
-    createLens(0, found.hasNewer ? t('Latest') : t('Reload'), 'showNewestMessages'),
+    ...createOlderPageLenses(0),
+    ...(messagePage.hasNewer ? [createLens(0, t('Newer'), 'showNewerMessages')] : []),
+    createLens(0, messagePage.hasNewer ? t('Latest') : t('Reload'), 'showNewestMessages'),
     createLens(0, query.subject === undefined ? t('Subject: All') : t('Subject: {0}', query.subject), 'filterMessages'),
     createLens(0, t('Go to Sequence or Time'), 'goToMessage'),
     createLens(0, form === 'bytes' ? t('Show Text') : t('Show Hex'), 'toggleMessageBytes'),
-    ...olderLenses(lineCount - 1),
+    ...createOlderPageLenses(lineCount - 1),
   ];
 }

@@ -13,7 +13,7 @@ const maxHexBytes = 1024;
  * Renders a messages document, newest message first. The document's own text is not indented, headers are indented by
  * two spaces and bodies by four, so that published content cannot spoof the layout.
  */
-export async function messagesText({
+export async function renderMessagesDocument({
   of,
   query,
   form,

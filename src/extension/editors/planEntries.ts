@@ -4,11 +4,11 @@ import { t } from '../ui/l10n';
 import { renderFieldChange, formatPlanValue } from './planValues';
 
 /** The planned action for one stream or consumer, or its outcome. */
-export type PlanPart =
+export type PlanSection =
   'failed' | 'refused' | 'update' | 'updated' | 'create' | 'created' | 'notSent' | 'differs' | 'unchanged';
 
 export interface PlanEntry {
-  part: PlanPart;
+  part: PlanSection;
   change: PlannedChange;
   /** The error, if applying the change failed. */
   error?: PlainError;
@@ -76,7 +76,7 @@ function renderEntryDetails({ part, change, error, differences }: PlanEntry): st
   ];
 }
 
-function describeDeletion(part: PlanPart, { messages, exact, reason }: MessagesAtStake): string {
+function describeDeletion(part: PlanSection, { messages, exact, reason }: MessagesAtStake): string {
   const count = countOf(messages, 'message');
   const countText = exact ? count : t('about {0}', count);
   if (part === 'update') return t('DELETES {0}: {1}', countText, reason);

@@ -50,14 +50,14 @@ function buildLenses(page: PlanPage | undefined): CodeLens[] {
   const target = new PlanTarget(page.uri.toString());
   const createLens = (line: number, title: string, commandName: RowCommandName) =>
     new CodeLens(new Range(line, 0, line, 0), { title, command: commandId(commandName), arguments: [target] });
-  const differences = hasDiffs(page) ? [createLens(summaryLine, t('Show Differences'), 'showPlanDifferences')] : [];
+  const diffLenses = hasDiffs(page) ? [createLens(summaryLine, t('Show Differences'), 'showPlanDifferences')] : [];
   if (page.state === 'applied') {
-    const created = page.result?.applied.some(({ action }) => action === 'create') === true;
-    const undo =
-      page.result?.saved === undefined ? [] : [createLens(0, created ? t('Undo Updates') : t('Undo'), 'undoPlan')];
-    return [...undo, ...differences];
+    const hasCreations = page.result?.applied.some(({ action }) => action === 'create') === true;
+    const undoLenses =
+      page.result?.saved === undefined ? [] : [createLens(0, hasCreations ? t('Undo Updates') : t('Undo'), 'undoPlan')];
+    return [...undoLenses, ...diffLenses];
   }
-  if (page.state !== 'open') return differences;
+  if (page.state !== 'open') return diffLenses;
   const { updateStreams } = page.plan;
   const [updates, differs] = [countActions(page.plan, 'update'), countActions(page.plan, 'differs')];
   const applyCount = countActions(page.plan, 'create') + updates;
@@ -70,7 +70,7 @@ function buildLenses(page: PlanPage | undefined): CodeLens[] {
     ...(creates && updates ? [createLens(0, t('Create Only ({0})', creates), 'applyPlanCreations')] : []),
     createLens(0, t('Cancel'), 'cancelPlan'),
     ...(differs || updates ? [createLens(summaryLine, toggleUpdatesTitle, 'togglePlanUpdates')] : []),
-    ...differences,
+    ...diffLenses,
   ];
 }
 

@@ -5,7 +5,7 @@ import { describeSources } from '../ui/describeSource';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 import { sumLossesByStream } from '../ui/sumLossesByStream';
-import { renderPlanEntries, type PlanEntry, type PlanPart } from './planEntries';
+import { renderPlanEntries, type PlanEntry, type PlanSection } from './planEntries';
 
 interface SectionLabels {
   /** Section title. */
@@ -15,7 +15,7 @@ interface SectionLabels {
 }
 
 /** Labels of the plan's sections, in display order. */
-const sectionLabels: Readonly<Record<PlanPart, SectionLabels>> = {
+const sectionLabels: Readonly<Record<PlanSection, SectionLabels>> = {
   failed: { title: t('Failed'), countLabel: t('failed') },
   refused: { title: t('Rejected by the server: not sent'), countLabel: t('rejected') },
   update: { title: t('Update'), countLabel: t('to update') },
@@ -30,9 +30,9 @@ const sectionLabels: Readonly<Record<PlanPart, SectionLabels>> = {
   unchanged: { title: t('Unchanged'), countLabel: t('unchanged') },
 };
 
-const parts = Object.keys(sectionLabels) as PlanPart[];
+const sectionOrder = Object.keys(sectionLabels) as PlanSection[];
 /** Order of the counts in the summary sentence: changes that are applied come before those that are not. */
-const summaryOrder: readonly PlanPart[] = [
+const summaryOrder: readonly PlanSection[] = [
   ...(['created', 'create', 'updated', 'update', 'failed', 'refused'] as const),
   ...(['notSent', 'differs', 'unchanged'] as const),
 ];
@@ -68,7 +68,7 @@ export function renderPlan(shown: PlanPage, toRelativePath: (path: string) => st
       : [t('The previous configuration is saved in {0}.', toRelativePath(result.saved))]),
     '',
     ...renderFileProblems(page, toRelativePath),
-    ...parts.flatMap((part) => renderSection(part, entries)),
+    ...sectionOrder.flatMap((part) => renderSection(part, entries)),
   ]
     .map(escapeInvisible)
     .join('\n');
@@ -96,7 +96,7 @@ function classifyChange(
   result: RestoreConfigurationResult | undefined,
   done: boolean,
   failed: boolean,
-): PlanPart {
+): PlanSection {
   if (result === undefined || (action !== 'create' && action !== 'update')) return action;
   if (failed) return 'failed';
   if (!done) return 'notSent';
@@ -141,14 +141,15 @@ function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[
   const pendingUpdates = entries.filter(
     ({ part, change }) => part === 'update' || (state === 'open' && change.action === 'update'),
   );
-  const lost = sumLossesByStream(pendingUpdates.map(({ change }) => change));
-  if (lost.length === 0) return [];
-  const first = lost.slice(0, 5).map(({ stream, messages, exact }) => {
+  const lossesByStream = sumLossesByStream(pendingUpdates.map(({ change }) => change));
+  if (lossesByStream.length === 0) return [];
+  const first = lossesByStream.slice(0, 5).map(({ stream, messages, exact }) => {
     return exact
       ? t('{0} from {1}', countOf(messages, 'message'), stream)
       : t('about {0} from {1}', countOf(messages, 'message'), stream);
   });
-  const more = lost.length > 5 ? [t('and messages from {0}', countOf(lost.length - 5, 'more stream'))] : [];
+  const more =
+    lossesByStream.length > 5 ? [t('and messages from {0}', countOf(lossesByStream.length - 5, 'more stream'))] : [];
   return [t('⚠ DELETES {0}.', [...first, ...more].join(', '))];
 }
 
@@ -156,8 +157,8 @@ function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[
 function renderValidationStatus({ state, plan }: PlanPage): string[] {
   if (state !== 'open' && state !== 'decided') return [];
   const { questions, unasked } = plan.asked;
-  const sent = plan.items.filter(({ change }) => change.action === 'create' || change.action === 'update');
-  const unvalidatedCount = sent.filter(({ change }) => change.judgedBy === 'unknown').length;
+  const itemsToSend = plan.items.filter(({ change }) => change.action === 'create' || change.action === 'update');
+  const unvalidatedCount = itemsToSend.filter(({ change }) => change.judgedBy === 'unknown').length;
   const validatedText = t(
     'The server has validated the changes. This adds {0} to its statistics.',
     countOf(questions, 'API error'),
@@ -175,12 +176,12 @@ function renderValidationStatus({ state, plan }: PlanPage): string[] {
   ];
 }
 
-function renderSection(part: PlanPart, entries: readonly PlanEntry[]): string[] {
-  const inPart = entries.filter((entry) => entry.part === part);
-  if (inPart.length === 0) return [];
+function renderSection(part: PlanSection, entries: readonly PlanEntry[]): string[] {
+  const sectionEntries = entries.filter((entry) => entry.part === part);
+  if (sectionEntries.length === 0) return [];
   // List changes that delete messages first, so that they are not buried among hundreds of others.
-  const sorted = [...inPart].sort((a, b) => Number(isDeleting(b)) - Number(isDeleting(a)));
-  return [`${sectionLabels[part].title} (${groupDigits(inPart.length)})`, ...renderPlanEntries(sorted), ''];
+  const sorted = [...sectionEntries].sort((a, b) => Number(isDeleting(b)) - Number(isDeleting(a)));
+  return [`${sectionLabels[part].title} (${groupDigits(sectionEntries.length)})`, ...renderPlanEntries(sorted), ''];
 }
 
 function isDeleting({ change }: PlanEntry): boolean {

@@ -11,7 +11,7 @@ import { groupDigits, escapeInvisible } from '../../engine/helpers';
 import type { RunbookPage } from '../services/recovery/runbooks';
 import { countOf, describeTime, joinNames, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
-import { verdictText } from '../ui/verdicts';
+import { recoveryStatusLabels } from '../ui/recoveryStatusLabels';
 
 /** The lines of a runbook document and the commands shown above some of them. */
 export interface RunbookText {
@@ -31,7 +31,7 @@ const lostStatuses: readonly RecoveryVerdict[] = [
   'restoreFromBackup',
   'restoreFromMirror',
 ];
-const availableStatuses = (Object.keys(verdictText) as RecoveryVerdict[]).filter(
+const availableStatuses = (Object.keys(recoveryStatusLabels) as RecoveryVerdict[]).filter(
   (verdict) => !lostStatuses.includes(verdict),
 );
 
@@ -96,7 +96,7 @@ function renderStatus({ streams, servers, quorumOfMeta: meta }: RecoveryReport):
   const renderGroup = (title: string, verdicts: readonly RecoveryVerdict[]) => {
     const lines = verdicts.flatMap((verdict) => {
       const names = streams.filter((stream) => stream.verdict === verdict).map(({ name }) => name);
-      return names.length === 0 ? [] : [`  ${verdictText[verdict]}: ${formatNames(names)}`];
+      return names.length === 0 ? [] : [`  ${recoveryStatusLabels[verdict]}: ${formatNames(names)}`];
     });
     return lines.length === 0 ? [] : [title, ...lines];
   };
@@ -123,7 +123,7 @@ function renderStep(step: RunbookStep, number: number): string[] {
   const head = `${mark} ${number}. ${withLocalTimes(text)}`;
   if (state === 'done') return [head];
   const indent = (line: string) => `     ${line}`;
-  const isNamed = open.length <= maxNamesInStep || open.every((name) => text.includes(name));
+  const areNamesInText = open.length <= maxNamesInStep || open.every((name) => text.includes(name));
   const steps = formatNames(after.map(String));
   const prerequisiteText =
     after.length === 1 ? t('Complete step {0} first.', steps) : t('Complete steps {0} first.', steps);
@@ -131,7 +131,7 @@ function renderStep(step: RunbookStep, number: number): string[] {
     head,
     ...(state === 'waits' ? [indent(prerequisiteText)] : []),
     ...(why === undefined ? [] : [indent(withLocalTimes(why))]),
-    ...(isNamed ? [] : [indent(formatNames(open))]),
+    ...(areNamesInText ? [] : [indent(formatNames(open))]),
     ...(done.length === 0 ? [] : [indent(t('Done: {0}', formatNames(done)))]),
     ...(underWay.length === 0 ? [] : [indent(t('In progress: {0}', formatNames(underWay)))]),
     ...typed.map((line) => indent(`    ${line}`)),

@@ -21,7 +21,7 @@ import {
   runRestore,
   workerFile,
 } from '../../support/engine/engineRun';
-import { deleteRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
+import { buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
 import { eventually } from '../../support/eventually';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
@@ -56,13 +56,16 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     const request = { settings: plainSettings(server().url), backups: await readRestorePoints(temp()) };
     return (await finishRun(assessRecovery(request, neverAborted))).result;
   }
-  async function status() {
+  async function readRecoveryStatus() {
     const [stream] = (await assess()).streams;
     return [stream?.verdict, stream?.lastVerifiedBackup?.directory];
   }
   const remove = (removal: Removal, backUpFirst = true) =>
     finishRun(
-      removeFromStreams({ ...deleteRequest(server().url, 'ORDERS', temp()), removal, backUpFirst }, neverAborted),
+      removeFromStreams(
+        { ...buildDeleteStreamRequest(server().url, 'ORDERS', temp()), removal, backUpFirst },
+        neverAborted,
+      ),
     );
   const replaceWith = async (source: string) =>
     await runReplace(await planReplace(server().url, 'ORDERS', { source, safetyFolder: temp() }));
@@ -78,11 +81,11 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     assert.equal(backupStatus, 'ok');
     assert.match(details[0] ?? '', /^Stream ORDERS was reset: it ends at sequence 0, .* has 500 messages/);
     assert.deepEqual([first.resets?.[0]?.directory, second.resets], [goodBackup.directory, undefined]);
-    assert.deepEqual(await status(), ['behindBackup', goodBackup.directory]);
+    assert.deepEqual(await readRecoveryStatus(), ['behindBackup', goodBackup.directory]);
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 3 })), []);
 
     await acceptResets(await readCatalog(temp(), 'test'), new Map([['ORDERS', undefined]]));
-    assert.deepEqual(await status(), ['healthy', third.directory]);
+    assert.deepEqual(await readRecoveryStatus(), ['healthy', third.directory]);
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 3 })), [goodBackup.directory]);
   });
 
@@ -93,7 +96,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     const [stream] = (await assess()).streams;
     assert.equal(stream?.verdict, 'behindBackup');
     await acceptResets(await readCatalog(temp(), 'test'), new Map([['ORDERS', stream.holds]]));
-    assert.deepEqual(await status(), ['healthy', goodBackup.directory]);
+    assert.deepEqual(await readRecoveryStatus(), ['healthy', goodBackup.directory]);
     assert.equal((await backUp()).resets, undefined);
   });
 
@@ -103,7 +106,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     await recreateStream(0);
     await backUp();
     const { replaced } = await replaceWith(goodBackup.directory);
-    assert.deepEqual(await status(), ['healthy', goodBackup.directory]);
+    assert.deepEqual(await readRecoveryStatus(), ['healthy', goodBackup.directory]);
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { daily: 1 })), []);
     assert.ok(existsSync(replaced?.savedIn ?? ''));
     assert.equal((await backUp()).resets, undefined);
@@ -116,7 +119,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     await backUp();
     await deleteAllStreams();
     await runRestore(restoreRequest(plainSettings(server().url), goodBackup.directory));
-    assert.deepEqual(await status(), ['healthy', goodBackup.directory]);
+    assert.deepEqual(await readRecoveryStatus(), ['healthy', goodBackup.directory]);
   });
 
   const confirmedChanges: Record<string, (older: string) => Promise<unknown>> = {
@@ -133,7 +136,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
       await publish(10);
       const newer = await backUp();
       await change(older.directory);
-      assert.deepEqual(await status(), ['healthy', newer.directory]);
+      assert.deepEqual(await readRecoveryStatus(), ['healthy', newer.directory]);
       assert.equal((await backUp()).resets, undefined);
     });
   }
@@ -158,11 +161,11 @@ eachServerTiered('the catalog of real backups', (server, version) => {
         await finishRun(
           planRestore(restoreRequest(plainSettings(server().url), source, { existing: 'replace' }), neverAborted),
         );
-      assert.deepEqual(await status(), ['healthy', intact.directory]);
+      assert.deepEqual(await readRecoveryStatus(), ['healthy', intact.directory]);
       assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), []);
       flipBit(source, 'ORDERS');
       assert.equal(await verify(), true);
-      assert.deepEqual(await status(), ['healthy', source]);
+      assert.deepEqual(await readRecoveryStatus(), ['healthy', source]);
     });
   }
 

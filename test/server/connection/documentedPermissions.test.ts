@@ -21,7 +21,7 @@ import {
   runRestore,
   workerFile,
 } from '../../support/engine/engineRun';
-import { backUpStream, deleteRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
+import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { repositoryRoot } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -182,7 +182,7 @@ eachServerTiered(
         { kind: 'stream' },
       ];
       for (const removal of removals) {
-        const request = { ...deleteRequest(server().url, stream, tempDir('safety')), settings, removal };
+        const request = { ...buildDeleteStreamRequest(server().url, stream, tempDir('safety')), settings, removal };
         const [removed] = (await finishRun(removeFromStreams(request, signal))).result.streams;
         assert.deepEqual([removed?.outcome, removed?.warnings], ['removed', undefined], JSON.stringify(removed));
       }

@@ -35,7 +35,7 @@ const accounts = `accounts {
   ${formatAccountConfig('WITH_ALL', [apiImport, inboxImport, ackImport])}
 }`;
 
-async function imported(settings: ConnectionSettings): Promise<boolean> {
+async function checkIsApiImported(settings: ConnectionSettings): Promise<boolean> {
   const connection = await connectServer(settings, { purpose: 'shared' });
   try {
     return await isApiImported(connection);
@@ -78,10 +78,10 @@ eachServerTiered(
     );
 
     it("is distinguished from a prefix of the user's own account", async () => {
-      assert.equal(await imported(settingsForUser('API_ONLY')), true);
-      assert.equal(await imported(settingsForUser('BUSY')), true);
-      assert.equal(await imported(settingsForUser('OWNER', 'own.API')), false);
-      assert.equal(await imported(settingsForUser('OWNER', '$JS.API')), false);
+      assert.equal(await checkIsApiImported(settingsForUser('API_ONLY')), true);
+      assert.equal(await checkIsApiImported(settingsForUser('BUSY')), true);
+      assert.equal(await checkIsApiImported(settingsForUser('OWNER', 'own.API')), false);
+      assert.equal(await checkIsApiImported(settingsForUser('OWNER', '$JS.API')), false);
     });
 
     it('makes a backup fail quickly with a list of the required exports if the inbox subjects are not imported', async () => {
@@ -124,7 +124,7 @@ describe('the JetStream API of a domain', () => {
     const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
     const hubAndLeaf = await startHubAndLeaf(newest, oldest);
     try {
-      assert.equal(await imported(hubAndLeaf.settings), false);
+      assert.equal(await checkIsApiImported(hubAndLeaf.settings), false);
     } finally {
       await hubAndLeaf.stop();
     }

@@ -61,7 +61,7 @@ export async function backUpForReplace(url: string, stream: string, folder: stri
 }
 
 /** Returns the request that deletes one stream after a safety backup. */
-export function deleteRequest(url: string, stream: string, safetyFolder: string): RemoveRequest {
+export function buildDeleteStreamRequest(url: string, stream: string, safetyFolder: string): RemoveRequest {
   const { settings, parallel, workerFile } = restoreRequest(plainSettings(url), '');
   return {
     ...{ settings, parallel, workerFile, safetyFolder, toolVersion: '0.0.0' },

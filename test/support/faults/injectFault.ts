@@ -42,12 +42,12 @@ function applyEffectSync(call: string, { effect, state }: NonNullable<ReturnType
   } else if ('lateMs' in effect) {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, effect.lateMs);
   } else {
-    throw systemError(effect.fail, call);
+    throw createSystemError(effect.fail, call);
   }
 }
 
 /** Creates the error that Node would throw for a system error code such as `ENOSPC`. */
-export function systemError(code: string, call: string): NodeJS.ErrnoException {
+export function createSystemError(code: string, call: string): NodeJS.ErrnoException {
   const errnoByCode: Record<string, number> = constants.errno;
   return Object.assign(new Error(`${code}: by a test, ${call}`), {
     code,

@@ -1,5 +1,5 @@
 import { Socket } from 'node:net';
-import { systemError } from './injectFault';
+import { createSystemError } from './injectFault';
 import { matchFault } from './plan';
 import { wrapMethod } from './wrapMethod';
 
@@ -43,6 +43,6 @@ function injectSocketFault(socket: Socket, call: string): number | undefined {
   if (effect === undefined) return undefined;
   if (effect === 'hook') throw new Error('sockets do not support hooks: use a relay to observe traffic');
   if ('lateMs' in effect) return effect.lateMs;
-  socket.destroy(systemError(effect.fail, call));
+  socket.destroy(createSystemError(effect.fail, call));
   return undefined;
 }

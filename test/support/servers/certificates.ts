@@ -30,7 +30,7 @@ export function createCertificate(commonName: string, request: CertificateReques
   const selfIssuer = { name: commonName, key: privateKey };
   const issuer =
     request.issuer === undefined ? selfIssuer : { name: commonNameOf(request.issuer), key: request.issuer.key };
-  const algorithm = derSequence(oid(oids.ecdsaWithSha256));
+  const algorithm = derSequence(derObjectId(oids.ecdsaWithSha256));
   const tbs = derSequence(
     encodeDer(0xa0, derInteger(Buffer.from([2]))),
     derInteger(randomBytes(8)),
@@ -41,7 +41,7 @@ export function createCertificate(commonName: string, request: CertificateReques
     publicKey.export({ type: 'spki', format: 'der' }),
     ...(hasExtensions(request) ? [encodeDer(0xa3, derSequence(...encodeExtensions(request)))] : []),
   );
-  const certificate = derSequence(tbs, algorithm, bitString(sign('sha256', tbs, issuer.key)));
+  const certificate = derSequence(tbs, algorithm, derBitString(sign('sha256', tbs, issuer.key)));
   const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
   names.set(key, commonName);
   return { cert: encodePem('CERTIFICATE', certificate), key };
@@ -65,12 +65,12 @@ function encodeExtensions({ names: altNames, issuer }: CertificateRequest): Buff
   const list: Buffer[] = [];
   const derTrue = encodeDer(0x01, Buffer.from([0xff]));
   if (issuer === undefined)
-    list.push(derSequence(oid(oids.basicConstraints), derTrue, derOctetString(derSequence(derTrue))));
+    list.push(derSequence(derObjectId(oids.basicConstraints), derTrue, derOctetString(derSequence(derTrue))));
   if (altNames !== undefined) {
     const entries = altNames.map((name) =>
       isIPv4(name) ? encodeDer(0x87, Buffer.from(name.split('.').map(Number))) : encodeDer(0x82, Buffer.from(name)),
     );
-    list.push(derSequence(oid(oids.subjectAltName), derOctetString(derSequence(...entries))));
+    list.push(derSequence(derObjectId(oids.subjectAltName), derOctetString(derSequence(...entries))));
   }
   return list;
 }
@@ -86,7 +86,9 @@ function encodeValidity(expired: boolean): Buffer {
 }
 
 function encodeDistinguishedName(commonName: string): Buffer {
-  return derSequence(encodeDer(0x31, derSequence(oid(oids.commonName), encodeDer(0x0c, Buffer.from(commonName)))));
+  return derSequence(
+    encodeDer(0x31, derSequence(derObjectId(oids.commonName), encodeDer(0x0c, Buffer.from(commonName)))),
+  );
 }
 
 function encodeDer(tag: number, ...content: Buffer[]): Buffer {
@@ -98,8 +100,8 @@ function encodeDer(tag: number, ...content: Buffer[]): Buffer {
 
 const derSequence = (...content: Buffer[]) => encodeDer(0x30, ...content);
 const derOctetString = (content: Buffer) => encodeDer(0x04, content);
-const oid = (hex: string) => encodeDer(0x06, Buffer.from(hex, 'hex'));
-const bitString = (content: Buffer) => encodeDer(0x03, Buffer.from([0]), content);
+const derObjectId = (hex: string) => encodeDer(0x06, Buffer.from(hex, 'hex'));
+const derBitString = (content: Buffer) => encodeDer(0x03, Buffer.from([0]), content);
 
 /** Encodes a positive DER integer. Clears the sign bit and avoids a leading zero byte. */
 function derInteger(bytes: Buffer): Buffer {

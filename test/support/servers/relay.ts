@@ -71,7 +71,8 @@ export async function startRelay({ target, ...throttleOptions }: RelayOptions): 
       dropTrigger.resolve();
       dropTrigger = undefined;
     });
-    const count = (add: (bytes: number) => void) => throttle(throttleOptions, (bytes) => (add(bytes), notifyWaiters()));
+    const count = (add: (bytes: number) => void) =>
+      createThrottleStream(throttleOptions, (bytes) => (add(bytes), notifyWaiters()));
     client.pipe(count((bytes) => (sent += bytes))).pipe(upstream);
     upstream.pipe(count((bytes) => (received += bytes))).pipe(client);
   });
@@ -113,7 +114,7 @@ export async function startRelay({ target, ...throttleOptions }: RelayOptions): 
 }
 
 /** Creates a stream that applies the relay's delays and bandwidth limit, with backpressure on the writer. */
-function throttle(
+function createThrottleStream(
   { bytesPerSecond, late, hold }: Omit<RelayOptions, 'target'>,
   count: (bytes: number) => void,
 ): Transform {

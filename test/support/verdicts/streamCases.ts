@@ -321,7 +321,7 @@ export const streamCases: VerdictCase[] = [
   ...booleanFieldCases('discard_new_per_subject', { discard: 'new' }),
   ...booleanFieldCases('discard_new_per_subject', { discard: 'new', max_msgs_per_subject: 1 }),
   ...booleanFieldCases('sealed'),
-  ...sealedCases(),
+  ...buildSealedStreamCases(),
   ...booleanFieldCases('deny_delete'),
   ...booleanFieldCases('deny_purge'),
   ...booleanFieldCases('deny_purge', { allow_rollup_hdrs: true }),
@@ -376,7 +376,7 @@ export const streamCases: VerdictCase[] = [
 ];
 
 /** Builds the cases for sealed streams. A stream cannot be created sealed, so an update seals it. */
-function sealedCases(): VerdictCase[] {
+function buildSealedStreamCases(): VerdictCase[] {
   const sealed = { sealed: true, deny_delete: true, deny_purge: true, discard: 'new' };
   const fields: JsonObject[] = [
     {},

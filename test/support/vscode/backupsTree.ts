@@ -5,7 +5,7 @@ import { RefreshRequests } from '../../../src/extension/services/refreshRequests
 import { Settings } from '../../../src/extension/services/settings';
 import { createBackupsTree } from '../../../src/extension/views/backups/backupsView';
 import type { RowTree } from '../../../src/extension/views/rowTree';
-import { newMemento } from './extensionState';
+import { createInMemoryMemento } from './extensionState';
 
 /** Creates a Backups tree with its own services and one open folder. */
 export async function createTestBackupsTree(
@@ -13,7 +13,7 @@ export async function createTestBackupsTree(
   folder: string,
 ): Promise<{ tree: RowTree; sets: BackupSets }> {
   const requests = disposables.add(new RefreshRequests());
-  const openedFolders = disposables.add(new OpenedFolders(newMemento()));
+  const openedFolders = disposables.add(new OpenedFolders(createInMemoryMemento()));
   const sets = disposables.add(new BackupSets(new Settings(), openedFolders, requests));
   await openedFolders.add(folder);
   return { tree: disposables.add(createBackupsTree(sets)), sets };

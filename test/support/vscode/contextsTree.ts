@@ -2,7 +2,7 @@ import { ContextStore } from '../../../src/engine';
 import { BackupSets } from '../../../src/extension/services/backups/backupSets';
 import { LastBackups } from '../../../src/extension/services/backups/lastBackups';
 import { OpenedFolders } from '../../../src/extension/services/backups/openedFolders';
-import { Drift } from '../../../src/extension/services/configuration/drift';
+import { DriftTracker } from '../../../src/extension/services/configuration/drift';
 import { Connections } from '../../../src/extension/services/contexts/connections';
 import { ContextGuard } from '../../../src/extension/services/contexts/contextGuard';
 import { Contexts } from '../../../src/extension/services/contexts/contexts';
@@ -15,16 +15,16 @@ import type { Schedules } from '../../../src/extension/services/schedules/schedu
 import { Settings } from '../../../src/extension/services/settings';
 import { Log } from '../../../src/extension/ui/log';
 import { ContextsTree } from '../../../src/extension/views/contexts/contextsView';
-import { OpenRows } from '../../../src/extension/views/contexts/openRows';
-import { newMemento, createSecretStorage } from './extensionState';
+import { ExpandedRowTracker } from '../../../src/extension/views/contexts/expandedRowTracker';
+import { createInMemoryMemento, createSecretStorage } from './extensionState';
 
 /** The Contexts tree and the services that it depends on. */
 export interface ContextsTreeFixture {
   tree: ContextsTree;
-  drift: Drift;
+  drift: DriftTracker;
   lastBackups: LastBackups;
   /** Tracker that the test must notify of expanded and visible rows, as VS Code does. */
-  openRows: OpenRows;
+  openRows: ExpandedRowTracker;
 }
 
 /** Creates a Contexts tree with its own services, which are disposed with `disposables`. */
@@ -36,16 +36,18 @@ export function createContextsTree(disposables: Disposables, schedules?: Schedul
   const guard = disposables.add(new ContextGuard(settings));
   const secrets = new ContextSecrets(createSecretStorage());
   const contexts = disposables.add(
-    new Contexts(new ContextStore(), secrets, new ProgramConsent(newMemento()), guard, log),
+    new Contexts(new ContextStore(), secrets, new ProgramConsent(createInMemoryMemento()), guard, log),
   );
   const connections = disposables.add(new Connections(contexts, guard, log));
-  const sets = disposables.add(new BackupSets(settings, disposables.add(new OpenedFolders(newMemento())), requests));
-  const drift = disposables.add(new Drift(sets, requests, log));
+  const sets = disposables.add(
+    new BackupSets(settings, disposables.add(new OpenedFolders(createInMemoryMemento())), requests),
+  );
+  const drift = disposables.add(new DriftTracker(sets, requests, log));
   const lastBackups = disposables.add(new LastBackups(sets, settings, log));
   const tree = disposables.add(
     new ContextsTree(contexts, { connections, drift, lastBackups, ...(schedules && { schedules }) }, requests),
   );
   const live = disposables.add(new LiveUpdates(contexts, connections, settings, log));
-  const openRows = disposables.add(new OpenRows(contexts, connections, live, tree.update));
+  const openRows = disposables.add(new ExpandedRowTracker(contexts, connections, live, tree.update));
   return { tree, drift, lastBackups, openRows };
 }

@@ -1,7 +1,7 @@
 import { EventEmitter, type Memento, type SecretStorage, type SecretStorageChangeEvent } from 'vscode';
 
 /** Creates an in-memory Memento for a test. */
-export function newMemento(): Memento {
+export function createInMemoryMemento(): Memento {
   const values = new Map<string, unknown>();
   return {
     keys: () => [...values.keys()],

@@ -61,7 +61,7 @@ export class ScriptedPrompts {
   }
 
   /** Returns the items of the open quick pick that has this placeholder. */
-  async items(placeholder: RegExp): Promise<readonly vscode.QuickPickItem[]> {
+  async readQuickPickItems(placeholder: RegExp): Promise<readonly vscode.QuickPickItem[]> {
     return (await this.findInput(placeholder, (input) => placeholder.test(input.placeholder))).items;
   }
 

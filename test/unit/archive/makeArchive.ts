@@ -95,7 +95,7 @@ export function buildPaxRecord(text: string): string {
 export function buildTarHeader(path: string, type: 'ExtendedHeader' | 'File', content: Uint8Array): Buffer {
   const header = new Header({ path, mode: 0o600, size: content.length, type, uname: 'nats', gname: 'nats' });
   header.encode();
-  return Buffer.concat([header.block!, content, zeros(-content.length & 511)]);
+  return Buffer.concat([header.block!, content, createZeroBuffer(-content.length & 511)]);
 }
 
 export const tarEnd = Buffer.alloc(1024);
@@ -104,7 +104,7 @@ export function buildTar(files: TestFile[]): Buffer {
   return Buffer.concat([...files.map(buildTarEntry), tarEnd]);
 }
 
-function zeros(count: number): Buffer {
+function createZeroBuffer(count: number): Buffer {
   return Buffer.alloc(count);
 }
 

@@ -22,8 +22,8 @@ async function buildSmallTar(): Promise<Buffer> {
 
 describe('archive verifier', () => {
   it('summarizes a real V2 archive for any slice size', async () => {
-    for (const slice of [1, 2, 9, 100, realV2Archive.length]) {
-      const { consumers, ...summary } = await verify(realV2Archive, { slice });
+    for (const sliceSize of [1, 2, 9, 100, realV2Archive.length]) {
+      const { consumers, ...summary } = await verify(realV2Archive, { slice: sliceSize });
       assert.deepEqual(summary, {
         format: 'v2',
         messages: 2,

@@ -4,8 +4,8 @@ import type { ArchiveSummary } from '../../../src/engine/model';
 import { decodeSample, encodeArchiveSample, encodeSample } from '../../../src/engine/catalog/streamSample';
 import { dayMs, buildStreamState, type FakeStream } from './catalogSets';
 
-const created = Date.UTC(2026, 0, 1);
-const comparisonTime = created + dayMs;
+const streamCreatedAt = Date.UTC(2026, 0, 1);
+const comparisonTime = streamCreatedAt + dayMs;
 const hourNs = 3600e9;
 
 function findResetBetween(newer: FakeStream, older: FakeStream = { first: 1, last: 500 }, name = 'A') {
@@ -52,12 +52,12 @@ describe('findReset', () => {
     ],
     'is an older stream of another server': [
       /sequence 1 is now a different/,
-      { first: 1, last: 900, created: created - dayMs },
+      { first: 1, last: 900, created: streamCreatedAt - dayMs },
     ],
     'was rewound and grew again': [/starts at sequence 1, but/, { first: 1, last: 900 }, { first: 501, last: 600 }],
     'is a queue of another server with later sequences': [
       /its first message \(sequence 9000\) is older than/,
-      { first: 9000, last: 9010, created: created - dayMs, config: { retention: 'workqueue' } },
+      { first: 9000, last: 9010, created: streamCreatedAt - dayMs, config: { retention: 'workqueue' } },
     ],
     'was purged': [/none of the 500 messages/, { first: 501, last: 500 }],
     'was purged and refilled': [/none of the 500 messages/, { first: 501, last: 2000 }],

@@ -64,8 +64,8 @@ describe('retention', () => {
     consumers: [fullStream, { consumers: false }],
     'an offline consumer': [{ ...fullStream, isPartial: true }, {}],
   };
-  for (const [what, [stream, options]] of Object.entries(incompleteBackups)) {
-    it(`lets a backup without ${what} supersede only backups that are equally incomplete`, async () => {
+  for (const [missingPart, [stream, options]] of Object.entries(incompleteBackups)) {
+    it(`lets a backup without ${missingPart} supersede only backups that are equally incomplete`, async () => {
       await addSet('12-18');
       for (const day of ['12-19', '12-20']) await addSet(day, { A: stream }, options);
       assert.deepEqual(await getKeptIndexes({ keepLast: 1 }), [0, 2]);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RecoveryReport, StreamRecovery } from '../../../src/engine';
 import { formatBackupAge } from '../../../src/extension/ui/formatBackupAge';
-import { recoveryBadge } from '../../../src/extension/views/recovery/recoveryBadge';
+import { createRecoveryBadge } from '../../../src/extension/views/recovery/recoveryBadge';
 
 const dayMs = 24 * 60 * 60 * 1000;
 
@@ -24,13 +24,13 @@ describe('the Recovery view badge', () => {
     new Map(Object.entries(names).map(([context, streams]) => [context, new Set(streams)]));
 
   it('counts streams that need attention or are overdue for a backup, each only once', () => {
-    assert.equal(recoveryBadge(undefined, overdueStreamsByContext({ shop: [] })), undefined);
-    assert.deepEqual(recoveryBadge(shownReport, overdueStreamsByContext({})), {
+    assert.equal(createRecoveryBadge(undefined, overdueStreamsByContext({ shop: [] })), undefined);
+    assert.deepEqual(createRecoveryBadge(shownReport, overdueStreamsByContext({})), {
       value: 1,
       tooltip: '1 stream in shop needing attention',
     });
     assert.deepEqual(
-      recoveryBadge(shownReport, overdueStreamsByContext({ shop: ['LOST', 'WELL'], prod: ['LOST', 'B'] })),
+      createRecoveryBadge(shownReport, overdueStreamsByContext({ shop: ['LOST', 'WELL'], prod: ['LOST', 'B'] })),
       {
         value: 4,
         tooltip:
@@ -41,9 +41,9 @@ describe('the Recovery view badge', () => {
 
   it('does not count the results of a simulation', () => {
     const simulated = { ...shownReport, supposed: ['n1'] };
-    assert.equal(recoveryBadge(simulated, overdueStreamsByContext({})), undefined);
+    assert.equal(createRecoveryBadge(simulated, overdueStreamsByContext({})), undefined);
     const tooltip = '2 streams in shop overdue for a backup';
-    assert.deepEqual(recoveryBadge(simulated, overdueStreamsByContext({ shop: ['LOST', 'WELL'] })), {
+    assert.deepEqual(createRecoveryBadge(simulated, overdueStreamsByContext({ shop: ['LOST', 'WELL'] })), {
       value: 2,
       tooltip,
     });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { mostShownOfBody, type StoredMessage } from '../../../src/engine/results/messageResults';
-import { messagesText } from '../../../src/extension/editors/messagesText';
+import { renderMessagesDocument } from '../../../src/extension/editors/messagesText';
 import type { BodyFormat, ShownMessages } from '../../../src/extension/services/documents/messagePages';
 
-describe('messagesText', () => {
+describe('renderMessagesDocument', () => {
   const renderLines = async (
     bodies: (string | Uint8Array)[],
     overrides: Partial<StoredMessage> = {},
@@ -16,7 +16,7 @@ describe('messagesText', () => {
     });
     const page = { messages, hasOlder: false, hasNewer: false };
     const shown = { of: { context: 'prod', stream: 'LOG' }, query: { limit: 20 }, form, page };
-    return (await messagesText(shown as unknown as ShownMessages)).split('\n');
+    return (await renderMessagesDocument(shown as unknown as ShownMessages)).split('\n');
   };
 
   it('lists the newest message first, each with its sequence, subject, time and size', async () => {

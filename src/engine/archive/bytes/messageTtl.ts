@@ -25,7 +25,7 @@ export function readTtlHeader(bytes: Uint8Array, start: number, end: number): st
  * Checks whether a server can parse the TTL: "never", a whole number of seconds, or a Go duration of at least one
  * second. A stream without `allow_msg_ttl` also accepts messages with any other value.
  */
-export function isReadableTtl(ttl: string): boolean {
+export function isValidTtl(ttl: string): boolean {
   if (ttl === '' || ttl.toLowerCase() === 'never') return true;
   if (/^[+-]?0$/.test(ttl)) return false;
   if (!goDurationPattern.test(ttl)) return /^\d+$/.test(ttl);

@@ -35,7 +35,7 @@ export class S2Decoder {
   /** Number of compressed bytes consumed so far. */
   compressedBytes = 0;
   /** Number of uncompressed bytes emitted so far. */
-  plainBytes = 0;
+  uncompressedBytes = 0;
   /** Number of chunks seen so far, including the current one. */
   chunkCount = 0;
   /** Start of the current chunk, as an offset in the compressed stream and in the uncompressed content. */
@@ -52,9 +52,9 @@ export class S2Decoder {
   private maxBlockBytes: number = limits.s2Block;
 
   /**
-   * @param onPlain Receives decoded bytes. They are valid only during the call, and the callback may overwrite them.
+   * @param onDecoded Receives decoded bytes. They are valid only during the call, and the callback may overwrite them.
    */
-  constructor(private readonly onPlain: (bytes: Uint8Array) => void) {}
+  constructor(private readonly onDecoded: (bytes: Uint8Array) => void) {}
 
   /** @throws BackupError `archiveDamaged` */
   write(bytes: Uint8Array): void {
@@ -108,7 +108,7 @@ export class S2Decoder {
     const size = a | (b << 8) | (c << 16);
     this.chunkCount++;
     this.chunkStart.compressed = this.compressedBytes - headerSize;
-    this.chunkStart.plain = this.plainBytes;
+    this.chunkStart.plain = this.uncompressedBytes;
     this.isSkippingChunk = type === seekIndexChunk || type === paddingChunk;
     if (!this.isSkippingChunk) this.checkHeader(type, size);
     if (!this.isSkippingChunk && size > this.body.length) this.body = new Uint8Array(size);
@@ -160,8 +160,8 @@ export class S2Decoder {
     const storedCrc = (a | (b << 8) | (c << 16) | (d << 24)) >>> 0;
     if (maskCrc(crc32c(plain, 0, plain.length)) !== storedCrc)
       throw archiveDamagedError('the checksum of a block does not match');
-    this.plainBytes += plain.length;
-    if (plain.length > 0) this.onPlain(plain);
+    this.uncompressedBytes += plain.length;
+    if (plain.length > 0) this.onDecoded(plain);
   }
 }
 

@@ -149,7 +149,7 @@ export class StreamIndexReader {
   private readStep(bytes: Uint8Array, start: number, end: number): number | undefined {
     switch (this.step) {
       case 'head':
-        return this.readHead(bytes, start, end);
+        return this.readHeader(bytes, start, end);
       case 'subject':
         return this.readSubject(start);
       case 'subjectPlace':
@@ -170,7 +170,7 @@ export class StreamIndexReader {
     }
   }
 
-  private readHead(bytes: Uint8Array, start: number, end: number): number | undefined {
+  private readHeader(bytes: Uint8Array, start: number, end: number): number | undefined {
     if (end - start < 2) return undefined;
     if (bytes[start] !== magic || bytes[start + 1] === 0)
       throw archiveDamagedError('it does not start with an index header');

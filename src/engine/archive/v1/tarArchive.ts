@@ -56,7 +56,7 @@ export class TarArchiveReader {
   private readonly consumers = new Map<string, ConsumerFiles>();
   private readonly contents = new StreamContents();
   private stream: { config: StreamConfig; created: string | undefined } | undefined;
-  private indexPlace: Omit<ArchiveIndexLocation, 'hides'> | undefined;
+  private indexLocation: Omit<ArchiveIndexLocation, 'hides'> | undefined;
   /** Whether an `index.db` has followed the blocks, after which no more blocks are allowed. */
   private hasIndexAfterBlocks = false;
   /** Message totals. Computed at the first consumer, because consumers follow all messages. */
@@ -92,7 +92,7 @@ export class TarArchiveReader {
     const { config, created } = this.requireStreamMeta();
     this.meta.check();
     const contents = this.summarize();
-    const { indexPlace, consumerStateReplacements: ahead } = this;
+    const { indexLocation: indexPlace, consumerStateReplacements: ahead } = this;
     return {
       format: 'v1',
       stream: config.name,
@@ -199,7 +199,7 @@ export class TarArchiveReader {
     return this.trackLocation(size, sink, (place) => {
       if (index === undefined) return;
       this.contents.setStreamIndex(index);
-      this.indexPlace = { version: index.version, ...place };
+      this.indexLocation = { version: index.version, ...place };
     });
   }
 
@@ -267,11 +267,11 @@ export class TarArchiveReader {
    * consumer is configured to start later.
    */
   private maxDeliveredSeq(consumer: JsonObject = {}): bigint {
-    const { restoredLastSeq: endsAt } = this.contents;
+    const { restoredLastSeq } = this.contents;
     const { deliver_policy: policy, opt_start_seq: start } = consumer;
     const isInteger = typeof start === 'bigint' || (typeof start === 'number' && Number.isInteger(start));
     const seqBeforeStart = policy === 'by_start_sequence' && isInteger ? BigInt(start) - 1n : 0n;
-    return seqBeforeStart > endsAt ? seqBeforeStart : endsAt;
+    return seqBeforeStart > restoredLastSeq ? seqBeforeStart : restoredLastSeq;
   }
 
   private addConsumer(name: string): ConsumerFiles {

@@ -150,7 +150,7 @@ export class NatsArchiveReader {
     if (this.expectedItem === 'nothing') throw archiveDamagedError('there are bytes after its end marker');
     if (this.expectedItem === 'magic') return this.readMagic(bytes, start, end);
     if (this.expectedItem === 'message') return this.readMessage(bytes, start, end);
-    const head = this.readHead(bytes, start, end);
+    const head = this.readEntryHeader(bytes, start, end);
     if (head === undefined) return -(end - start + 1);
     const max = this.expectedItem === 'state' ? limits.metadata : limits.consumer;
     const dataSize = requireWithinLimit(head.payloadSize, max, `the size of an entry before the messages`);
@@ -172,7 +172,7 @@ export class NatsArchiveReader {
     return natsArchiveMagic.length;
   }
 
-  private readHead(bytes: Uint8Array, start: number, end: number): EntryHeader | undefined {
+  private readEntryHeader(bytes: Uint8Array, start: number, end: number): EntryHeader | undefined {
     const numbers = this.varints.setInput(bytes, start, end);
     if (!numbers.read()) return undefined;
     const nameSize = requireWithinLimit(numbers.number, limits.entryName, 'the length of an entry name');

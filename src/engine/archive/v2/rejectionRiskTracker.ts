@@ -1,5 +1,5 @@
 import type { ArchiveSummary } from '../../model';
-import { isReadableTtl } from '../bytes/messageTtl';
+import { isValidTtl } from '../bytes/messageTtl';
 import { uint64FromHalves } from '../bytes/uint64';
 
 /**
@@ -20,7 +20,7 @@ export class RejectionRiskTracker {
   }
 
   trackTtl(high: number, low: number, ttl: string): void {
-    if (this.unreadableTtl === undefined && !isReadableTtl(ttl))
+    if (this.unreadableTtl === undefined && !isValidTtl(ttl))
       this.unreadableTtl = { seq: uint64FromHalves(high, low), ttl };
   }
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { setFolderName } from '../layout/layout';
+import { formatSetFolderName } from '../layout/layout';
 import { parseConfigurationFileName, streamFileName } from '../layout/names';
 import { maxConfigurationBytes, readConfigurationFile } from './readConfigurationFile';
 import { flush, writePrivateFile } from '../../disk/privateFile';
@@ -50,7 +50,7 @@ export class ReplacedFiles {
 
   private async write(name: string, text: string): Promise<void> {
     this.savedNames.add(name);
-    this.folder ??= createUndoFolder(this.undoFolder, setFolderName(this.now));
+    this.folder ??= createUndoFolder(this.undoFolder, formatSetFolderName(this.now));
     this.createdFolder = await this.folder;
     const path = join(this.createdFolder, name);
     await writePrivateFile(path, text);

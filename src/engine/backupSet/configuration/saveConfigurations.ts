@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { ConfigurationFiles, updateConfigurationFile } from './configurationFolder';
-import { setFolderName, undoFolderName } from '../layout/layout';
+import { formatSetFolderName, undoFolderName } from '../layout/layout';
 import { contextFolderName } from '../layout/names';
 import { createPrivateFolder, writePrivateFile } from '../../disk/privateFile';
 
@@ -24,7 +24,7 @@ export async function saveConfigurations(
   saved: { streams: StreamConfig[]; consumers: ReadonlyMap<string, ConsumerConfig[]> },
   now = new Date(),
 ): Promise<string> {
-  const folder = await createUndoFolder(undoFolder, setFolderName(now));
+  const folder = await createUndoFolder(undoFolder, formatSetFolderName(now));
   const files = new ConfigurationFiles(saved.streams.map(({ name }) => name));
   for (const config of saved.streams) {
     for (const file of files.generateFiles(config, saved.consumers.get(config.name) ?? [])) {

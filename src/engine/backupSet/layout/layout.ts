@@ -23,7 +23,7 @@ const partialSeparator = '.partial-';
  * Returns a set's folder name: the UTC time to the second, in characters valid on every file system
  * (`2026-11-23T12-00-00Z`).
  */
-export function setFolderName(startedAt: Date): string {
+export function formatSetFolderName(startedAt: Date): string {
   return startedAt
     .toISOString()
     .replace(/\.\d+Z$/, 'Z')
@@ -40,7 +40,7 @@ export function isPartialFolderName(name: string): boolean {
 }
 
 /**
- * Returns whether a folder name has the form produced by {@link setFolderName}, with an optional collision suffix
+ * Returns whether a folder name has the form produced by {@link formatSetFolderName}, with an optional collision suffix
  * (`…Z-2`).
  */
 export function isSetFolderName(name: string): boolean {

@@ -6,13 +6,13 @@ import { readChunks } from '../../disk/archiveFile';
 import { assertInsideFolder } from '../../disk/assertInsideFolder';
 import { statRegularFile } from '../../disk/readJson';
 import { withFileErrors } from '../../disk/fileError';
-import type { ManifestFile } from './manifest';
+import type { ManifestFileEntry } from './manifest';
 
 export interface CheckFilesOptions {
   /**
    * Selects the files to check. Default: all. Archives are better left to a worker, which verifies them while hashing.
    */
-  only?: (file: ManifestFile) => boolean;
+  only?: (file: ManifestFileEntry) => boolean;
   signal?: AbortSignal;
   /** Called with the size of each chunk that was hashed. */
   onRead?: (bytes: number) => void;
@@ -32,7 +32,7 @@ export interface FileProblem {
  */
 export async function checkFiles(
   set: string,
-  manifest: { files: readonly ManifestFile[] },
+  manifest: { files: readonly ManifestFileEntry[] },
   options: CheckFilesOptions = {},
 ): Promise<FileProblem[]> {
   const files = manifest.files.filter(options.only ?? (() => true));
@@ -50,7 +50,7 @@ export async function checkFiles(
 
 async function checkFile(
   set: string,
-  { path, size, sha256 }: ManifestFile,
+  { path, size, sha256 }: ManifestFileEntry,
   { signal, onRead }: CheckFilesOptions,
 ): Promise<void> {
   const file = join(set, path);

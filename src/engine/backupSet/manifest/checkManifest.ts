@@ -1,6 +1,6 @@
 import { BackupError, type ErrorCode } from '../../errors';
 import type { ArchiveFormat, ConsumerPosition, ConsumerSnapshot, JsonObject } from '../../model';
-import { manifestKind, manifestVersion, type Manifest, type ManifestFile, type ManifestStream } from './manifest';
+import { manifestKind, manifestVersion, type Manifest, type ManifestFileEntry, type ManifestStream } from './manifest';
 import type { Compared } from '../../results/runResults';
 import { JsonMember } from './jsonMember';
 
@@ -114,7 +114,7 @@ function parseConsumerSnapshot(consumer: JsonMember): ConsumerSnapshot {
   return { name, config, position: validatedPosition };
 }
 
-function parseManifestFile(file: JsonMember): ManifestFile {
+function parseManifestFile(file: JsonMember): ManifestFileEntry {
   return {
     path: file.get('path').path(),
     size: file.get('size').count(),

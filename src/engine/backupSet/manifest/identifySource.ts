@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
-import { configFolder, dataFolder, manifestName, setFolderName } from '../layout/layout';
+import { configFolder, dataFolder, manifestName, formatSetFolderName } from '../layout/layout';
 import { readManifest } from './manifestFile';
 import { ifExists } from '../../disk/readJson';
 
@@ -35,7 +35,7 @@ export async function identifySource(source: string): Promise<IdentifiedSource> 
   if (folder === undefined || manifest === undefined) return { path };
   const { context, started } = manifest;
   const name = basename(folder);
-  const renamed = name.startsWith(setFolderName(new Date(started))) ? {} : { renamed: name };
+  const renamed = name.startsWith(formatSetFolderName(new Date(started))) ? {} : { renamed: name };
   return { path, set: { path: folder, context, started, ...renamed } };
 }
 

@@ -43,7 +43,7 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   missingConsumers: ConsumerSnapshot[];
 }
 
-export interface ManifestFile {
+export interface ManifestFileEntry {
   /** Path relative to the set's folder, with forward slashes. */
   path: string;
   size: number;
@@ -68,5 +68,5 @@ export interface Manifest {
   /** The operation before which the set was taken automatically. Undefined for an ordinary backup. */
   safety?: SafetyReason;
   /** Every file of the set except the manifest and `.gitignore`. */
-  files: ManifestFile[];
+  files: ManifestFileEntry[];
 }

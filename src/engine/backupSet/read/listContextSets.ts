@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path';
 import { BackupError } from '../../errors';
-import { isSetFolderName, setFolderName } from '../layout/layout';
+import { isSetFolderName, formatSetFolderName } from '../layout/layout';
 import { listFolderIfExists, type FolderListing } from '../layout/listFolder';
 import { contextFolderName } from '../layout/names';
 import { realPathOf, resolveFolderLinks } from '../layout/resolveFolderLinks';
@@ -16,7 +16,7 @@ export async function listContextSets(backupFolder: string, context: string): Pr
   const listing = await listFolderIfExists(join(backupFolder, contextFolderName(context)));
   if (listing === undefined) return [];
   if ('problem' in listing) throw listing.problem;
-  const now = setFolderName(new Date());
+  const now = formatSetFolderName(new Date());
   return (await findSetNames(listing))
     .filter((name) => name.slice(0, now.length) <= now)
     .sort()

@@ -4,7 +4,7 @@ import { inParallel } from '../../util/inParallel';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { backupJsonName, dataFolder } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
-import type { Manifest, ManifestFile, ManifestStream } from '../manifest/manifest';
+import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
 import { readAccountFolder } from './readAccountFolder';
 import { readStreamFolder } from './readStreamFolder';
@@ -45,7 +45,7 @@ export async function readListedStreams(
   entries: readonly ManifestStream[],
 ): Promise<SourceStream[]> {
   if (entries.length === 0) return [];
-  const files = new Map<string, ManifestFile>();
+  const files = new Map<string, ManifestFileEntry>();
   await mapYielding(manifest.files, (file) => void files.set(file.path, file));
   return await inParallel(entries, maxConcurrentFolders, (entry) => readListedStream(path, entry, files));
 }
@@ -53,7 +53,7 @@ export async function readListedStreams(
 async function readListedStream(
   path: string,
   entry: ManifestStream,
-  files: ReadonlyMap<string, ManifestFile>,
+  files: ReadonlyMap<string, ManifestFileEntry>,
 ): Promise<SourceStream> {
   const found = await readStreamFolder(join(path, dataFolder, entry.folder ?? ''), entry.name, path);
   const stream = { ...found, name: entry.name, manifestEntry: entry, missingConsumers: entry.missingConsumers };
@@ -81,7 +81,7 @@ async function readListedStream(
  * Checks the hash of `backup.json`, which holds the configuration to restore. The archive is verified later, when it is
  * read.
  */
-function assertBackupJson({ folder, backupJsonSha256 }: SourceStream, file: ManifestFile | undefined): void {
+function assertBackupJson({ folder, backupJsonSha256 }: SourceStream, file: ManifestFileEntry | undefined): void {
   if (file !== undefined && file.sha256 === backupJsonSha256) return;
   const path = join(folder, backupJsonName);
   const remedy =
@@ -92,7 +92,11 @@ function assertBackupJson({ folder, backupJsonSha256 }: SourceStream, file: Mani
   );
 }
 
-function assertArchive(path: string, size: number, file: ManifestFile | undefined): asserts file is ManifestFile {
+function assertArchive(
+  path: string,
+  size: number,
+  file: ManifestFileEntry | undefined,
+): asserts file is ManifestFileEntry {
   if (file === undefined) {
     throw new BackupError('archiveMismatch', `${path} is not in the manifest of its backup set.`);
   }

@@ -56,6 +56,6 @@ export interface BackupSource {
 }
 
 /** Returns the folder of the set that is or contains a source with a manifest. */
-export function setFolderOf({ kind, path }: Pick<BackupSource, 'kind' | 'path'>): string {
+export function backupSetFolderOf({ kind, path }: Pick<BackupSource, 'kind' | 'path'>): string {
   return kind === 'streamFolder' ? dirname(dirname(path)) : path;
 }

@@ -31,7 +31,7 @@ export async function readConfigurations(source: string): Promise<ConfigurationS
   const collected = await readFolderConfigurations(listing);
   const { found, problems, archives } = collected;
   if (found.length + problems.length + archives.length === 0) throw noConfigurationError(listing);
-  assertOneBackup(path, collected);
+  assertSingleBackup(path, collected);
   const files = [...found, ...problems].some(({ file }) => basename(file).startsWith('stream_'));
   const dataFolderKind = isStreamFolder(listing) ? 'streamFolder' : 'accountFolder';
   return await buildSource(files ? 'configurationFolder' : dataFolderKind, path, collected);
@@ -89,7 +89,7 @@ async function buildSource(
  * Throws if the folder contains several backup sets, or a set and other configuration files. They date from different
  * times, so the choice would be ambiguous.
  */
-function assertOneBackup(path: string, { found, archives, sets = [] }: CollectedConfigurations): void {
+function assertSingleBackup(path: string, { found, archives, sets = [] }: CollectedConfigurations): void {
   const files = [...found.map(({ file }) => file), ...archives.map((archive) => archive.path)];
   const others = files.filter((file) => !sets.some((set) => file.startsWith(set + sep)));
   if (sets.length === 0 || (sets.length === 1 && others.length === 0)) return;

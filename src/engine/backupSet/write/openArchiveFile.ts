@@ -38,11 +38,11 @@ export interface ArchiveSink {
  * Opens a new archive in a stream's folder. Intended for a dedicated thread: it uses blocking I/O instead of the small
  * thread pool that the whole process shares.
  *
- * @param hashes False if the caller computes the hash.
+ * @param shouldHash False if the caller computes the hash.
  * @throws BackupError `diskFull`, `fileAccess`
  */
-export function openArchiveFile(folder: string, hashes = true): ArchiveSink {
-  return new FileSink(folder, hashes);
+export function openArchiveFile(folder: string, shouldHash = true): ArchiveSink {
+  return new FileSink(folder, shouldHash);
 }
 
 class FileSink implements ArchiveSink {
@@ -53,7 +53,7 @@ class FileSink implements ArchiveSink {
 
   constructor(
     private readonly folder: string,
-    private readonly hashes: boolean,
+    private readonly shouldHash: boolean,
   ) {
     // Use a unique name, because the thread of an abandoned attempt may still be running.
     this.path = join(folder, `archive-${randomBytes(4).toString('hex')}${partialSuffix}`);
@@ -70,7 +70,7 @@ class FileSink implements ArchiveSink {
     } catch (error) {
       throw fileError(error, 'write the archive', this.path);
     }
-    if (this.hashes) this.hash.update(bytes);
+    if (this.shouldHash) this.hash.update(bytes);
     this.bytes += bytes.length;
   }
 

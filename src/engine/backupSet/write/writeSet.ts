@@ -7,8 +7,8 @@ import type { ConsumerConfig, StreamConfig } from '../../model';
 import { inParallel } from '../../util/inParallel';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { withFileErrors } from '../../disk/fileError';
-import { configFolder, dataFolder, manifestName, partialFolderName, setFolderName } from '../layout/layout';
-import type { Manifest, ManifestFile, ManifestStream } from '../manifest/manifest';
+import { configFolder, dataFolder, manifestName, partialFolderName, formatSetFolderName } from '../layout/layout';
+import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/manifest';
 import { writeManifest } from '../manifest/manifestFile';
 import { moveIntoPlace, removeWithEmptyParents } from './moveIntoPlace';
 import {
@@ -94,7 +94,7 @@ export interface BackupSetWriter {
  */
 export async function createSet(options: CreateSetOptions): Promise<BackupSetWriter> {
   const parent = join(options.backupFolder, contextFolderName(options.context));
-  const finalPath = join(parent, setFolderName(options.startedAt));
+  const finalPath = join(parent, formatSetFolderName(options.startedAt));
   const path = partialFolderName(finalPath, randomBytes(4).toString('hex'));
   const topmostCreated = (await createPrivateFolder(path)) ?? path;
   const removeAll = () => removeWithEmptyParents(path, topmostCreated);
@@ -108,8 +108,8 @@ export async function createSet(options: CreateSetOptions): Promise<BackupSetWri
 }
 
 class SetWriter implements BackupSetWriter {
-  private readonly configFiles = new Map<string, ManifestFile[]>();
-  private readonly dataFiles = new Map<string, ManifestFile[]>();
+  private readonly configFiles = new Map<string, ManifestFileEntry[]>();
+  private readonly dataFiles = new Map<string, ManifestFileEntry[]>();
   private readonly createdFolders = new Set<string>();
   /** Streams whose folder could not be removed. */
   private readonly lockedStreams = new Set<string>();
@@ -138,7 +138,7 @@ class SetWriter implements BackupSetWriter {
       const file = join(this.path, path);
       await withFileErrors('replace the file', file, () => retryWhileFileBusy(() => rm(file)));
     }
-    const files: ManifestFile[] = [];
+    const files: ManifestFileEntry[] = [];
     this.configFiles.set(stream, files);
     files.push(await this.writeConfigFile(streamFileName(folder), canonicalStreamConfig(config)));
     for (const [name, consumer] of consumersByName) {
@@ -259,7 +259,7 @@ class SetWriter implements BackupSetWriter {
     );
   }
 
-  private async writeConfigFile(name: string, text: string): Promise<ManifestFile> {
+  private async writeConfigFile(name: string, text: string): Promise<ManifestFileEntry> {
     await this.createFolder(configFolder);
     const written = await writePrivateFile(join(this.path, configFolder, name), text);
     return { path: `${configFolder}/${name}`, ...written };

@@ -10,7 +10,7 @@ import { createViolation, type RuleContext, type ConfigurationRule, type RuleVio
 import { fieldsOf, memberFields } from '../fields/knownFields';
 import { describeOmittedLists } from './omittedLists';
 import { toNormalForm } from './server/normalForm';
-import { isIrreversibleField } from './server/updateRows';
+import { isIrreversibleField } from './server/rulesFromUpdateTable';
 import { toPlainValue } from '../fields/toPlainValue';
 import {
   isNewerThanFieldTable,

@@ -71,7 +71,7 @@ export async function completeSnapshot(
 }
 
 async function runTailTask(
-  { pool, settings, tailReadSemaphore: tails, log, signal }: TailContext,
+  { pool, settings, tailReadSemaphore, log, signal }: TailContext,
   { created }: StreamInfo,
   { config, state, summary, folder, seconds }: Snapshot,
 ): Promise<TailTaskResult> {
@@ -88,7 +88,7 @@ async function runTailTask(
     timeLimitMs: Math.max(minTimeLimitMs, 2000 * seconds),
   };
   log('info', `Stream ${config.name} changed during its snapshot. Adding the newer messages.`);
-  return await tails.run(() => pool.run(task, () => undefined, signal));
+  return await tailReadSemaphore.run(() => pool.run(task, () => undefined, signal));
 }
 
 /**

@@ -1,4 +1,4 @@
-import { originStreamNamesOf } from '../../config/names/feeds';
+import { originStreamNamesOf } from '../../config/names/origins';
 import type { StreamConfig } from '../../model';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { runInDependencyOrder } from '../run/runInDependencyOrder';

@@ -17,7 +17,7 @@ import { findPrerequisites, reservationDelta, type OutgoingConfiguration } from 
 import { assertSameServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { ServerLock } from '../run/serverLock';
-import { assertStillAsPlanned, formatItemLabel } from './plan/stillAsPlanned';
+import { assertStillAsPlanned, formatItemLabel } from './plan/assertStillAsPlanned';
 
 /**
  * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is ever

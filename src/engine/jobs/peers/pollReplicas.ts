@@ -61,11 +61,11 @@ export async function pollReplicas(
     const now = performance.now();
     await mapYielding(await readStreams(api, waiting), ([name, info]) => {
       const found = evaluateReplicas(name, info, removed);
-      const [before, seen] = [trackedStatuses.get(name), JSON.stringify(found)];
+      const [before, serializedStatus] = [trackedStatuses.get(name), JSON.stringify(found)];
       trackedStatuses.set(name, {
         ...found,
-        serializedStatus: seen,
-        since: before?.serializedStatus === seen ? before.since : now,
+        serializedStatus,
+        since: before?.serializedStatus === serializedStatus ? before.since : now,
       });
     });
   };

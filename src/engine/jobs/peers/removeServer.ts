@@ -113,9 +113,9 @@ async function removeServerIfPlanHolds(request: RemoveServerRequest, signal: Abo
  * counts as online if the meta leader is in contact with it.
  */
 export function isPeerOnline(servers: readonly ServerReport[], peer: string): boolean {
-  const isSeenByLeader = ({ name, meta }: ServerReport) =>
+  const isInContactWithLeader = ({ name, meta }: ServerReport) =>
     meta?.leader === name && meta.replicas.some((each) => serverNameOf(each) === peer && isRecentlyActiveReplica(each));
-  return servers.some((server) => server.name === peer || server.id === peer || isSeenByLeader(server));
+  return servers.some((server) => server.name === peer || server.id === peer || isInContactWithLeader(server));
 }
 
 /** Returns whether the meta group has a leader that no longer lists the server as a peer. */

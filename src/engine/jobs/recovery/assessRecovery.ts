@@ -23,7 +23,7 @@ import type { RecoveryRequest } from './recoveryRequest';
 import { ServerStatusTracker } from './serverStatusTracker';
 import { buildObservedStreams } from './buildObservedStreams';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
-import { assessStreams } from './verdict';
+import { assessStreams } from './assessStreams';
 import { assignedStreamsOf } from '../run/streamAvailability';
 import { countOf } from '../../util/countOf';
 
@@ -85,7 +85,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
     const clustered = api.clustered || meta !== undefined;
     const ownAccount = account ?? own.flatMap(({ accounts }) => accounts)[0]?.id;
     const backupOnlyStreams = listing === undefined ? [] : findBackupOnlyStreams(listing, listed.streams, backups);
-    const picture: RecoveryPicture = {
+    const clusterState: RecoveryPicture = {
       context: settings.context,
       ...(ownAccount === undefined ? {} : { account: ownAccount }),
       at: assessedAt.toISOString(),
@@ -116,7 +116,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
       buildObservedStreams(found, servers, clustered ? undefined : homeServer),
       (stream) => stream,
     );
-    return { ...picture, streams: await assessStreams(observedStreams, picture) };
+    return { ...clusterState, streams: await assessStreams(observedStreams, clusterState) };
   } finally {
     await watch.close();
     await systemRequest?.then(

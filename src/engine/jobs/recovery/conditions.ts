@@ -27,12 +27,12 @@ export function formatServerNames(each: readonly { server: string }[]): string {
 }
 
 /** Evaluates the four conditions under which a stream recovers automatically from the loss of a server. */
-export function evaluateRecoveryConditions(stream: SeenStream, picture: RecoveryPicture): RecoveryConditions {
+export function evaluateRecoveryConditions(stream: SeenStream, clusterState: RecoveryPicture): RecoveryConditions {
   return {
     replicas: evaluateReplicaCount(stream),
     quorum: evaluateQuorum(stream),
-    freeServer: evaluateFreeServer(stream, picture),
-    peersRemoved: evaluatePeersRemoved(stream, picture),
+    freeServer: evaluateFreeServer(stream, clusterState),
+    peersRemoved: evaluatePeersRemoved(stream, clusterState),
   };
 }
 
@@ -51,11 +51,11 @@ function evaluateQuorum({ peers, replicas }: SeenStream): RecoveryCondition {
   return { state: online >= needed ? 'met' : 'notMet', seen };
 }
 
-function evaluateFreeServer(stream: SeenStream, picture: RecoveryPicture): RecoveryCondition {
-  const { clustered, servers, allServers } = picture;
+function evaluateFreeServer(stream: SeenStream, clusterState: RecoveryPicture): RecoveryCondition {
+  const { clustered, servers, allServers } = clusterState;
   if (!clustered) return { state: 'notMet', seen: 'The server is not in a cluster.' };
   const others = servers.filter(({ name, online }) => online && stream.peers.every(({ server }) => server !== name));
-  const reasons = others.map((server) => ({ server, reason: findPlacementObstacle(stream, server, picture) }));
+  const reasons = others.map((server) => ({ server, reason: findPlacementObstacle(stream, server, clusterState) }));
   const eligible = reasons.find(({ reason }) => reason === undefined);
   if (eligible !== undefined)
     return { state: 'met', seen: `${eligible.server.name} has no replica of the stream and can host one.` };

@@ -2,7 +2,7 @@ import { BackupError } from '../../errors';
 import type { RecoveryPeer, RecoveryReport, SeenStream, StreamRecovery } from '../../results/recoveryResults';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { isOffline } from './conditions';
-import { assessStreams } from './verdict';
+import { assessStreams } from './assessStreams';
 
 /**
  * Simulates the loss of additional servers and returns the resulting assessment. Sends no requests.
@@ -23,7 +23,7 @@ export async function simulateServerLoss(report: RecoveryReport, names: readonly
   const peers = meta?.peers?.map(markOfflineIfLost);
   const online = peers?.filter((peer) => !isOffline(peer)).length;
   const held = meta?.held === true && (online === undefined || online >= (meta.needed ?? 0));
-  const picture = {
+  const clusterState = {
     ...report,
     servers: report.servers.map((server) => (lost.has(server.name) ? { ...server, online: false } : server)),
     ...(meta && { quorumOfMeta: { ...meta, held, ...(peers && { peers }) } }),
@@ -35,5 +35,5 @@ export async function simulateServerLoss(report: RecoveryReport, names: readonly
     delete stream.command;
     return stream;
   });
-  return { ...picture, streams: await assessStreams(streams, picture) };
+  return { ...clusterState, streams: await assessStreams(streams, clusterState) };
 }

@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { sortByDependencies } from '../../config/names/feeds';
+import { sortByDependencies } from '../../config/names/origins';
 
 /** Number of streams to start before yielding to the event loop. */
 const startsPerYield = 250;

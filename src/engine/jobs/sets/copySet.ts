@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { lstat, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { manifestName, partialFolderName, setFolderName } from '../../backupSet/layout/layout';
+import { manifestName, partialFolderName, formatSetFolderName } from '../../backupSet/layout/layout';
 import { contextFolderName } from '../../backupSet/layout/names';
 import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
 import { detectSetChanges } from '../../backupSet/manifest/detectSetChanges';
@@ -61,7 +61,7 @@ async function copy(
   await assertFreeSpace(target, bytes);
   // Use the timestamp name even for a renamed set, so that the folder is recognized as a partial set.
   const partial = partialFolderName(
-    join(dirname(directory), setFolderName(new Date(started))),
+    join(dirname(directory), formatSetFolderName(new Date(started))),
     randomBytes(4).toString('hex'),
   );
   const topmostCreated = (await createPrivateFolder(partial)) ?? partial;

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { partialFolderName, setFolderName } from '../../backupSet/layout/layout';
+import { partialFolderName, formatSetFolderName } from '../../backupSet/layout/layout';
 import { withFileErrors } from '../../disk/fileError';
 import { renameWithRetry, retryWhileFileBusy } from '../../disk/renameWithRetry';
 import { assertSetNotInUse } from './assessSetDeletion';
@@ -14,7 +14,7 @@ import { assertSetNotInUse } from './assessSetDeletion';
  */
 export async function deleteSet(directory: string): Promise<void> {
   const manifest = await assertSetNotInUse(directory);
-  const time = setFolderName(new Date(manifest?.started ?? Date.now()));
+  const time = formatSetFolderName(new Date(manifest?.started ?? Date.now()));
   const partialPath = partialFolderName(join(dirname(directory), time), randomBytes(4).toString('hex'));
   await withFileErrors('delete the backup', directory, async () => {
     await renameWithRetry(directory, partialPath);

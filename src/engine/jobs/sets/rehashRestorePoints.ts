@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { createStreamLookup } from '../../backupSet/manifest/detectSetChanges';
-import type { ManifestFile } from '../../backupSet/manifest/manifest';
+import type { ManifestFileEntry } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import type { CatalogReader } from '../../catalog/catalogReader';
 import type { RestorePoint } from '../../catalog/restorePoint';
@@ -36,7 +36,7 @@ export async function rehashRestorePoints(
       }
       const streamOf = createStreamLookup(manifest);
       const streams = new Set<string | undefined>(points.map(({ stream }) => stream));
-      const files: ManifestFile[] = [];
+      const files: ManifestFileEntry[] = [];
       await mapYielding(manifest.files, (file) => streams.has(streamOf(file.path)) && files.push(file));
       const problems = await pool.run(
         { kind: 'hash', stream: basename(set), set, files },

@@ -1,5 +1,5 @@
 import { dirname, relative, sep } from 'node:path';
-import { setFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
+import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
 import { isDamageCode, type FileVerificationResult, type VerificationLog } from '../../catalog/verificationLog';
 import type { BackupError } from '../../errors';
 import type { VerifyProblem, VerifyResult } from '../../results/runResults';
@@ -13,7 +13,7 @@ export async function recordVerification(
   log: VerificationLog,
 ): Promise<void> {
   if (source.manifest === undefined) return;
-  const set = setFolderOf(source);
+  const set = backupSetFolderOf(source);
   const prefix = source.path === set ? '' : `${toSetRelativePath(set, source.path)}/`;
   const toFailure = ({ file, message }: VerifyProblem): FileVerificationResult => ({
     file: prefix + file,

@@ -5,7 +5,7 @@ import { findStrayEntries, findUnlistedFiles } from '../../backupSet/manifest/ch
 import { withReadLock } from '../../backupSet/manifest/readLocks';
 import { inspectSource } from '../../backupSet/read/inspectSource';
 import { dataFolder, manifestName } from '../../backupSet/layout/layout';
-import { setFolderOf, type BackupSource } from '../../backupSet/read/source';
+import { backupSetFolderOf, type BackupSource } from '../../backupSet/read/source';
 import { isCancelled, toBackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results/runResults';
@@ -65,7 +65,7 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
 }
 
 async function findManifestProblems(source: BackupSource): Promise<VerifyProblem[]> {
-  const path = join(setFolderOf(source), manifestName);
+  const path = join(backupSetFolderOf(source), manifestName);
   if (source.problem !== undefined) return [toVerifyProblem(source.path, path, source.problem)];
   if (source.kind !== 'set' || source.manifest === undefined) return [];
   return (await findUnlistedFiles(source.manifest)).map((problem) => toVerifyProblem(source.path, path, problem));
@@ -90,7 +90,7 @@ async function findFileProblems(
 ): Promise<FileProblem[]> {
   const { manifest } = source;
   if (manifest === undefined) return [];
-  const set = setFolderOf(source);
+  const set = backupSetFolderOf(source);
   const archivePaths = new Set(archives.map(({ path }) => path));
   const shouldCheckFile = ({ path }: { path: string }) => {
     const file = join(set, path);

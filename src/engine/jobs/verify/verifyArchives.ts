@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { backupJsonName, manifestName } from '../../backupSet/layout/layout';
-import { setFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
+import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
 import { BackupError, isCancelled, toBackupError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
 import type { RunEvent } from '../../progress';
@@ -94,7 +94,10 @@ class ArchivesVerifier {
       checks.push([join(folder, backupJsonName), check]);
     }
     if (manifestEntry !== undefined) {
-      checks.push([join(setFolderOf(this.source), manifestName), () => checkAgainstManifest(manifestEntry, summary)]);
+      checks.push([
+        join(backupSetFolderOf(this.source), manifestName),
+        () => checkAgainstManifest(manifestEntry, summary),
+      ]);
     }
     return checks.flatMap(([file, check]) => {
       try {

@@ -103,7 +103,7 @@ class SnapshotReceiver {
   private ackPrefix = '';
   private lastActivity = performance.now();
   private idleTimer: NodeJS.Timeout | undefined;
-  private readonly pace: SnapshotAckPacer;
+  private readonly ackPacer: SnapshotAckPacer;
   private readonly suspendDetector = new SuspendDetector();
 
   constructor(
@@ -113,7 +113,7 @@ class SnapshotReceiver {
     private readonly sink: SnapshotSink,
   ) {
     this.stream = request.stream;
-    this.pace = new SnapshotAckPacer(computeSendingWindow(rules, request), sink, (subject) =>
+    this.ackPacer = new SnapshotAckPacer(computeSendingWindow(rules, request), sink, (subject) =>
       connection.publish(subject),
     );
     this.finished = new Promise((resolve, reject) => {
@@ -145,7 +145,7 @@ class SnapshotReceiver {
 
   stop(): void {
     clearInterval(this.idleTimer);
-    this.pace.stop();
+    this.ackPacer.stop();
     for (const unsubscribe of this.unsubscribers) unsubscribe();
   }
 
@@ -207,7 +207,7 @@ class SnapshotReceiver {
     // The sink may have blocked on the disk, which does not count as a suspension.
     this.suspendDetector.skipElapsed();
     // The last, short chunk has no reply subject and must not be acknowledged.
-    if (message.reply) this.pace.recordChunk(this.parseAckSubject(message.reply), message.data.length);
+    if (message.reply) this.ackPacer.recordChunk(this.parseAckSubject(message.reply), message.data.length);
   }
 
   private parseAckSubject(reply: string): Subject {
@@ -275,7 +275,7 @@ class SnapshotReceiver {
   private areExportsMissing(): boolean {
     const { chunk, bytes } = computeSendingWindow(this.rules, this.request);
     const hasSentFewChunks = this.chunks * chunk <= bytes + chunk;
-    return this.request.imported === true && hasSentFewChunks && this.pace.secondsBehind < 2;
+    return this.request.imported === true && hasSentFewChunks && this.ackPacer.secondsBehind < 2;
   }
 
   /** Returns the likely cause of late acknowledgments, based on local observations. */
@@ -283,7 +283,7 @@ class SnapshotReceiver {
     const suspensionNote = this.explainSuspension();
     if (suspensionNote !== undefined) return suspensionNote;
     // A delay of less than 2 s does not make a server abort.
-    const stalledSeconds = Math.round(this.pace.secondsBehind);
+    const stalledSeconds = Math.round(this.ackPacer.secondsBehind);
     return stalledSeconds < 2
       ? 'The network may be too slow.'
       : `Disk writes stalled for ${stalledSeconds} s. Check the disk, or use another one.`;

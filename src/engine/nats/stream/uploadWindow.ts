@@ -33,7 +33,7 @@ interface PendingChunk {
 export class UploadWindow {
   private readonly inbox: Subject;
   private readonly unsubscribe: () => void;
-  private readonly waiting = new Map<string, PendingChunk>();
+  private readonly pendingChunks = new Map<string, PendingChunk>();
   private readonly idleTimer: NodeJS.Timeout;
   private lastActivity = performance.now();
   private pendingBytes = 0;
@@ -78,9 +78,9 @@ export class UploadWindow {
     this.isProbing = true;
     while (!isAcknowledged()) {
       await this.send(subject, probe, () => (this.isProbing = false));
-      const acknowledged = this.waitUntil(() => isAcknowledged() || this.waiting.size === 0);
+      const acknowledged = this.waitUntil(() => isAcknowledged() || this.pendingChunks.size === 0);
       await settledWithin(acknowledged, this.limit.chunks > 2 ? probeTiming.afterSilenceMs : probeTiming.latestMs);
-      if (isAcknowledged() || this.waiting.size > 0) continue;
+      if (isAcknowledged() || this.pendingChunks.size > 0) continue;
       if (performance.now() - begin > probeTiming.waitsMs) this.fail(this.abandonedError());
       await delay(probeTiming.afterRefusalMs);
     }
@@ -90,15 +90,15 @@ export class UploadWindow {
   async send(subject: Subject, chunk: Uint8Array, acknowledged: (size: number) => void): Promise<void> {
     await this.waitUntil(() => this.hasCapacityFor(chunk.length));
     const token = String(++this.sequence);
-    if (this.waiting.size === 0) this.lastActivity = performance.now();
-    this.waiting.set(token, { size: chunk.length, acknowledged });
+    if (this.pendingChunks.size === 0) this.lastActivity = performance.now();
+    this.pendingChunks.set(token, { size: chunk.length, acknowledged });
     this.pendingBytes += chunk.length;
     this.connection.publishInPlace(subject, chunk, appendSubjectTokens(this.inbox, token));
   }
 
   /** Resolves when every chunk is acknowledged. */
   waitUntilDrained(): Promise<void> {
-    return this.waitUntil(() => this.waiting.size === 0);
+    return this.waitUntil(() => this.pendingChunks.size === 0);
   }
 
   /** Sends the end marker after the chunks in flight, and resolves with the server's reply. */
@@ -125,8 +125,8 @@ export class UploadWindow {
 
   private hasCapacityFor(size: number): boolean {
     if (this.errorReplyTimer !== undefined) return false;
-    if (this.waiting.size === 0) return true;
-    return this.waiting.size < this.limit.chunks && this.pendingBytes + size <= this.limit.bytes;
+    if (this.pendingChunks.size === 0) return true;
+    return this.pendingChunks.size < this.limit.chunks && this.pendingBytes + size <= this.limit.bytes;
   }
 
   private handleReply(error: Error | null, message: ReceivedMessage): void {
@@ -142,7 +142,7 @@ export class UploadWindow {
 
   /** Handles the reply to the end marker, which also acknowledges all earlier chunks. */
   private handleEndReply(data: Uint8Array): void {
-    for (const token of [...this.waiting.keys()]) this.acknowledge(token);
+    for (const token of [...this.pendingChunks.keys()]) this.acknowledge(token);
     this.resolveEnd?.(data);
   }
 
@@ -151,13 +151,13 @@ export class UploadWindow {
    * immediately, but the reason for the rejection arrives by a slower path.
    */
   private handleNoResponders(token: string): void {
-    const [oldest = token] = this.waiting.keys();
+    const [oldest = token] = this.pendingChunks.keys();
     if (oldest === token) return this.fail(this.abandonedError());
     this.errorReplyTimer ??= setTimeout(() => this.fail(this.abandonedError()), errorReplyGraceMs);
   }
 
   private acknowledge(token: string): void {
-    const entry = this.waiting.get(token);
+    const entry = this.pendingChunks.get(token);
     if (entry === undefined) return;
     this.lastActivity = performance.now();
     entry.acknowledged(entry.size);
@@ -169,12 +169,12 @@ export class UploadWindow {
    * dropped.
    */
   private discardEarlierProbes(token: string): void {
-    for (const each of this.waiting.keys()) if (Number(each) < Number(token)) this.removePendingChunk(each);
+    for (const each of this.pendingChunks.keys()) if (Number(each) < Number(token)) this.removePendingChunk(each);
   }
 
   private removePendingChunk(token: string): void {
-    this.pendingBytes -= this.waiting.get(token)?.size ?? 0;
-    this.waiting.delete(token);
+    this.pendingBytes -= this.pendingChunks.get(token)?.size ?? 0;
+    this.pendingChunks.delete(token);
     this.notifyWaiter();
   }
 
@@ -184,7 +184,7 @@ export class UploadWindow {
   }
 
   private checkIdle(): void {
-    if (this.waiting.size === 0 || performance.now() - this.lastActivity < this.limit.idleTimeoutMs) return;
+    if (this.pendingChunks.size === 0 || performance.now() - this.lastActivity < this.limit.idleTimeoutMs) return;
     const seconds = Math.round(this.limit.idleTimeoutMs / 1000);
     const text =
       `${this.operation}: the server sent no acknowledgment for ${seconds} s. It may be overloaded or down. ` +

@@ -9,7 +9,7 @@ interface PendingWrite {
 
 /** Tracks the small archives that are queued for the spool thread. */
 export class BufferedArchiveWriter {
-  private readonly waiting = new Map<number, PendingWrite>();
+  private readonly pendingWrites = new Map<number, PendingWrite>();
   private lastWriteId = 0;
 
   constructor(private readonly worker: Worker) {
@@ -25,7 +25,7 @@ export class BufferedArchiveWriter {
    */
   async write(archive: BufferedArchive): Promise<SpooledArchive> {
     const id = ++this.lastWriteId;
-    const written = new Promise<SpooledArchive>((resolve, reject) => this.waiting.set(id, { resolve, reject }));
+    const written = new Promise<SpooledArchive>((resolve, reject) => this.pendingWrites.set(id, { resolve, reject }));
     const message: ToSpoolMessage = { type: 'whole', id, archive };
     this.worker.postMessage(message, [archive.bytes.buffer]);
     return await written;
@@ -33,8 +33,8 @@ export class BufferedArchiveWriter {
 
   private handleMessage(message: FromSpoolMessage): void {
     if (message.type !== 'written' && message.type !== 'refused') return;
-    const pendingWrite = this.waiting.get(message.id);
-    this.waiting.delete(message.id);
+    const pendingWrite = this.pendingWrites.get(message.id);
+    this.pendingWrites.delete(message.id);
     if (message.type === 'written') pendingWrite?.resolve(message.archive);
     else pendingWrite?.reject(fromPlainError(message.error));
   }
@@ -43,7 +43,7 @@ export class BufferedArchiveWriter {
     const error = new BackupError('internal', `The thread that writes small archives exited unexpectedly${reason}`, {
       cause,
     });
-    for (const { reject } of this.waiting.values()) reject(error);
-    this.waiting.clear();
+    for (const { reject } of this.pendingWrites.values()) reject(error);
+    this.pendingWrites.clear();
   }
 }

@@ -1,4 +1,4 @@
-import type { ManifestFile } from '../../backupSet/manifest/manifest';
+import type { ManifestFileEntry } from '../../backupSet/manifest/manifest';
 import type {
   ArchiveFormat,
   ArchiveSummary,
@@ -209,7 +209,7 @@ export interface HashTask {
   stream: string;
   /** Absolute path of the set. */
   set: string;
-  files: readonly ManifestFile[];
+  files: readonly ManifestFileEntry[];
 }
 
 /** The files that differ or cannot be read, by their path in the manifest. */

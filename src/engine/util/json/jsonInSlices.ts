@@ -27,10 +27,10 @@ const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
  * states.
  */
 export async function parseJsonInSlices(bytes: Buffer): Promise<JsonValue> {
-  const weight = new JsonComplexityGuard(bytes.length);
+  const complexityGuard = new JsonComplexityGuard(bytes.length);
   for (let at = 0; at < bytes.length; at += scanBytes) {
     // Latin-1 is safe here, because no byte of a multibyte UTF-8 character equals a bracket, quote or comma.
-    weight.scan(bytes.toString('latin1', at, at + scanBytes));
+    complexityGuard.scan(bytes.toString('latin1', at, at + scanBytes));
     await setImmediate();
   }
   return await parseSpan(bytes, 0, bytes.length, 1, '');

@@ -13,7 +13,7 @@ import {
 import type { BackupSets } from '../../services/backups/backupSets';
 import {
   hasNoDifference,
-  setTimeOf,
+  parseFolderTimestamp,
   describeComparisonSide,
   type Comparisons,
 } from '../../services/configuration/comparisons';
@@ -99,7 +99,7 @@ export class ComparisonPrompts {
       const { set } = await identifySource(source);
       if (set !== undefined) return Date.parse(set.started);
       const backup = listed.find(({ path }) => backupContains(path, source));
-      return backup?.kind === 'configurationFolder' ? Infinity : (setTimeOf(source) ?? backup?.time ?? 0);
+      return backup?.kind === 'configurationFolder' ? Infinity : (parseFolderTimestamp(source) ?? backup?.time ?? 0);
     };
     const datedSides = await Promise.all(sides.map(async (side) => ({ side, time: await readBackupTime(side) })));
     return datedSides.toSorted((a, b) => a.time - b.time).map(({ side }) => side);

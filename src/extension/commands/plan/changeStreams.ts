@@ -60,7 +60,7 @@ export function changeStreams(
       const configs = chosen?.toSorted().flatMap((name) => configsByName.get(name) ?? []) ?? [];
       if (configs.length === 0) return;
       const streams = configs.map(({ name }) => name);
-      await drafts.begin(buildChangeTemplate(context, configs), {
+      await drafts.create(buildChangeTemplate(context, configs), {
         kind: 'change',
         name: t('Change {0} in {1}', countOf(configs.length, 'stream'), context),
         title: t('Preview Changes to {0} in {1}', countOf(configs.length, 'Stream'), context),

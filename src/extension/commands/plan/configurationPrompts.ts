@@ -19,7 +19,7 @@ import type { NotificationAction, Notifier } from '../../ui/notify';
 import type { ConfigurationSources } from './configurationSources';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
-import type { DeletionPrompts } from './deletionPrompts';
+import type { MessageLossPrompts } from './messageLossPrompts';
 import { getSingleContext, type SelectedSource, type Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
@@ -30,7 +30,7 @@ export class ConfigurationPrompts {
     private readonly contexts: ContextPrompts,
     private readonly sources: ConfigurationSources,
     private readonly pages: PlanPages,
-    private readonly deletions: DeletionPrompts,
+    private readonly deletions: MessageLossPrompts,
     private readonly writes: WritePrompts,
     private readonly notifier: Notifier,
   ) {}

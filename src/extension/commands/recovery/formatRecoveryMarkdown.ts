@@ -2,7 +2,7 @@ import type { RecoveryReport, StreamRecovery } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import { joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { formatVerdictCounts, verdictText, compareBySeverity } from '../../ui/verdicts';
+import { formatRecoveryStatusCounts, recoveryStatusLabels, compareBySeverity } from '../../ui/recoveryStatusLabels';
 
 /**
  * Formats a recovery report as Markdown for sharing: the totals, then each stream with its recovery status and the
@@ -13,7 +13,12 @@ export function formatRecoveryMarkdown(report: RecoveryReport, simulatedLostServ
   const lines = [
     `# ${t('Recovery report for {0}', escapeMarkdown(context))}`,
     '',
-    t('Assessed at {0}, nats-server {1}. {2}.', at, serverVersion, formatVerdictCounts(streams) || t('No streams')),
+    t(
+      'Assessed at {0}, nats-server {1}. {2}.',
+      at,
+      serverVersion,
+      formatRecoveryStatusCounts(streams) || t('No streams'),
+    ),
     ...(simulatedLostServers.length === 0
       ? []
       : ['', t('**This report simulates the loss of {0}.**', joinWithAnd(simulatedLostServers.map(escapeMarkdown)))]),
@@ -48,7 +53,7 @@ export function formatRecoveryMarkdown(report: RecoveryReport, simulatedLostServ
 
 function formatStreamRow({ name, verdict, current, replicas, lastVerifiedBackup, why }: StreamRecovery): string {
   const backup = lastVerifiedBackup?.takenAt ?? t('none');
-  return `| ${escapeMarkdown(name)} | ${verdictText[verdict]} | ${t('{0} of {1}', current, replicas)} | ${backup} | ${escapeMarkdown(why)} |`;
+  return `| ${escapeMarkdown(name)} | ${recoveryStatusLabels[verdict]} | ${t('{0} of {1}', current, replicas)} | ${backup} | ${escapeMarkdown(why)} |`;
 }
 
 /** Escapes Markdown syntax, because names come from servers and must appear as plain text in a table. */

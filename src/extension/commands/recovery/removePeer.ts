@@ -15,7 +15,7 @@ import {
 } from '../options/readOptions';
 import { readPermitForContext, readPermit } from '../options/readPermit';
 import { describeStreamsAtRisk } from './describeRemoval';
-import type { RemovalPrompts } from './removalPrompts';
+import type { PeerRemovalPrompts } from './peerRemovalPrompts';
 
 const knownOptions = [
   ...['context', 'peer', 'confirm', 'stream', 'atStake', 'contexts', 'unseen', 'force'],
@@ -23,7 +23,7 @@ const knownOptions = [
 ];
 
 /** Creates the command that removes a lost server from streams or from the cluster. */
-export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPrompts): Command<'removePeer'> {
+export function removePeer(peers: Peers, guard: ContextGuard, prompts: PeerRemovalPrompts): Command<'removePeer'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, knownOptions);

@@ -1,5 +1,5 @@
 import type { CancellationToken } from 'vscode';
-import { findStore, stoppedConfirmationText, findFolderUsers, type ServerStore } from '../../../engine';
+import { findStore, stoppedConfirmationText, detectFolderUsage, type ServerStore } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Extractions } from '../../services/backups/extractions';
 import { runPromptSteps, pickOne } from '../../ui/questions/ask';
@@ -99,7 +99,7 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
  * extraction itself reports a directory that is in use.
  */
 async function confirmServerStopped({ path }: ServerStore): Promise<boolean> {
-  const { openBy, uncertainty } = await findFolderUsers(path);
+  const { openBy, uncertainty } = await detectFolderUsage(path);
   if (uncertainty === undefined || openBy.length > 0) return true;
   const prompt = t(
     '{0} Make sure that no server is using {1}, then type "{2}".',

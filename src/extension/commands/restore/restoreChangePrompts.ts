@@ -188,7 +188,7 @@ export class RestoreChangePrompts {
       title: t('Preview Restore of {0} into {1}', escapeInvisible(name), context),
       request: { context, choices, change, backedUp } satisfies EditedRestore as unknown as JsonObject,
     };
-    await this.drafts.begin(canonicalStreamConfig(config), draft, async (right) => {
+    await this.drafts.create(canonicalStreamConfig(config), draft, async (right) => {
       const left = backupUri({ source, stream: name }, t('backup'));
       await openDiffs([{ name: escapeInvisible(name), left, right }], {
         left: t('backup'),

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { CopyBackupResult } from '../../../engine';
 import { formatBytes } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { SetKeeper } from '../../services/backups/setKeeper';
+import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { runSequentially } from '../../services/runs/cancellation';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -16,14 +16,14 @@ import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets } from './chooseSets';
 
 /** Creates the command that copies backup sets to another folder and verifies the copies. */
-export function copyBackup(keeper: SetKeeper, sets: BackupSets, notifier: Notifier): Command<'copyBackup'> {
+export function copyBackup(setManager: BackupSetManager, sets: BackupSets, notifier: Notifier): Command<'copyBackup'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'target']);
       const raw = asRawOptions(options);
       const source = resolve(resolveWorkspacePath(readRequiredString(raw, 'source')));
       const target = resolve(resolveWorkspacePath(readRequiredString(raw, 'target'), 'target'));
-      return await keeper.copy(source, target, await readSourceDisplayName(source), readToken(options));
+      return await setManager.copy(source, target, await readSourceDisplayName(source), readToken(options));
     },
     prompt: async (selection) => {
       const chosen = await chooseSets(selection, sets, t('Copy which backup?'));
@@ -33,7 +33,7 @@ export function copyBackup(keeper: SetKeeper, sets: BackupSets, notifier: Notifi
       const copies: CopyBackupResult[] = [];
       try {
         await runSequentially(chosen, async (source, token) => {
-          copies.push(await keeper.copy(source, target, await readSourceDisplayName(source), token));
+          copies.push(await setManager.copy(source, target, await readSourceDisplayName(source), token));
         });
       } finally {
         reportCopies(copies, target, sets, notifier);

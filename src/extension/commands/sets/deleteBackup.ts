@@ -2,7 +2,7 @@ import { basename, resolve } from 'node:path';
 import { BackupError, fromPlainError, type RemovedSet, type SetDeletionImpact } from '../../../engine';
 import { formatBytes, escapeInvisible } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { SetKeeper } from '../../services/backups/setKeeper';
+import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { runPromptSteps, confirm } from '../../ui/questions/ask';
 import { countOf, describeAge, describeTime, joinNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -26,7 +26,7 @@ import { chooseSets, isSetConfirmed } from './chooseSets';
 const [maxSets, maxStreams] = [10, 50];
 
 /** Creates the command that deletes entire backup sets. */
-export function deleteBackup(keeper: SetKeeper, sets: BackupSets): Command<'deleteBackup'> {
+export function deleteBackup(setManager: BackupSetManager, sets: BackupSets): Command<'deleteBackup'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'confirm', 'forGood']);
@@ -44,19 +44,19 @@ export function deleteBackup(keeper: SetKeeper, sets: BackupSets): Command<'dele
         );
         throw new BackupError('confirmationRequired', text, { option: 'confirm' });
       }
-      return await keeper.remove(directories, readBooleanOption(raw, 'forGood', false));
+      return await setManager.remove(directories, readBooleanOption(raw, 'forGood', false));
     },
     prompt: async (selection) => {
       if (await removeSelectedPartialBackups(selection, sets)) return;
       const chosen = await chooseSets(selection, sets, t('Delete which backup?'));
       if (chosen === undefined) return;
-      const impact = await withWaitingIndicator(t('Checking what would be deleted'), keeper.assessDeletion(chosen));
+      const impact = await withWaitingIndicator(t('Checking what would be deleted'), setManager.assessDeletion(chosen));
       const question =
         chosen.length === 1
           ? t('Delete {0}?', await readSourceDisplayName(chosen.join('')))
           : t('Delete {0} backups?', chosen.length);
       if (!(await confirm(question, describeDeletionImpact(impact, Date.now()), t('Delete')))) return;
-      await deleteConfirmedSets(keeper, chosen);
+      await deleteConfirmedSets(setManager, chosen);
     },
   };
 }
@@ -74,15 +74,15 @@ async function removeSelectedPartialBackups({ sources, paths }: Selection, sets:
  *
  * @throws BackupError The first failure, after every set was attempted.
  */
-async function deleteConfirmedSets(keeper: SetKeeper, directories: readonly string[]): Promise<void> {
-  const { sets } = await keeper.remove(directories, false);
+async function deleteConfirmedSets(setManager: BackupSetManager, directories: readonly string[]): Promise<void> {
+  const { sets } = await setManager.remove(directories, false);
   const untrashedSets = sets
     .filter(({ error }) => error?.code === 'confirmationRequired')
     .map(({ directory }) => directory);
   const others = sets.filter(({ directory }) => !untrashedSets.includes(directory));
   const permanentDeletion =
     untrashedSets.length > 0 && (await confirmPermanentDeletion(untrashedSets))
-      ? await keeper.remove(untrashedSets, true)
+      ? await setManager.remove(untrashedSets, true)
       : undefined;
   throwIfAnyDeletionFailed([...others, ...(permanentDeletion?.sets ?? [])]);
 }

@@ -2,7 +2,7 @@ import { basename, resolve } from 'node:path';
 import { isSetFolderName, identifySource, type PrunedSet, type RetentionRule } from '../../../engine';
 import { formatBytes } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { PruneParameters, SetKeeper } from '../../services/backups/setKeeper';
+import type { PruneParameters, BackupSetManager } from '../../services/backups/backupSetManager';
 import { pickMany, type Choice } from '../../ui/questions/ask';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -32,7 +32,11 @@ const ruleOptions = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfie
 const retentionCountBounds = { min: 1, max: 9999 };
 
 /** Creates the command that removes the backup sets that a retention rule does not keep. */
-export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Notifier): Command<'pruneBackups'> {
+export function pruneBackups(
+  setManager: BackupSetManager,
+  sets: BackupSets,
+  notifier: Notifier,
+): Command<'pruneBackups'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['folder', 'context', ...ruleOptions, 'dryRun', 'confirm', 'forGood']);
@@ -48,14 +52,14 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
       const confirmed = readBooleanOption(raw, 'dryRun', false) ? [] : (readOptionalStrings(raw, 'confirm') ?? []);
       const isConfirmed = (directory: string) => isSetConfirmed(confirmed, directory);
       const forGood = readBooleanOption(raw, 'forGood', false);
-      return await keeper.prune(request, isConfirmed, () => forGood, readToken(options));
+      return await setManager.prune(request, isConfirmed, () => forGood, readToken(options));
     },
     prompt: async (selection) => {
       const scope = await resolvePruneScope(selection, sets);
       const title = scope.context === undefined ? t('Prune backups') : t('Prune the backups of {0}', scope.context);
       const rule = await promptForRetentionRule(title);
       if (rule === undefined) return;
-      const planned = await withWaitingIndicator(t('Scanning backups'), keeper.plan({ ...scope, rule }));
+      const planned = await withWaitingIndicator(t('Scanning backups'), setManager.plan({ ...scope, rule }));
       const toRemove = planned.filter(({ action }) => action === 'remove');
       if (toRemove.length === 0) {
         notifier.info(t('Nothing to prune. Kept {0}.', countOf(planned.length, 'backup')));
@@ -74,7 +78,7 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
       let confirmation: Promise<boolean | undefined> | undefined;
       const confirmPermanentDeletionOnce = async () =>
         (await (confirmation ??= withBackNavigation(() => confirmPermanentDeletion(chosen)))) === true;
-      const { sets: pruned } = await keeper.prune(
+      const { sets: pruned } = await setManager.prune(
         { ...scope, rule },
         (directory) => chosen.includes(directory),
         confirmPermanentDeletionOnce,

@@ -1,7 +1,7 @@
 import { basename, resolve } from 'node:path';
 import { BackupError, identifySource, findSetNameProblem } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { SetKeeper } from '../../services/backups/setKeeper';
+import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
@@ -11,12 +11,12 @@ import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets } from './chooseSets';
 
 /** Creates the command that gives a backup set a custom name. */
-export function renameBackup(keeper: SetKeeper, sets: BackupSets): Command<'renameBackup'> {
+export function renameBackup(setManager: BackupSetManager, sets: BackupSets): Command<'renameBackup'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'name']);
       const raw = asRawOptions(options);
-      return await keeper.rename(
+      return await setManager.rename(
         resolve(resolveWorkspacePath(readRequiredString(raw, 'source'))),
         readRequiredString(raw, 'name'),
       );
@@ -28,7 +28,7 @@ export function renameBackup(keeper: SetKeeper, sets: BackupSets): Command<'rena
       if (others.length > 0) throw new BackupError('invalidOption', t('Select one backup to rename.'));
       const name = await promptForSetName(path);
       if (name === undefined || name === basename(path)) return;
-      const { directory } = await keeper.rename(path, name);
+      const { directory } = await setManager.rename(path, name);
       sets.show(directory);
     },
   };

@@ -18,11 +18,11 @@ import { FolderWatch } from '../folderWatch';
 import type { OpenedFolders } from './openedFolders';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
-import { Conditions, streamLocationOf } from './conditions';
+import { BackupConditions, streamLocationOf } from './conditions';
 import { mayAffectPath } from '../isWithin';
 import { SetChecks } from './setChecks';
 import { SetOutlines } from './setOutlines';
-import { maxConcurrentFileChecks, Verifications, type Condition } from './verifications';
+import { maxConcurrentFileChecks, VerificationResultCache, type Condition } from './verifications';
 
 /** A folder that is searched for backups. */
 export interface BackupFolder {
@@ -67,14 +67,14 @@ export class BackupSets implements Disposable {
   private readonly revealEmitter = new EventEmitter<string>();
   /** Fires with a path that the view should reveal. */
   readonly onDidRequestReveal: Event<string> = this.revealEmitter.event;
-  readonly verifications = new Verifications();
+  readonly verifications = new VerificationResultCache();
   private readonly summaries = new SetSummaryCache();
   private readonly outlines = new SetOutlines(this.summaries);
   readonly catalog = new CatalogReader(this.summaries);
   private readonly owned = new Disposables();
   private readonly watch = this.owned.add(new FolderWatch());
   private readonly checks = this.owned.add(new SetChecks(this.watch));
-  private readonly conditions = new Conditions(this.verifications, this.checks, this.catalog);
+  private readonly conditions = new BackupConditions(this.verifications, this.checks, this.catalog);
   /**
    * Problems found by inspecting a backup, by path. A problem is shown until the next inspection, even on a collapsed
    * row.
@@ -89,7 +89,7 @@ export class BackupSets implements Disposable {
 
   constructor(
     private readonly settings: Settings,
-    private readonly opened: OpenedFolders,
+    private readonly openedFolders: OpenedFolders,
     requests: RefreshRequests,
   ) {
     const refresh = () => this.refresh();
@@ -106,7 +106,7 @@ export class BackupSets implements Disposable {
         this.recheckProblems();
       }),
     );
-    this.owned.add(opened.onDidChange(refresh));
+    this.owned.add(openedFolders.onDidChange(refresh));
     this.owned.add(
       requests.onDidRequest(({ context }) => {
         if (context !== undefined) return;
@@ -133,7 +133,7 @@ export class BackupSets implements Disposable {
       const path = resolve(setting);
       folders.set(path, { path, name: basename(path), opened: false });
     }
-    for (const path of this.opened.paths) {
+    for (const path of this.openedFolders.paths) {
       if (!folders.has(path)) folders.set(path, { path, name: basename(path), opened: true });
     }
     return [...folders.values()];
@@ -197,7 +197,7 @@ export class BackupSets implements Disposable {
     const folders = this.folders().map((folder) => folder.path);
     if (folders.includes(path)) return;
     const found = folders.some((folder) => path.startsWith(folder + sep)) ? await this.listAll() : [];
-    if (!found.some((backup) => backup.path === path)) await this.opened.add(path);
+    if (!found.some((backup) => backup.path === path)) await this.openedFolders.add(path);
   }
 
   /** Asks the view to reveal the row of a backup or folder. */
@@ -206,12 +206,12 @@ export class BackupSets implements Disposable {
   }
 
   async closeFolder(path: string): Promise<void> {
-    await this.opened.remove(path);
+    await this.openedFolders.remove(path);
   }
 
   /** Updates the path of a folder that the user opened, after it was renamed. */
   async renameFolder(from: string, to: string): Promise<void> {
-    if (this.opened.paths.includes(from)) await this.opened.replace(from, to);
+    if (this.openedFolders.paths.includes(from)) await this.openedFolders.replace(from, to);
   }
 
   /** Reloads the backups from disk. */

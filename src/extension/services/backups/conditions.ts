@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 import {
   assessSet,
-  setFolderOf,
+  backupSetFolderOf,
   type BackupSource,
   type CatalogReader,
   type FoundBackup,
@@ -12,7 +12,7 @@ import {
 import { describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { noChanges, type SetChecks } from './setChecks';
-import type { Condition, Verifications } from './verifications';
+import type { Condition, VerificationResultCache } from './verifications';
 
 const verifiedAtBackup: Condition = {
   state: 'verified',
@@ -25,12 +25,12 @@ const notVerified: Condition = { state: 'notVerified', reason: t('Not verified s
 const maxReasons = 3;
 
 /** Describes the condition of backups and their streams. For sets, it formats the catalog's assessment. */
-export class Conditions {
+export class BackupConditions {
   private readonly healthBySet = new Map<string, { changes: SetChanges; health: Promise<SetHealth> }>();
 
   /** @param verifications The results for backups that are not sets. */
   constructor(
-    private readonly verifications: Verifications,
+    private readonly verifications: VerificationResultCache,
     private readonly checks: SetChecks,
     private readonly catalog: CatalogReader,
   ) {}
@@ -59,7 +59,7 @@ export class Conditions {
     if (stream.problem !== undefined) return { state: 'damaged', reason: stream.problem.message };
     const streamLocation = streamLocationOf(stream);
     if (source.manifest === undefined) return (await this.verifications.find(streamLocation)) ?? notVerified;
-    const { damage, unverified, verifiedAt } = await this.healthOf(setFolderOf(source));
+    const { damage, unverified, verifiedAt } = await this.healthOf(backupSetFolderOf(source));
     const [problems, time, reason] = [
       damage.get(stream.name),
       verifiedAt.get(streamLocation),

@@ -55,7 +55,7 @@ export class LastBackups implements Disposable {
     this.reminderDays = settings.backupReminderDays();
     this.owned.add(
       sets.onDidChange(() => {
-        for (const context of this.contexts.keys()) this.follow(context);
+        for (const context of this.contexts.keys()) this.track(context);
       }),
     );
     this.owned.add(
@@ -73,7 +73,7 @@ export class LastBackups implements Disposable {
   }
 
   /** Reads the backups of a context, and reads them again whenever the disk changes. */
-  follow(context: string): void {
+  track(context: string): void {
     const tracked = this.contexts.get(context) ?? createTrackedContext();
     this.contexts.set(context, tracked);
     tracked.reads

@@ -9,22 +9,22 @@ export class OpenedFolders implements Disposable {
   private readonly emitter = new EventEmitter<void>();
   readonly onDidChange: Event<void> = this.emitter.event;
 
-  constructor(private readonly memory: Memento) {}
+  constructor(private readonly memento: Memento) {}
 
   /** Absolute paths, in the order in which they were opened. */
   get paths(): readonly string[] {
-    return this.memory.get<string[]>(storageKey, []);
+    return this.memento.get<string[]>(storageKey, []);
   }
 
   async add(path: string): Promise<void> {
     if (this.paths.includes(path)) return;
-    await this.memory.update(storageKey, [...this.paths, path]);
+    await this.memento.update(storageKey, [...this.paths, path]);
     this.emitter.fire();
   }
 
   /** Replaces a folder with another at the same position in the list. */
   async replace(path: string, newPath: string): Promise<void> {
-    await this.memory.update(
+    await this.memento.update(
       storageKey,
       this.paths.map((each) => (each === path ? newPath : each)),
     );
@@ -33,7 +33,7 @@ export class OpenedFolders implements Disposable {
 
   /** Removes a folder from the list without changing anything on disk. */
   async remove(path: string): Promise<void> {
-    await this.memory.update(
+    await this.memento.update(
       storageKey,
       this.paths.filter((each) => each !== path),
     );

@@ -22,7 +22,7 @@ interface CachedVerification {
  * Verification results of backups that are not sets, such as those written by the NATS CLI. The catalog stores the
  * results for sets. A result is valid until the window closes or one of its files changes.
  */
-export class Verifications {
+export class VerificationResultCache {
   private readonly resultsByPath = new Map<string, CachedVerification>();
 
   /**
@@ -31,7 +31,7 @@ export class Verifications {
    * @param cacheKey Path of an archive, or of a backup's folder for a result that covers the entire backup.
    * @param files Absolute paths of the files that the result depends on. They do not need to exist.
    */
-  async remember(cacheKey: string, condition: Condition, files: readonly string[]): Promise<void> {
+  async store(cacheKey: string, condition: Condition, files: readonly string[]): Promise<void> {
     this.resultsByPath.set(cacheKey, { condition, stamps: await readFileStamps(files) });
   }
 

@@ -54,16 +54,19 @@ export class BackupVerifier {
     const actualProblems = withoutCancellations(problems);
     if (actualProblems.length === 0 && problems.length > 0) return;
     const files = [path, join(dirname(path), 'backup.json'), ...actualProblems.map(({ file }) => join(source, file))];
-    await this.sets.verifications.remember(path, conditionOf(actualProblems), files);
+    await this.sets.verifications.store(path, conditionOf(actualProblems), files);
   }
 
   private async cacheOverallResult({ source, whole, archives, problems }: VerifyResult): Promise<void> {
     const actualProblems = withoutCancellations([...archives.flatMap((archive) => archive.problems), ...problems]);
     if (actualProblems.length === 0 && !whole) return;
     const files = whole ? archives.map(({ path }) => path) : actualProblems.map(({ file }) => join(source, file));
-    const outside = withoutCancellations(problems)[0]?.message;
-    const condition = { ...conditionOf(actualProblems), ...(outside === undefined ? {} : { outside }) };
-    await this.sets.verifications.remember(source, condition, files);
+    const nonStreamProblem = withoutCancellations(problems)[0]?.message;
+    const condition = {
+      ...conditionOf(actualProblems),
+      ...(nonStreamProblem === undefined ? {} : { outside: nonStreamProblem }),
+    };
+    await this.sets.verifications.store(source, condition, files);
   }
 }
 

@@ -141,7 +141,7 @@ export function hasNoDifference({ state }: ComparedConfiguration<string>): boole
 export async function describeComparisonSide(path: string, withSeconds = false): Promise<string> {
   const { set } = await identifySource(path);
   if (set?.renamed !== undefined) return t('backup {0}', set.renamed);
-  const time = set === undefined ? setTimeOf(path) : Date.parse(set.started);
+  const time = set === undefined ? parseFolderTimestamp(path) : Date.parse(set.started);
   if (time === undefined) return workspace.asRelativePath(path);
   return t('backup {0}', withSeconds ? describeTime(time) : describeTime(time).slice(0, 16));
 }
@@ -151,7 +151,7 @@ export async function describeComparisonSide(path: string, withSeconds = false):
  * This is the only time recorded for a configuration saved before a change. For a backup set, the manifest has the time
  * regardless of the folder name.
  */
-export function setTimeOf(path: string): number | undefined {
+export function parseFolderTimestamp(path: string): number | undefined {
   for (let each = path; dirname(each) !== each; each = dirname(each)) {
     const [, day, time] = /^(\d{4}-\d\d-\d\d)T(\d\d-\d\d-\d\d)Z(?:-\d+)?$/.exec(basename(each)) ?? [];
     if (day !== undefined && time !== undefined) return Date.parse(`${day}T${time.replaceAll('-', ':')}Z`);
@@ -161,7 +161,7 @@ export function setTimeOf(path: string): number | undefined {
 
 /** Returns the title of the left side, or undefined for a single file outside a backup, whose name is sufficient. */
 async function describeLeftSide(path: string, isFile: boolean): Promise<string | undefined> {
-  const isBackup = setTimeOf(path) !== undefined || (await identifySource(path)).set !== undefined;
+  const isBackup = parseFolderTimestamp(path) !== undefined || (await identifySource(path)).set !== undefined;
   return isFile && !isBackup ? undefined : await describeComparisonSide(path);
 }
 

@@ -119,12 +119,12 @@ function computeDriftState(
   name: DriftName,
   config: JsonObject,
   files: SourceConfiguration[],
-  sides: ComparisonInputs,
+  inputs: ComparisonInputs,
 ): DriftState {
   const [first] = files;
-  if (first === undefined) return stateWithoutUsableFile(name, sides.folders);
+  if (first === undefined) return stateWithoutUsableFile(name, inputs.folders);
   for (const each of files) {
-    const changes = findFieldChanges(each, config, sides);
+    const changes = findFieldChanges(each, config, inputs);
     if (changes.length > 0) return { kind: 'differs', file: each.file, changes };
   }
   return { kind: 'same', file: first.file };
@@ -146,8 +146,8 @@ function findFieldChanges(
     // Compare by value, because each listing returns new objects.
     if (isDeepStrictEqual([known.live, known.related], [live, related])) return known.changes;
   }
-  const equal = diffConfigurations(file.config, live).length === 0;
-  const changes = equal
+  const isEqual = diffConfigurations(file.config, live).length === 0;
+  const changes = isEqual
     ? []
     : computePlannedChanges(file, live, related === undefined ? server : { ...server, related });
   cache.set(file.config, { live, version: server.version, related, changes });
@@ -167,8 +167,8 @@ function computePlannedChanges(
 
 function stateWithoutUsableFile({ stream, consumer }: DriftName, folders: readonly FolderConfigurations[]): DriftState {
   const name = configurationFileName(stream, consumer);
-  const unusable = folders.some(({ files }) => files.has(name));
-  return unusable ? { kind: 'unreadable', file: name } : { kind: 'withoutFile' };
+  const hasUnusableFile = folders.some(({ files }) => files.has(name));
+  return hasUnusableFile ? { kind: 'unreadable', file: name } : { kind: 'withoutFile' };
 }
 
 /**

@@ -58,7 +58,7 @@ type Mutable<T> = {
  * `<backupFolder>/<context>/config`. It sends no requests; callers pass in the listings that they receive. Files are
  * read once and then watched. No drift is reported for a context without such a folder.
  */
-export class Drift implements Disposable {
+export class DriftTracker implements Disposable {
   private readonly owned = new Disposables();
   private readonly emitter = this.owned.add(new EventEmitter<DriftChange>());
   readonly onDidChange: Event<DriftChange> = this.emitter.event;

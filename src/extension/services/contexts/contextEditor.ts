@@ -38,7 +38,7 @@ export class ContextEditor {
     if (kept !== undefined && Object.keys(kept).length > 0) await secrets.save(path, file, kept);
     else if (kept !== undefined || mustBeNew) await secrets.forget(path);
     await this.contexts.reload();
-    if (kept !== undefined) this.contexts.announce(name);
+    if (kept !== undefined) this.contexts.notifyChanged(name);
   }
 
   /** @throws BackupError `contextNotFound`, `fileAccess` */

@@ -55,7 +55,7 @@ export class Contexts implements Disposable {
     this.owned.add(
       secrets.onDidChangeElsewhere((path) => {
         const changed = this.cachedList?.entries.find((entry) => entry.path === path);
-        if (changed !== undefined) this.announce(changed.name);
+        if (changed !== undefined) this.notifyChanged(changed.name);
       }),
     );
     this.owned.add(
@@ -89,7 +89,7 @@ export class Contexts implements Disposable {
   }
 
   /** Notifies listeners of a change to a context that is not reflected in its file. */
-  announce(name: string): void {
+  notifyChanged(name: string): void {
     this.changes.fire({ names: new Set([name]), removed: [] });
   }
 

@@ -64,13 +64,17 @@ export class LiveUpdates implements Disposable {
   }
 
   /** Starts refreshing a context after the first interval, until the result is disposed. */
-  follow(context: string, update: RefreshCallback, missed: RefreshErrorCallback = () => undefined): Disposable {
+  startRefreshing(
+    context: string,
+    update: RefreshCallback,
+    onRefreshMissed: RefreshErrorCallback = () => undefined,
+  ): Disposable {
     const poller = new ContextPoller(this.connections, {
       context,
       update,
       intervalMs: () => (this.visible && !this.isWindowIdle ? this.settings.liveRefreshSeconds() * 1000 : 0),
       mayConnect: (state) => this.mayConnect(context, state),
-      onRefreshMissed: missed,
+      onRefreshMissed,
       onError: (error) => this.log.debug(t('refreshing context {0}: {1}', context, messageOf(error))),
     });
     this.pollers.add(poller);
@@ -165,7 +169,7 @@ class ContextPoller implements Disposable {
   }
 
   private async run(): Promise<void> {
-    const { context, mayConnect, onRefreshMissed: missed, onError } = this.options;
+    const { context, mayConnect, onRefreshMissed, onError } = this.options;
     this.isRunning = true;
     const startTime = performance.now();
     let wasRead = false;
@@ -175,13 +179,13 @@ class ContextPoller implements Disposable {
         await this.connections.useInBackground(context, (api) => this.read(api));
         wasRead = true;
       } else if ('error' in state && !this.isDisposed) {
-        missed(state.error);
+        onRefreshMissed(state.error);
       }
       this.consecutiveFailures = 0;
     } catch (error) {
       this.consecutiveFailures += 1;
       onError(error);
-      if (!this.isDisposed) missed(toBackupError(error));
+      if (!this.isDisposed) onRefreshMissed(toBackupError(error));
     } finally {
       this.isRunning = false;
       this.lastDurationMs = performance.now() - startTime;

@@ -49,8 +49,8 @@ export class Drafts implements Disposable {
   private readonly files: DraftFiles;
   private lastActiveUri: string | undefined;
 
-  constructor(private readonly memory: PersistentText) {
-    const storedDrafts = readStoredDrafts(memory);
+  constructor(private readonly storage: PersistentText) {
+    const storedDrafts = readStoredDrafts(storage);
     this.drafts = new Map(storedDrafts.map(({ uri, draft }) => [uri, draft]));
     this.files = this.owned.add(
       new DraftFiles(
@@ -85,7 +85,7 @@ export class Drafts implements Disposable {
    *
    * @param show Opens the document in an editor. Default: a regular text editor.
    */
-  async begin(
+  async create(
     text: string,
     draft: Draft,
     show: (uri: Uri) => Thenable<unknown> = (uri) => window.showTextDocument(uri, { preview: false }),
@@ -101,7 +101,7 @@ export class Drafts implements Disposable {
 
   /** Resolves when all drafts are persisted and would survive a window reload. */
   async waitUntilPersisted(): Promise<void> {
-    await this.memory.waitUntilWritten();
+    await this.storage.waitUntilWritten();
   }
 
   /** Closes the tabs of a draft that is no longer needed. It can be reopened like any closed editor. */
@@ -150,7 +150,7 @@ export class Drafts implements Disposable {
 
   private persist(): void {
     const storedDrafts = [...this.drafts].map(([uri, draft]) => ({ uri, draft, text: this.files.textOf(uri) ?? '' }));
-    this.memory.write(stringifyJson(storedDrafts));
+    this.storage.write(stringifyJson(storedDrafts));
   }
 
   private notifyChanged(): void {

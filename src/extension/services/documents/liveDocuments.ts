@@ -110,9 +110,9 @@ export class LiveDocuments implements Disposable {
     };
     this.openDocuments.set(uri.toString(), document);
     this.updateWatchers();
-    const expected = this.prefetched.get(uri.query);
-    if (expected === undefined) await this.query(document);
-    else [document.answer, document.fetchedAt] = [expected, Date.now()];
+    const prefetchedResponse = this.prefetched.get(uri.query);
+    if (prefetchedResponse === undefined) await this.query(document);
+    else [document.answer, document.fetchedAt] = [prefetchedResponse, Date.now()];
     this.prefetched.delete(uri.query);
     document.text = await this.render(document);
     this.schedulePoll();
@@ -185,8 +185,10 @@ export class LiveDocuments implements Disposable {
   }
 
   private async handleLayoutSourceChange(form: Uri): Promise<void> {
-    const followers = [...this.openDocuments.values()].filter(({ of }) => of.form?.toString() === form.toString());
-    for (const document of followers) await this.update(document);
+    const dependentDocuments = [...this.openDocuments.values()].filter(
+      ({ of }) => of.form?.toString() === form.toString(),
+    );
+    for (const document of dependentDocuments) await this.update(document);
   }
 
   private async handleConnectionChange({ context, state, before }: ConnectionChange): Promise<void> {
@@ -227,8 +229,10 @@ export class LiveDocuments implements Disposable {
 
   /** Watches the folders of the files whose layout the documents follow, even if no editor shows those files. */
   private updateWatchers(): void {
-    const forms = [...this.openDocuments.values()].flatMap(({ of }) => (of.form?.scheme === 'file' ? [of.form] : []));
-    const folders = new Map(forms.map((form) => [posix.dirname(form.path), form]));
+    const layoutUris = [...this.openDocuments.values()].flatMap(({ of }) =>
+      of.form?.scheme === 'file' ? [of.form] : [],
+    );
+    const folders = new Map(layoutUris.map((form) => [posix.dirname(form.path), form]));
     for (const [folder, watcher] of this.watchers) {
       if (folders.has(folder)) continue;
       watcher.dispose();

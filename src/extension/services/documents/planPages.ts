@@ -37,7 +37,7 @@ const defaultMaxPages = 20;
 /** Manages the plan documents of this window. Nothing in a plan is sent until the user approves it in its document. */
 export class PlanPages implements Disposable {
   private readonly pages = new Map<string, PlanPage>();
-  private readonly waiting = new Map<string, (decision: PlanDecision) => void>();
+  private readonly decisionResolvers = new Map<string, (decision: PlanDecision) => void>();
   private readonly emitter = new EventEmitter<Uri>();
   readonly onDidChange: Event<Uri> = this.emitter.event;
   private pageCount = 0;
@@ -69,8 +69,8 @@ export class PlanPages implements Disposable {
     const earlier = [...this.pages.values()].find(
       (each) => each.state === 'open' && originKeyOf(each.plan) === originKeyOf(plan),
     );
-    const page = earlier ?? this.newPage(plan);
-    this.waiting.get(page.uri.query)?.('cancel');
+    const page = earlier ?? this.createPage(plan);
+    this.decisionResolvers.get(page.uri.query)?.('cancel');
     page.plan = plan;
     const decision = this.reopen(page);
     await this.show(page);
@@ -102,8 +102,8 @@ export class PlanPages implements Disposable {
   decide(page: PlanPage, decision: PlanDecision): void {
     if (page.state !== 'open' || (decision !== 'cancel' && !isApplicable(page))) return;
     this.setState(page, decision === 'cancel' ? 'cancelled' : 'decided');
-    this.waiting.get(page.uri.query)?.(decision);
-    this.waiting.delete(page.uri.query);
+    this.decisionResolvers.get(page.uri.query)?.(decision);
+    this.decisionResolvers.delete(page.uri.query);
   }
 
   /**
@@ -135,7 +135,7 @@ export class PlanPages implements Disposable {
     this.emitter.dispose();
   }
 
-  private newPage(plan: ConfigurationPlan): PlanPage {
+  private createPage(plan: ConfigurationPlan): PlanPage {
     const path = this.findUnusedPath(plan.context.replaceAll('/', '∕'));
     const uri = Uri.from({ scheme: uriSchemes.plan, path, query: String((this.pageCount += 1)) });
     const page: PlanPage = { uri, plan, state: 'open' };
@@ -156,7 +156,7 @@ export class PlanPages implements Disposable {
     delete page.result;
     if (result !== undefined) page.result = result;
     this.setState(page, 'open');
-    return new Promise<PlanDecision>((resolve) => this.waiting.set(page.uri.query, resolve));
+    return new Promise<PlanDecision>((resolve) => this.decisionResolvers.set(page.uri.query, resolve));
   }
 
   private setState(page: PlanPage, state: PlanPage['state']): void {

@@ -125,11 +125,11 @@ export class Peers {
     { context, ...group }: Omit<ContextRequest<StepDownRequest>, 'systemSettings'>,
     token?: CancellationToken,
   ): Promise<StepDownResult> {
-    const permitted = await this.resolve(permit.context);
+    const permitSettings = await this.resolve(permit.context);
     const contexts =
       group.stream === undefined
-        ? { settings: await this.resolve(context), systemSettings: permitted }
-        : { settings: permitted };
+        ? { settings: await this.resolve(context), systemSettings: permitSettings }
+        : { settings: permitSettings };
     const result = await stepDown({ ...group, ...contexts }, signalOf(token));
     this.requests.request({ context });
     return result;

@@ -11,7 +11,7 @@ import {
 } from '../../../engine';
 import { formatBackupAge } from '../../ui/formatBackupAge';
 import { t } from '../../ui/l10n';
-import type { StreamOrder } from '../../ui/verdicts';
+import type { StreamOrder } from '../../ui/recoveryStatusLabels';
 import type { BackupSets } from '../backups/backupSets';
 import { signalOf } from '../runs/cancellation';
 import type { FailedRestores } from '../runs/failedRestores';
@@ -122,11 +122,11 @@ export class Recoveries implements Disposable {
 
   /** Simulates the loss of these servers without querying any server. An empty list ends the simulation. */
   async simulateLoss(servers: readonly string[]): Promise<void> {
-    const { latestReport: seen } = this;
-    if (seen === undefined) return;
-    const report = await simulateServerLoss(seen, servers);
+    const { latestReport: baseReport } = this;
+    if (baseReport === undefined) return;
+    const report = await simulateServerLoss(baseReport, servers);
     // Another assessment, of this or a different context, may have finished in the meantime.
-    if (this.shown === undefined || this.latestReport !== seen) return;
+    if (this.shown === undefined || this.latestReport !== baseReport) return;
     this.shown = { ...this.shown, report, supposed: servers };
     this.changes.fire();
   }

@@ -65,7 +65,7 @@ export class Transfers {
   ): Promise<BackupResult> {
     const request = await this.buildBackupRequest(requested);
     const result = await this.runner.run(title, (signal) => backup(request, signal), token);
-    this.announce(result);
+    this.notifyBackupFinished(result);
     return result;
   }
 
@@ -85,7 +85,7 @@ export class Transfers {
       }
     }
     const result = await this.runner.run(title, (signal) => backupAccounts(requests, signal), token);
-    this.announce(result);
+    this.notifyBackupFinished(result);
     return { ...result, accounts: [...(result.accounts ?? []), ...unresolved] };
   }
 
@@ -152,7 +152,7 @@ export class Transfers {
     return isAbsolute(this.settings.backupFolder());
   }
 
-  private announce({ directory, accounts = [], streams }: BackupResult): void {
+  private notifyBackupFinished({ directory, accounts = [], streams }: BackupResult): void {
     this.requests.request();
     const wasSetWritten = directory !== undefined || accounts.some((account) => account.directory !== undefined);
     if (wasSetWritten && streams.some(({ outcome }) => outcome === 'backedUp')) completeWalkthroughStep('backup');

@@ -5,7 +5,7 @@ import { t } from '../../ui/l10n';
 import { hasScheduleWarning, type ScheduleState } from '../../ui/scheduleText';
 import { Disposables } from '../disposables';
 import type { RefreshRequests } from '../refreshRequests';
-import { FollowedSchedule, type ScheduleServices } from './followedSchedule';
+import { ScheduleRunner, type ScheduleServices } from './scheduleRunner';
 import { maxIntervalHours, readSchedules, scheduleSettingKey } from './scheduleSetting';
 
 /**
@@ -20,7 +20,7 @@ export class Schedules implements Disposable {
   private readonly changes = this.owned.add(new EventEmitter<string>());
   /** Fires with the context name when the state of its schedule changes. */
   readonly onDidChange: Event<string> = this.changes.event;
-  private readonly schedulesByContext = new Map<string, FollowedSchedule>();
+  private readonly schedulesByContext = new Map<string, ScheduleRunner>();
   private readonly timer = setInterval(() => this.checkAll(), pollIntervalMs);
 
   /** @param stateFolder Absolute path of the state folder, which all windows share. */
@@ -68,7 +68,7 @@ export class Schedules implements Disposable {
       const changed = () => this.changes.fire(schedule.context);
       this.schedulesByContext.set(
         schedule.context,
-        new FollowedSchedule(schedule, this.stateFolder, this.services, changed),
+        new ScheduleRunner(schedule, this.stateFolder, this.services, changed),
       );
     }
     if (invalid.length > 0) this.services.notifier.warn(describeInvalidSchedules(invalid));

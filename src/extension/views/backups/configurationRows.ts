@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
 import { listConfigurationFiles, type BackupError, type StreamFile } from '../../../engine';
 import type { ListedBackup } from '../../services/backups/backupSets';
-import { setTimeOf } from '../../services/configuration/comparisons';
+import { parseFolderTimestamp } from '../../services/configuration/comparisons';
 import { nameOfConfigurationFolder } from '../../ui/describeAccount';
 import { countOf, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -145,7 +145,7 @@ class SavedConfigurationRow extends Row {
   }
 
   private get label(): string {
-    return t('Before the change at {0}', describeTime(setTimeOf(this.path) ?? NaN));
+    return t('Before the change at {0}', describeTime(parseFolderTimestamp(this.path) ?? NaN));
   }
 }
 

@@ -3,7 +3,7 @@ import type { AccountInfo } from '../../../engine';
 import { describeAccount, maxUsageRatio } from '../../ui/describeAccount';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
-import { accountTooltip } from './tooltips';
+import { buildAccountTooltip } from './tooltips';
 
 /** The account row, which shows usage and limits. */
 export class AccountRow extends Row {
@@ -36,7 +36,7 @@ export class AccountRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return accountTooltip(this.account, this.address);
+    return buildAccountTooltip(this.account, this.address);
   }
 
   private get isNearlyFull(): boolean {

@@ -67,7 +67,7 @@ export class AccountRows {
    */
   async read(api: JetStreamApi): Promise<void> {
     const { context } = this.parent;
-    this.services.lastBackups.follow(context);
+    this.services.lastBackups.track(context);
     const { account, listing } = await this.reader.read(api, (first) => this.applyFirstPage(first));
     if (listing.status === 'rejected' && account.status === 'rejected') throw account.reason;
     if (this.isObsolete) return;

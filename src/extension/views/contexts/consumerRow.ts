@@ -1,13 +1,13 @@
 import { ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import { findGroupReplicaProblem, type ConsumerInfo, type ReplicaProblem } from '../../../engine';
-import type { Drift } from '../../services/configuration/drift';
+import type { DriftTracker } from '../../services/configuration/drift';
 import { describeBacklog } from '../../ui/describeAccount';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
 import { createMarkUri, type RowMark } from './decorations';
 import { formatDriftLines, driftMarkOf, driftNoteOf } from './driftMarks';
 import { isClustered } from './isClustered';
-import { consumerTooltip } from './tooltips';
+import { buildConsumerTooltip } from './tooltips';
 
 /** One consumer of a stream. */
 export class ConsumerRow extends Row {
@@ -17,7 +17,7 @@ export class ConsumerRow extends Row {
 
   constructor(
     parent: Row & { readonly context: string; readonly stream: string },
-    private readonly allDrift: Drift,
+    private readonly allDrift: DriftTracker,
     private info: ConsumerInfo,
   ) {
     super(parent);
@@ -48,7 +48,7 @@ export class ConsumerRow extends Row {
 
   override tooltip(): MarkdownString {
     const { drift } = this;
-    return consumerTooltip(this.info, {
+    return buildConsumerTooltip(this.info, {
       changes: formatDriftLines(drift),
       notes: [this.findReplicaProblem(), driftNoteOf(drift)],
     });

@@ -1,6 +1,6 @@
 import type { ConsumerInfo, JetStreamApi, StreamInfo } from '../../../engine';
 import { DutyCycleThrottle } from '../../services/contexts/dutyCycleThrottle';
-import type { Drift } from '../../services/configuration/drift';
+import type { DriftTracker } from '../../services/configuration/drift';
 import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';
 import type { Row } from '../row';
@@ -19,7 +19,7 @@ export class ConsumerRows {
 
   constructor(
     private readonly parent: Row & { readonly context: string; readonly stream: string },
-    private readonly drift: Drift,
+    private readonly drift: DriftTracker,
   ) {}
 
   get rows(): readonly Row[] {

@@ -22,7 +22,7 @@ import { ErrorRow, stripContextPrefix } from '../noteRows';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
 import { damagedFileAppearance, connectionAppearanceOf } from './connectionAppearance';
-import { FilesRow } from './filesRow';
+import { ConfigurationFilesRow } from './filesRow';
 import type { StreamRow } from './streamRow';
 import { maxIndividualRedraws, type RowServices } from './rowServices';
 
@@ -35,7 +35,7 @@ export class ContextRow extends Row {
   /** Whether the row is empty because the connection failed or a protected context has not been connected yet. */
   lacksConnection = false;
   /** Row that compares the streams with the configuration files in the workspace, if there are any. */
-  readonly files: FilesRow;
+  readonly files: ConfigurationFilesRow;
   private readonly connections: Connections;
   private account: AccountRows | undefined;
   /** Error that prevented listing. */
@@ -55,7 +55,7 @@ export class ContextRow extends Row {
     super(undefined);
     this.context = entry.name;
     this.connections = services.connections;
-    this.files = new FilesRow(this, entry.name, services.drift);
+    this.files = new ConfigurationFilesRow(this, entry.name, services.drift);
   }
 
   override item(): TreeItem {
@@ -70,15 +70,15 @@ export class ContextRow extends Row {
     const address = file && formatUrlForDisplay(file.url ?? '');
     const schedule = this.services.schedules?.stateOf(this.context);
     const nextBackupText = schedule && describeNextBackup(schedule);
-    const isWarned = file !== undefined && hasScheduleWarning(schedule);
-    item.iconPath = isWarned ? warningIcon : rowAppearance.icon;
+    const hasWarning = file !== undefined && hasScheduleWarning(schedule);
+    item.iconPath = hasWarning ? warningIcon : rowAppearance.icon;
     item.description = joinWithDots(
       this.selected ? t('selected') : '',
       // The warning replaces the lock icon, and its reason must be visible in a narrow view.
-      isWarned ? nextBackupText : '',
-      isWarned && this.protection === 'protected' ? t('protected') : protectionNames[this.protection],
+      hasWarning ? nextBackupText : '',
+      hasWarning && this.protection === 'protected' ? t('protected') : protectionNames[this.protection],
       state,
-      isWarned ? '' : nextBackupText,
+      hasWarning ? '' : nextBackupText,
       address,
     );
     item.contextValue = `context${file === undefined ? ' damaged' : ''}${this.selected ? ' selected' : ''}`;
@@ -112,9 +112,9 @@ export class ContextRow extends Row {
   override async children(): Promise<readonly Row[]> {
     const loaded = super.children();
     const firstRowsPromise = this.wasListed ? undefined : this.account?.firstRows;
-    const notes = await Promise.race(firstRowsPromise === undefined ? [loaded] : [loaded, firstRowsPromise]);
+    const fallbackRows = await Promise.race(firstRowsPromise === undefined ? [loaded] : [loaded, firstRowsPromise]);
     const [first, ...others] = this.account?.rows ?? [];
-    if (first === undefined) return notes;
+    if (first === undefined) return fallbackRows;
     return this.files.hasFolder ? [first, this.files, ...others] : [first, ...others];
   }
 

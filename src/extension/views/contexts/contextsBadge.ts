@@ -2,7 +2,7 @@ import type { ViewBadge } from 'vscode';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
-import { driftBadge } from './driftBadge';
+import { createDriftBadge } from './driftBadge';
 
 /**
  * Returns the badge of the Contexts view, which counts failed or overdue schedules and drifted configurations.
@@ -10,11 +10,11 @@ import { driftBadge } from './driftBadge';
  * @param contextsWithWarnings contexts whose scheduled backup failed or is overdue
  * @param driftCounts number of drifted configurations by context
  */
-export function contextsBadge(
+export function createContextsBadge(
   contextsWithWarnings: readonly string[],
   driftCounts: ReadonlyMap<string, number>,
 ): ViewBadge | undefined {
-  const drift = driftBadge(driftCounts);
+  const drift = createDriftBadge(driftCounts);
   if (contextsWithWarnings.length === 0) return drift;
   const tooltip = sanitizeLine(t('Scheduled backup failed or overdue: {0}', joinNames(contextsWithWarnings)));
   if (drift === undefined) return { value: contextsWithWarnings.length, tooltip };

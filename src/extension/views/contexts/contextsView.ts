@@ -12,8 +12,8 @@ import { createRowView, RowTree } from '../rowTree';
 import { ContextRow } from './contextRow';
 import { FileOnlyRow } from './filesRow';
 import { registerMarkDecorations } from './decorations';
-import { contextsBadge } from './contextsBadge';
-import { OpenRows, type UpdateContext } from './openRows';
+import { createContextsBadge } from './contextsBadge';
+import { ExpandedRowTracker, type UpdateContext } from './expandedRowTracker';
 import { maxIndividualRedraws, type ContextsViewServices } from './rowServices';
 import { StreamDragging } from './streamDragging';
 
@@ -153,7 +153,7 @@ export function createContextsView(
   const owned = new Disposables();
   const tree = owned.add(new ContextsTree(contexts, services, requests));
   const view = owned.add(createRowView(viewIds.contexts, tree, new StreamDragging()));
-  const openRows = owned.add(new OpenRows(contexts, connections, live, tree.update));
+  const openRows = owned.add(new ExpandedRowTracker(contexts, connections, live, tree.update));
   owned.add(view.onDidExpandElement(({ element }) => openRows.handleExpand(element)));
   owned.add(view.onDidCollapseElement(({ element }) => openRows.handleCollapse(element)));
   owned.add(
@@ -163,7 +163,7 @@ export function createContextsView(
     }),
   );
   const updateBadge = () =>
-    (view.badge = contextsBadge(schedules?.listContextsWithWarnings() ?? [], drift.countDriftByContext()));
+    (view.badge = createContextsBadge(schedules?.listContextsWithWarnings() ?? [], drift.countDriftByContext()));
   owned.add(drift.onDidChange(updateBadge));
   if (schedules) owned.add(schedules.onDidChange(updateBadge));
   updateBadge();

@@ -7,7 +7,7 @@ import { t } from '../../ui/l10n';
  *
  * @param counts Number of differing streams and consumers by context.
  */
-export function driftBadge(counts: ReadonlyMap<string, number>): ViewBadge | undefined {
+export function createDriftBadge(counts: ReadonlyMap<string, number>): ViewBadge | undefined {
   const differing = [...counts].filter(([, count]) => count > 0);
   const value = differing.reduce((sum, [, count]) => sum + count, 0);
   const descriptions = differing.map(([context, count]) => t('{0} in {1}', countOf(count, 'configuration'), context));

@@ -5,7 +5,7 @@ import { groupDigits } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { DriftName, DriftReport, DriftState } from '../../services/configuration/contextDrift';
 import { parseDriftKey } from '../../services/configuration/contextDrift';
-import type { Drift } from '../../services/configuration/drift';
+import type { DriftTracker } from '../../services/configuration/drift';
 import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
@@ -17,7 +17,7 @@ import { formatDriftLines, onlyInFilesMark, driftMarkOf, nextStepOf, driftNoteOf
 type DifferingState = Extract<DriftState, { kind: 'differs' }>;
 
 /** The configuration files of a context. Shows the number of differences from the server and lists them as children. */
-export class FilesRow extends Row {
+export class ConfigurationFilesRow extends Row {
   /** The configuration folder, or the first one if several workspace roots have one. */
   declare source?: string;
   declare path?: string;
@@ -25,7 +25,7 @@ export class FilesRow extends Row {
   constructor(
     parent: Row,
     override readonly context: string,
-    private readonly drift: Drift,
+    private readonly drift: DriftTracker,
   ) {
     super(parent);
   }
@@ -139,7 +139,7 @@ export class FileOnlyRow extends Row {
 
   override item(): TreeItem {
     const { stream, consumer, path } = this;
-    const isUnderFilesRow = this.parent instanceof FilesRow;
+    const isUnderFilesRow = this.parent instanceof ConfigurationFilesRow;
     const item = new TreeItem(consumer ?? stream);
     item.id = `${this.context}/${isUnderFilesRow ? '/files' : stream}/only/${stream}/${consumer ?? ''}`;
     const consumerLabel = isUnderFilesRow && consumer !== undefined ? t('consumer of {0}', stream) : '';

@@ -4,7 +4,7 @@ import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
 import { createMarkUri } from './decorations';
-import { replicaTooltip } from './tooltips';
+import { buildReplicaTooltip } from './tooltips';
 
 /** The servers that store a stream. Its children require no additional request. */
 export class ReplicasRow extends Row {
@@ -89,6 +89,6 @@ class ReplicaRow extends Row {
   }
 
   override tooltip(): MarkdownString | undefined {
-    return 'current' in this.replica ? replicaTooltip(this.replica) : undefined;
+    return 'current' in this.replica ? buildReplicaTooltip(this.replica) : undefined;
   }
 }

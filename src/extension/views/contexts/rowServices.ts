@@ -1,6 +1,6 @@
 import type { Connections } from '../../services/contexts/connections';
 import type { LastBackups } from '../../services/backups/lastBackups';
-import type { Drift } from '../../services/configuration/drift';
+import type { DriftTracker } from '../../services/configuration/drift';
 import type { Schedules } from '../../services/schedules/schedules';
 import type { Row } from '../row';
 
@@ -10,7 +10,7 @@ export const maxIndividualRedraws = 50;
 /** Services that the rows of the Contexts view query. */
 export interface ContextsViewServices {
   connections: Connections;
-  drift: Drift;
+  drift: DriftTracker;
   lastBackups: LastBackups;
   /** Backup schedules. If undefined, rows show no schedule information. */
   schedules?: Schedules;

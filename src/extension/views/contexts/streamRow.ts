@@ -24,7 +24,7 @@ import { formatDriftLines, driftMarkOf, driftNoteOf } from './driftMarks';
 import { FileOnlyRow } from './filesRow';
 import { isClustered } from './isClustered';
 import type { RowServices } from './rowServices';
-import { formatBackupLines, overdueNote, resetMark, streamTooltip } from './tooltips';
+import { formatBackupLines, createOverdueNote, createResetMark, buildStreamTooltip } from './tooltips';
 
 const kindIcons: Readonly<Record<StreamKind, ThemeIcon>> = {
   keyValue: new ThemeIcon('key'),
@@ -80,12 +80,12 @@ export class StreamRow extends Row {
     const { info, stream, drift } = this;
     const { lastBackups } = this.services;
     const backup = formatBackupLines(latestBackupOf(this.backup));
-    const overdue = this.isOverdue ? overdueNote(lastBackups.days) : undefined;
+    const overdue = this.isOverdue ? createOverdueNote(lastBackups.days) : undefined;
     return info === undefined
       ? buildTooltip(stream, backup, unavailableStreamProblem, overdue)
-      : streamTooltip(info, {
+      : buildStreamTooltip(info, {
           changes: formatDriftLines(drift),
-          notes: [resetMark(this.backup), findStreamReplicaProblem(info), overdue, driftNoteOf(drift)],
+          notes: [createResetMark(this.backup), findStreamReplicaProblem(info), overdue, driftNoteOf(drift)],
           backup,
         });
   }
@@ -95,10 +95,10 @@ export class StreamRow extends Row {
    * the stream is expanded.
    */
   override async children(): Promise<readonly Row[]> {
-    const notes = await super.children();
+    const fallbackRows = await super.children();
     const onlyInFiles = this.services.drift.consumersOnlyInFiles(this.context, this.stream);
     return [
-      ...(this.childRows?.rows ?? notes),
+      ...(this.childRows?.rows ?? fallbackRows),
       ...onlyInFiles.map((file) => new FileOnlyRow(this, this.context, file)),
     ];
   }
@@ -136,14 +136,14 @@ export class StreamRow extends Row {
     if (consumerRows === undefined) return;
     const found = await consumerRows.fetchInfo(api);
     if (this.childRows !== consumerRows) return;
-    const own = this.applyInfo(found.info) ? [this] : [];
-    for (const row of [...own, ...consumerRows.applyInfo(found)]) this.services.redraw(row);
+    const changedSelf = this.applyInfo(found.info) ? [this] : [];
+    for (const row of [...changedSelf, ...consumerRows.applyInfo(found)]) this.services.redraw(row);
   }
 
   private get mark(): RowMark | undefined {
     const replicaProblem = this.info === undefined ? unavailableStreamProblem : findStreamReplicaProblem(this.info);
     // Failures take precedence over drift.
-    return resetMark(this.backup) ?? replicaProblem ?? driftMarkOf(this.drift);
+    return createResetMark(this.backup) ?? replicaProblem ?? driftMarkOf(this.drift);
   }
 
   private get drift() {

@@ -27,7 +27,7 @@ export function formatBackupLines(backup: VerifiedBackup | undefined): TooltipLi
 }
 
 /** Returns the mark of a stream that has an open reset. */
-export function resetMark(backup: VerifiedBackup | undefined): RowMark | undefined {
+export function createResetMark(backup: VerifiedBackup | undefined): RowMark | undefined {
   if (backup?.reset === undefined) return undefined;
   const [time, messages] = [describeTime(Date.parse(backup.takenAt)), countOf(backup.messages, 'message')];
   const text = t(
@@ -44,11 +44,11 @@ export function resetMark(backup: VerifiedBackup | undefined): RowMark | undefin
  *
  * @param days The user's reminder threshold in days.
  */
-export function overdueNote(days: number): TooltipNote {
+export function createOverdueNote(days: number): TooltipNote {
   return { text: t('No verified backup in the last {0}. Run Back Up Streams to create one.', countOf(days, 'day')) };
 }
 
-export function streamTooltip(
+export function buildStreamTooltip(
   { config, state, cluster, created }: StreamInfo,
   remarks: TooltipRemarks & { backup: readonly TooltipLine[] },
 ): MarkdownString {
@@ -78,7 +78,7 @@ export function streamTooltip(
   );
 }
 
-export function consumerTooltip(consumer: ConsumerInfo, remarks: TooltipRemarks): MarkdownString {
+export function buildConsumerTooltip(consumer: ConsumerInfo, remarks: TooltipRemarks): MarkdownString {
   const { position, config } = consumer;
   const filter = config['filter_subject'];
   return buildTooltip(
@@ -103,7 +103,7 @@ export function consumerTooltip(consumer: ConsumerInfo, remarks: TooltipRemarks)
   );
 }
 
-export function accountTooltip(account: AccountInfo, server: string): MarkdownString {
+export function buildAccountTooltip(account: AccountInfo, server: string): MarkdownString {
   const { limits } = account;
   return buildTooltip(t('JetStream account'), [
     [t('File storage'), formatByteUsage(account.storage, limits.maxStorage)],
@@ -115,7 +115,7 @@ export function accountTooltip(account: AccountInfo, server: string): MarkdownSt
   ]);
 }
 
-export function replicaTooltip(replica: ReplicaInfo): MarkdownString {
+export function buildReplicaTooltip(replica: ReplicaInfo): MarkdownString {
   const seconds = Number(replica.active) / 1e9;
   return buildTooltip(replica.name, [
     [t('State'), replica.offline ? t('offline') : replica.current ? t('current') : t('not current')],

@@ -9,17 +9,17 @@ import { t } from '../../ui/l10n';
  *
  * @param overdue Names of the overdue streams by context.
  */
-export function recoveryBadge(
+export function createRecoveryBadge(
   shown: ShownRecovery | undefined,
   overdue: ReadonlyMap<string, ReadonlySet<string>>,
   unfinishedOperations = 0,
 ): ViewBadge | undefined {
-  const { report, supposed = [], context: assessed = '' } = shown ?? {};
-  const streams = supposed.length > 0 ? [] : (report?.streams ?? []);
-  const saved = supposed.length > 0 ? [] : (report?.onlyInBackups ?? []);
+  const { report, supposed: simulatedLostServers = [], context: assessed = '' } = shown ?? {};
+  const streams = simulatedLostServers.length > 0 ? [] : (report?.streams ?? []);
+  const backupOnlyStreams = simulatedLostServers.length > 0 ? [] : (report?.onlyInBackups ?? []);
   const needingAttention = [
     ...streams.filter(({ verdict }) => verdict !== 'healthy' && verdict !== 'healsByItself'),
-    ...saved.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined),
+    ...backupOnlyStreams.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined),
   ];
   const counted = new Set(needingAttention.map(({ name }) => name));
   const counts = [

@@ -13,12 +13,17 @@ import type { ShownRecovery } from '../../services/recovery/recoveries';
 import { formatBackupAge } from '../../ui/formatBackupAge';
 import { countOf, joinWithAnd, joinWithDots, withLocalTimes } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { formatVerdictCounts, streamComparators, verdictText, type StreamOrder } from '../../ui/verdicts';
+import {
+  formatRecoveryStatusCounts,
+  streamComparators,
+  recoveryStatusLabels,
+  type StreamOrder,
+} from '../../ui/recoveryStatusLabels';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { SavedStreamsRow } from './savedRows';
-import { verdictIcons } from './verdictIcons';
+import { recoveryStatusIcons } from './recoveryStatusIcons';
 
 /** Returns the account row, followed by a row for each stream. */
 export function buildRecoveryRows(shown: ShownRecovery | undefined, order: StreamOrder): Row[] {
@@ -43,23 +48,23 @@ class AccountRow extends Row {
   }
 
   override item(): TreeItem {
-    const { supposed, error } = this.shown;
+    const { supposed: simulatedLostServers, error } = this.shown;
     const { onlyInBackups = [] } = this.report;
-    const lost = onlyInBackups.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined).length;
+    const lostCount = onlyInBackups.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined).length;
     const item = new TreeItem(
       this.context,
-      lost > 0 ? TreeItemCollapsibleState.Expanded : TreeItemCollapsibleState.Collapsed,
+      lostCount > 0 ? TreeItemCollapsibleState.Expanded : TreeItemCollapsibleState.Collapsed,
     );
-    const condition = supposed.length === 0 ? '' : t('if {0} were lost', joinWithAnd(supposed));
+    const condition = simulatedLostServers.length === 0 ? '' : t('if {0} were lost', joinWithAnd(simulatedLostServers));
     item.description = joinWithDots(
       error === undefined ? '' : t('not up to date'),
       condition,
-      lost === 0 ? '' : t('{0} lost', countOf(lost, 'stream')),
-      formatVerdictCounts(this.report.streams) || t('no streams'),
+      lostCount === 0 ? '' : t('{0} lost', countOf(lostCount, 'stream')),
+      formatRecoveryStatusCounts(this.report.streams) || t('no streams'),
       onlyInBackups.length === 0 ? '' : t('{0} only in backups', groupDigits(onlyInBackups.length)),
     );
-    item.iconPath = new ThemeIcon(supposed.length === 0 ? 'pulse' : 'question');
-    item.contextValue = `recovery${supposed.length === 0 ? '' : ' supposed'}`;
+    item.iconPath = new ThemeIcon(simulatedLostServers.length === 0 ? 'pulse' : 'question');
+    item.contextValue = `recovery${simulatedLostServers.length === 0 ? '' : ' supposed'}`;
     return item;
   }
 
@@ -103,15 +108,15 @@ class ServerRow extends Row {
 
   constructor(
     parent: AccountRow,
-    private readonly seen: RecoveryServer,
+    private readonly serverInfo: RecoveryServer,
   ) {
     super(parent);
     this.context = parent.context;
-    this.server = seen.name;
+    this.server = serverInfo.name;
   }
 
   override item(): TreeItem {
-    const { name, online, version, cluster, offlineSince } = this.seen;
+    const { name, online, version, cluster, offlineSince } = this.serverInfo;
     const item = new TreeItem(name);
     item.description = joinWithDots(online ? t('online') : describeOffline(offlineSince), version, cluster);
     item.iconPath = stateIcon(online ? 'met' : 'notMet', 'server');
@@ -141,14 +146,14 @@ class StreamRow extends Row {
   override item(): TreeItem {
     const { name, verdict, replicas, current, lastVerifiedBackup, command } = this.recovery;
     const item = new TreeItem(name, TreeItemCollapsibleState.Collapsed);
-    const copies =
+    const replicaText =
       current === replicas ? `R${replicas}` : t('{0} of {1} current', current, countOf(replicas, 'replica'));
     item.description = joinWithDots(
-      verdictText[verdict],
-      copies,
+      recoveryStatusLabels[verdict],
+      replicaText,
       formatBackupAge((latestBackupOf(lastVerifiedBackup) ?? lastVerifiedBackup)?.takenAt) || t('no verified backup'),
     );
-    item.iconPath = verdictIcons[verdict];
+    item.iconPath = recoveryStatusIcons[verdict];
     item.contextValue = [
       'recovery stream',
       command?.id,
@@ -165,7 +170,7 @@ class StreamRow extends Row {
     return buildTooltip(
       name,
       [
-        [t('Recovery status'), verdictText[verdict]],
+        [t('Recovery status'), recoveryStatusLabels[verdict]],
         [t('Replicas needed for quorum'), String(quorumNeeded)],
         [t('Leader'), leader],
         [t('Mirrors (not backups: deletions are not replicated)'), mirrors.join(', ')],

@@ -3,20 +3,20 @@ import { contextKeys, viewIds } from '../../ids';
 import { Disposables } from '../../services/disposables';
 import type { LastBackups } from '../../services/backups/lastBackups';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { FollowedRecovery } from '../../services/recovery/followedRecovery';
+import type { RecoveryRefresher } from '../../services/recovery/recoveryRefresher';
 import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
 import type { RefreshRequests } from '../../services/refreshRequests';
 import type { Operations } from '../../services/runs/operations';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { createRowView, RowTree } from '../rowTree';
 import { buildOperationRows } from './operationRows';
-import { recoveryBadge } from './recoveryBadge';
+import { createRecoveryBadge } from './recoveryBadge';
 import { buildRecoveryRows } from './recoveryRows';
 
 /** The services that provide the view's data and trigger its refreshes. */
 interface RecoveryServices {
   recoveries: Recoveries;
-  followedRecovery: FollowedRecovery;
+  followedRecovery: RecoveryRefresher;
   lastBackups: LastBackups;
   operations: Operations;
   requests: RefreshRequests;
@@ -37,7 +37,7 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
   followedRecovery.setVisible(view.visible);
   owned.add(view.onDidChangeVisibility(({ visible }) => followedRecovery.setVisible(visible)));
   const updateBadge = () =>
-    (view.badge = recoveryBadge(recoveries.shown, lastBackups.allOverdue(), operations.interrupted.length));
+    (view.badge = createRecoveryBadge(recoveries.shown, lastBackups.allOverdue(), operations.interrupted.length));
   owned.add(lastBackups.onDidChange(updateBadge));
   owned.add(
     operations.onDidChange(() => {

@@ -6,7 +6,7 @@ import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { safetyLabel } from '../../ui/safetyLabel';
-import { verdictIcons } from './verdictIcons';
+import { recoveryStatusIcons } from './recoveryStatusIcons';
 
 /** Maximum number of streams for which the row starts expanded. More would push the existing streams out of view. */
 const maxExpandedStreams = 5;
@@ -57,7 +57,7 @@ class SavedStreamRow extends Row {
     const { takenAt, reset, safety } = this.saved.lastVerifiedBackup;
     const onlyCopy = safety === undefined ? '' : t('only copy: {0}', safetyLabel(safety));
     item.description = joinWithDots(reset === undefined ? '' : t('reset'), formatBackupAge(takenAt), onlyCopy);
-    item.iconPath = reset === undefined ? new ThemeIcon('archive') : verdictIcons.behindBackup;
+    item.iconPath = reset === undefined ? new ThemeIcon('archive') : recoveryStatusIcons.behindBackup;
     item.contextValue = reset === undefined ? 'savedStream' : 'savedStream reset';
     return item;
   }

@@ -5,7 +5,7 @@ import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFrom
 import { withApi } from '../../../../src/engine/jobs/delete/withApi';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';
-import { deleteRequest } from '../../../support/engine/replaceRun';
+import { buildDeleteStreamRequest } from '../../../support/engine/replaceRun';
 import { startHubAndLeaf } from '../../../support/servers/hubAndLeaf';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/relay';
@@ -22,7 +22,7 @@ describe('a planned deletion of streams @full', () => {
       withNatsServer({ version }, ({ url }) =>
         withClient(url, async (_, jsm) => {
           await jsm.streams.add({ name: 'A' });
-          const request = { ...deleteRequest(url, 'A', folder()), backUpFirst };
+          const request = { ...buildDeleteStreamRequest(url, 'A', folder()), backUpFirst };
           const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
           await jsm.streams.delete('A');
           await jsm.streams.add({ name: 'A' });
@@ -49,7 +49,7 @@ describe('a planned deletion of streams @full', () => {
         const relay = await startRelay({ target, hold });
         try {
           const settings = { ...link.settings, servers: [new URL(relay.url).host] };
-          const request = { ...deleteRequest(relay.url, 'A', folder()), settings, streams: ['A', 'B'] };
+          const request = { ...buildDeleteStreamRequest(relay.url, 'A', folder()), settings, streams: ['A', 'B'] };
           const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
           isArmed = true;
           const { result, messages } = await finishRun(removeFromStreams({ ...request, server }, neverAborted));

@@ -8,7 +8,7 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';
 import {
   backUpStream,
-  deleteRequest,
+  buildDeleteStreamRequest,
   killDuring,
   planReplace,
   readPayloads,
@@ -42,7 +42,7 @@ eachCluster('an interrupted replace of a replicated stream @full', (cluster) => 
     const [operation] = (await findOperations(temp('safe'))).operations;
     assert.ok(operation?.isDeleted);
     const request = {
-      ...deleteRequest(url, 'KILLED', temp('safe')),
+      ...buildDeleteStreamRequest(url, 'KILLED', temp('safe')),
       ...{ folder: operation.folder, resolution: 'rollBack' as const, confirmed: ['KILLED'] },
     };
     const plan = (await finishRun(planResolution(request, neverAborted))).result;

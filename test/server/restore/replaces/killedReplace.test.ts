@@ -12,7 +12,7 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import {
   backUpStream,
-  deleteRequest,
+  buildDeleteStreamRequest,
   killDuring,
   planReplace,
   readPayloads,
@@ -65,7 +65,12 @@ eachServerTiered('an operation that is killed', (server, version) => {
   const resolveFirstOperation = async (resolution: Resolution, confirmed = ['ORDERS'], url = relay.url) => {
     const [operation] = await listOperations();
     assert.ok(operation);
-    const request = { ...deleteRequest(url, 'ORDERS', temp('safe')), folder: operation.folder, resolution, confirmed };
+    const request = {
+      ...buildDeleteStreamRequest(url, 'ORDERS', temp('safe')),
+      folder: operation.folder,
+      resolution,
+      confirmed,
+    };
     const planned = (await finishRun(planResolution(request, neverAborted))).result;
     const { result } = await finishRun(resolveOperation(request, planned, neverAborted));
     assert.ok(result.isResolved, JSON.stringify(result));
@@ -134,7 +139,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     ['DELETE', 'rollBack', ['ORDERS']],
   ] as const) {
     it(`can be resolved with "${resolution}" if it was a stream deletion killed after its ${request} request @full`, async () => {
-      await killDuring(deleteRequest(relay.url, 'ORDERS', temp('safe')), dropReplyAndAwaitRequest(request));
+      await killDuring(buildDeleteStreamRequest(relay.url, 'ORDERS', temp('safe')), dropReplyAndAwaitRequest(request));
       await resolveFirstOperation(resolution);
       assert.deepEqual(await listStreamNames(), streams);
     });

@@ -8,7 +8,7 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import {
   backUpStream,
-  deleteRequest,
+  buildDeleteStreamRequest,
   planReplace,
   readBackupPayloads,
   runReplace,
@@ -120,7 +120,7 @@ eachServerTiered(
     it('is rejected between the last check and the deletion of a stream', async () => {
       await stream.create();
       const isAcknowledged = stream.publishDuring('DELETE');
-      const request = deleteRequest(stream.relayUrl(), stream.name(), stream.safetyFolder());
+      const request = buildDeleteStreamRequest(stream.relayUrl(), stream.name(), stream.safetyFolder());
       const [result] = (await finishRun(removeFromStreams(request, neverAborted))).result.streams;
       assert.deepEqual([result?.outcome, result?.warnings], ['removed', undefined]);
       assert.equal(await isAcknowledged, false);

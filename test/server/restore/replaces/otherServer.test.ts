@@ -7,7 +7,7 @@ import { removeFromStreams, type Removal } from '../../../../src/engine/jobs/del
 import { withApi } from '../../../../src/engine/jobs/delete/withApi';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
-import { backUpStream, deleteRequest, planReplace, runReplace } from '../../../support/engine/replaceRun';
+import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../../support/engine/replaceRun';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
@@ -66,7 +66,11 @@ describe('an operation whose context points to a different server than it was pl
   for (const removal of [{ kind: 'stream' }, { kind: 'messages' }] satisfies Removal[]) {
     for (const backUpFirst of [true, false]) {
       it(`does not delete the ${removal.kind} on the other server, ${backUpFirst ? 'with' : 'without'} a safety backup`, async () => {
-        const request = { ...deleteRequest(plannedServer.url, 'ORDERS', folder('unused')), removal, backUpFirst };
+        const request = {
+          ...buildDeleteStreamRequest(plannedServer.url, 'ORDERS', folder('unused')),
+          removal,
+          backUpFirst,
+        };
         const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
         const redirectedRequest = { ...request, server, settings: plainSettings(otherServer.url) };
         const [result] = (await finishRun(removeFromStreams(redirectedRequest, neverAborted))).result.streams;

@@ -7,7 +7,7 @@ import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';
-import { deleteRequest } from '../../../support/engine/replaceRun';
+import { buildDeleteStreamRequest } from '../../../support/engine/replaceRun';
 import { eachCluster } from '../../../support/servers/cluster';
 import { startRelay, type Relay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
@@ -30,8 +30,9 @@ eachCluster('a delete without a reply @full', (cluster) => {
     config: { subjects?: string[]; mirror?: { name: string } },
   ) {
     await withClient(cluster().url, (_, jsm) => jsm.streams.add({ name, ...config }));
-    const [result] = (await finishRun(removeFromStreams(deleteRequest(url, name, temp('safe')), neverAborted))).result
-      .streams;
+    const [result] = (
+      await finishRun(removeFromStreams(buildDeleteStreamRequest(url, name, temp('safe')), neverAborted))
+    ).result.streams;
     assert.deepEqual([result?.outcome, result?.unfinished], ['unknown', true], result?.error?.message);
     assert.ok(result?.savedIn);
     const { operations } = await findOperations(temp('safe'));

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { isReadableTtl, readTtlHeader } from '../../../../src/engine/archive/bytes/messageTtl';
+import { isValidTtl, readTtlHeader } from '../../../../src/engine/archive/bytes/messageTtl';
 
 describe('per-message TTL', () => {
   it('extracts the raw value from the message headers', () => {
@@ -11,9 +11,9 @@ describe('per-message TTL', () => {
 
   // Expected results follow the source code of nats-server 2.15.2.
   for (const ttl of ['never', 'NEVER', '60', '1s', '1500ms', '1h2m3.5s', '.5m', '+2s', '']) {
-    it(`accepts the TTL value ${JSON.stringify(ttl)}`, () => assert.equal(isReadableTtl(ttl), true));
+    it(`accepts the TTL value ${JSON.stringify(ttl)}`, () => assert.equal(isValidTtl(ttl), true));
   }
   for (const ttl of ['soon', '0', '-1', '999ms', '-5s', '1.5', '5 s', '1d', '10s later']) {
-    it(`rejects the TTL value ${JSON.stringify(ttl)}`, () => assert.equal(isReadableTtl(ttl), false));
+    it(`rejects the TTL value ${JSON.stringify(ttl)}`, () => assert.equal(isValidTtl(ttl), false));
   }
 });

@@ -12,7 +12,7 @@ function decode(stream: Uint8Array, slice = stream.length): Buffer {
   for (let at = 0; at < stream.length; at += slice) decoder.write(stream.subarray(at, at + slice));
   decoder.end();
   const all = Buffer.concat(plain);
-  assert.equal(decoder.plainBytes, all.length);
+  assert.equal(decoder.uncompressedBytes, all.length);
   assert.equal(decoder.compressedBytes, stream.length);
   return all;
 }

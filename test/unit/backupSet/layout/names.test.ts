@@ -54,12 +54,14 @@ describe('file and folder naming', () => {
     const names = ['straße', 'STRAẞE', 'STRASSE', 'ǰ', 'J̌', 'ﬀ', 'FF', 'ς', 'σ', 'Σ'];
     const parts = assignStreamNames(names);
     for (const name of names) assert.match(parts.get(name) ?? '', /~[0-9a-f]{8}$/, name);
-    const letters = Array.from({ length: 0x1ffff }, (_, code) => code).filter((code) => code < 0xd800 || code > 0xdfff);
-    for (const letter of letters.map((code) => String.fromCodePoint(code))) {
-      for (const other of [letter.toLowerCase(), letter.toUpperCase()]) {
-        if (other === letter || other === '') continue;
-        const [one, two] = assignStreamNames([`x${letter}`, `x${other}`]).values();
-        assert.ok(one?.includes('~') && two?.includes('~'), `${letter} and ${other}`);
+    const codePoints = Array.from({ length: 0x1ffff }, (_, code) => code).filter(
+      (code) => code < 0xd800 || code > 0xdfff,
+    );
+    for (const character of codePoints.map((code) => String.fromCodePoint(code))) {
+      for (const other of [character.toLowerCase(), character.toUpperCase()]) {
+        if (other === character || other === '') continue;
+        const [one, two] = assignStreamNames([`x${character}`, `x${other}`]).values();
+        assert.ok(one?.includes('~') && two?.includes('~'), `${character} and ${other}`);
       }
     }
   });

@@ -16,7 +16,7 @@ describe('readConfigurations', () => {
     writeFileSync(temp(path), typeof text === 'string' || Buffer.isBuffer(text) ? text : JSON.stringify(text));
   }
 
-  const stream = (name: string, overrides: object = {}) => ({ name, subjects: [`${name}.>`], ...overrides });
+  const streamConfig = (name: string, overrides: object = {}) => ({ name, subjects: [`${name}.>`], ...overrides });
   const consumerConfig = (name: string) => ({ durable_name: name, ack_policy: 'explicit' });
 
   function buildEnvelope(type: string, inner: object): object {
@@ -59,15 +59,15 @@ describe('readConfigurations', () => {
   }
 
   it('reads a flat folder with ambiguous or escaped stream and consumer names', async () => {
-    write('f/stream_A.json', stream('A'));
-    write('f/stream_A_consumer_B.json', stream('A_consumer_B'));
+    write('f/stream_A.json', streamConfig('A'));
+    write('f/stream_A_consumer_B.json', streamConfig('A_consumer_B'));
     write('f/stream_A_consumer_C.json', consumerConfig('C'));
     write('f/stream_A_consumer_B_consumer_D.json', consumerConfig('D'));
-    write('f/stream_a%3Ab.json', stream('a:b'));
+    write('f/stream_a%3Ab.json', streamConfig('a:b'));
     write('f/stream_a%3Ab_consumer_x%3Fy.json', consumerConfig('x?y'));
     write('f/notes.md', 'ours');
     write('f/tsconfig.json', '{ // comments\n }');
-    write('f/plain.json', stream('PLAIN'));
+    write('f/plain.json', streamConfig('PLAIN'));
     const source = await readConfigurations(temp('f'));
     assert.equal(source.kind, 'configurationFolder');
     assert.deepEqual(listConfigurations(source), [
@@ -83,12 +83,12 @@ describe('readConfigurations', () => {
   });
 
   it('reads a single file, and takes the stream of a consumer from the adjacent stream file', async () => {
-    write('f/stream_A.json', stream('A'));
+    write('f/stream_A.json', streamConfig('A'));
     write('f/stream_A_consumer_C.json', consumerConfig('C'));
     const singleSource = await readConfigurations(temp('f/stream_A.json'));
     assert.deepEqual([singleSource.kind, ...listConfigurations(singleSource)], ['file', 'plain A']);
     assert.deepEqual(listConfigurations(await readConfigurations(temp('f/stream_A_consumer_C.json'))), ['plain A/C']);
-    write('g/backup.json', { config: stream('G'), state: {} });
+    write('g/backup.json', { config: streamConfig('G'), state: {} });
     assert.deepEqual(listConfigurations(await readConfigurations(temp('g/backup.json'))), ['backupJson G']);
     write('stream_T.tgz', archiveBytes);
     assert.deepEqual(listArchives(await readConfigurations(temp('stream_T.tgz'))), [['stream_T.tgz', 'T', false]]);
@@ -109,26 +109,26 @@ describe('readConfigurations', () => {
   });
 
   it('treats a null in backup.json as an absent field', async () => {
-    write('n/backup.json', { config: stream('N', { mirror: null, placement: null }), state: {} });
+    write('n/backup.json', { config: streamConfig('N', { mirror: null, placement: null }), state: {} });
     for (const path of ['n', 'n/backup.json']) {
       const { configurations } = await readConfigurations(temp(path));
       assert.deepEqual(
         configurations.map(({ config }) => config),
-        [stream('N')],
+        [streamConfig('N')],
       );
     }
   });
 
   it('reads a folder written by the old `nats backup`, including its subfolders', async () => {
-    write('old/stream_A.json', buildEnvelope('stream', stream('A')));
-    write('old/stream_B.json', buildEnvelope('stream', stream('B')));
+    write('old/stream_A.json', buildEnvelope('stream', streamConfig('A')));
+    write('old/stream_B.json', buildEnvelope('stream', streamConfig('B')));
     const inner = { name: 'C', stream: 'A', config: consumerConfig('C') };
     write('old/stream_A_consumer_C.json', buildEnvelope('consumer', inner));
     write('old/stream_template_T.json', buildEnvelope('stream_template', { name: 'T' }));
-    write('old/backup.json', { config: stream('B', { max_age: 0 }), state: {} });
+    write('old/backup.json', { config: streamConfig('B', { max_age: 0 }), state: {} });
     write('old/stream.tar.s2', archiveBytes);
     write('old/stream_A.tgz', Buffer.from('1f8b0800', 'hex'));
-    write('old/below/stream_D.json', buildEnvelope('stream', stream('D')));
+    write('old/below/stream_D.json', buildEnvelope('stream', streamConfig('D')));
     const source = await readConfigurations(temp('old'));
     assert.equal(source.kind, 'configurationFolder');
     assert.deepEqual(listConfigurations(source), ['envelope A', 'envelope A/C', 'envelope B', 'envelope D']);
@@ -137,7 +137,7 @@ describe('readConfigurations', () => {
   });
 
   it('reads a stream folder, an account folder, and a folder that contains them', async () => {
-    write('x/acc/A/backup.json', { config: stream('A'), state: {} });
+    write('x/acc/A/backup.json', { config: streamConfig('A'), state: {} });
     write('x/acc/A/stream.tar.s2', archiveBytes);
     write('x/acc/B/backup.json', '');
     write('x/acc/B/stream.tar.s2', archiveBytes);
@@ -150,7 +150,7 @@ describe('readConfigurations', () => {
     const account = await readConfigurations(temp('x/acc'));
     assert.deepEqual([account.kind, ...listConfigurations(account)], ['accountFolder', 'backupJson A']);
     assert.deepEqual(listProblems(account), [['x/acc/B/backup.json', undefined, 'archiveDamaged']]);
-    write('x/config/stream_C.json', stream('C'));
+    write('x/config/stream_C.json', streamConfig('C'));
     const all = await readConfigurations(temp('x'));
     assert.deepEqual([all.kind, ...listConfigurations(all)], ['configurationFolder', 'backupJson A', 'plain C']);
     assert.deepEqual(listArchives(all), [
@@ -202,8 +202,8 @@ describe('readConfigurations', () => {
 
   it('reports modified, missing and added files of a set, and reads it even if its manifest is damaged', async () => {
     const path = await createTestSet('A', 'B');
-    writeFileSync(join(path, 'config', 'stream_A.json'), JSON.stringify(stream('A', { max_msgs: 5 })));
-    writeFileSync(join(path, 'config', 'stream_C.json'), JSON.stringify(stream('C')));
+    writeFileSync(join(path, 'config', 'stream_A.json'), JSON.stringify(streamConfig('A', { max_msgs: 5 })));
+    writeFileSync(join(path, 'config', 'stream_C.json'), JSON.stringify(streamConfig('C')));
     rmSync(join(path, 'config', 'stream_B_consumer_NEW.json'));
     const source = await readConfigurations(path);
     assert.deepEqual(listConfigurations(source), ['plain A', 'plain A/NEW', 'plain B', 'plain C']);
@@ -224,7 +224,7 @@ describe('readConfigurations', () => {
   if (process.platform !== 'win32') {
     it('does not follow a symlink out of a set', async () => {
       const path = await createTestSet('A', 'B');
-      write('elsewhere/stream_A.json', stream('A'));
+      write('elsewhere/stream_A.json', streamConfig('A'));
       rmSync(join(path, 'config', 'stream_A.json'));
       symlinkSync(temp('elsewhere', 'stream_A.json'), join(path, 'config', 'stream_A.json'));
       const linkProblem = [relativePathOf(join(path, 'config', 'stream_A.json')), undefined, 'archiveMismatch'];
@@ -240,16 +240,16 @@ describe('readConfigurations', () => {
   }
 
   it('reports the location of each invalid file and still reads the valid files', async () => {
-    write('f/stream_A.json', stream('A'));
-    write('f/stream_BOM.json', `\uFEFF${JSON.stringify(stream('BOM'))}`);
-    write('f/stream_UTF16.json', Buffer.from(`\uFEFF${JSON.stringify(stream('U'))}`, 'utf16le'));
+    write('f/stream_A.json', streamConfig('A'));
+    write('f/stream_BOM.json', `\uFEFF${JSON.stringify(streamConfig('BOM'))}`);
+    write('f/stream_UTF16.json', Buffer.from(`\uFEFF${JSON.stringify(streamConfig('U'))}`, 'utf16le'));
     write('f/stream_BYTES.json', Buffer.from('7b226e616d65223a22ff227d', 'hex'));
     write('f/stream_NUL.json', '{"name":\n"A\0"}');
     write('f/stream_TEXT.json', '{\n"name":');
     write('f/stream_YAML.json', 'name: YAML\n');
     write('f/stream_APP.json', { name: 'app', version: '1.0.0' });
-    write('f/stream_DOTS.json', stream('../DOTS'));
-    write('f/stream_LARGE.json', stream('LARGE', { description: 'x'.repeat(1024 * 1024) }));
+    write('f/stream_DOTS.json', streamConfig('../DOTS'));
+    write('f/stream_LARGE.json', streamConfig('LARGE', { description: 'x'.repeat(1024 * 1024) }));
     write('f/stream_LOST_consumer_X.json', consumerConfig('X'));
     write('f/stream_TEXT_consumer_Y.json', consumerConfig('Y'));
     write('f/stream_EMPTY.json', '');
@@ -282,7 +282,7 @@ describe('readConfigurations', () => {
   it('rejects two files that define the same stream or consumer, and names both in the error', async () => {
     write('f/stream_A.json', '{\n"name": "A"}');
     write('f/stream_B.json', '{\n"name": "A"}');
-    write('f/stream_C.json', stream('C'));
+    write('f/stream_C.json', streamConfig('C'));
     write('f/stream_C_consumer_D.json', consumerConfig('D'));
     write('f/stream_C_consumer_E.json', '{"ack_policy":"none",\n"durable_name":"D"}');
     const source = await readConfigurations(temp('f'));
@@ -295,10 +295,10 @@ describe('readConfigurations', () => {
   });
 
   it('merges identical configurations from two folders, and rejects both if they differ', async () => {
-    write('x/1/stream_A.json', stream('A'));
-    write('x/2/stream_A.json', stream('A'));
-    write('x/1/stream_B.json', stream('B'));
-    write('x/2/stream_B.json', stream('B', { max_msgs: 1 }));
+    write('x/1/stream_A.json', streamConfig('A'));
+    write('x/2/stream_A.json', streamConfig('A'));
+    write('x/1/stream_B.json', streamConfig('B'));
+    write('x/2/stream_B.json', streamConfig('B', { max_msgs: 1 }));
     const source = await readConfigurations(temp('x'));
     assert.deepEqual(listConfigurations(source), ['plain A']);
     assert.deepEqual(listProblems(source), [['x/2/stream_B.json', 1, 'notABackup']]);
@@ -308,7 +308,7 @@ describe('readConfigurations', () => {
     const first = await createTestSet('A');
     const context = dirname(first);
     assert.deepEqual(listConfigurations(await readConfigurations(context)), ['plain A', 'plain A/NEW']);
-    write(relativePathOf(join(context, 'config', 'stream_B.json')), stream('B'));
+    write(relativePathOf(join(context, 'config', 'stream_B.json')), streamConfig('B'));
     const assertRejected = (message: RegExp) =>
       assert.rejects(readConfigurations(context), { code: 'notABackup', message });
     await assertRejected(/contains a backup set \(2026-11-23T12-00-00Z\) and other configuration files\. Choose/);

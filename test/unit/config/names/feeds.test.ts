@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { sortOriginsFirst } from '../../../../src/engine/config/names/feeds';
+import { sortOriginsFirst } from '../../../../src/engine/config/names/origins';
 import type { StreamConfig } from '../../../../src/engine/model';
 
 describe('sortOriginsFirst', () => {

@@ -32,7 +32,7 @@ function diff(left: string, right: string): string[] {
   ];
 }
 
-function format(config: StreamConfig, text: string): string {
+function formatAndVerify(config: StreamConfig, text: string): string {
   const formatted = formatToMatch('stream', config, text, server);
   assert.deepEqual(findEffectiveChanges('stream', config, parseJson(formatted) as JsonObject, server), []);
   return formatted;
@@ -49,7 +49,7 @@ describe('formatToMatch', () => {
       'with CRLF': canonical.replaceAll('\n', '\r\n'),
       'with keys and subjects in a different order': `{ "subjects": ["orders.old", "orders.new"],\n${canonical.replace('{\n', '').replace(/ {2}"subjects": \[[^\]]*\],\n/, '')}`,
     };
-    for (const [name, text] of Object.entries(texts)) assert.equal(format(live, text), text, name);
+    for (const [name, text] of Object.entries(texts)) assert.equal(formatAndVerify(live, text), text, name);
   });
 
   it('returns the canonical text if the file has duplicate or wrong-case field names', () => {
@@ -61,23 +61,26 @@ describe('formatToMatch', () => {
 
   it('changes only the value that differs', () => {
     const changed = { ...live, max_age: 3_600_000_000_000 };
-    assert.deepEqual(diff(canonical, format(changed, canonical)), ['- "max_age": 0,', '+ "max_age": 3600000000000,']);
+    assert.deepEqual(diff(canonical, formatAndVerify(changed, canonical)), [
+      '- "max_age": 0,',
+      '+ "max_age": 3600000000000,',
+    ]);
     const tabs = JSON.stringify(live, undefined, '\t');
-    assert.equal(format(changed, tabs), tabs.replace('"max_age": 0', '"max_age": 3600000000000'));
+    assert.equal(formatAndVerify(changed, tabs), tabs.replace('"max_age": 0', '"max_age": 3600000000000'));
     const line = JSON.stringify(live);
-    assert.equal(format(changed, line), line.replace('"max_age":0', '"max_age":3600000000000'));
+    assert.equal(formatAndVerify(changed, line), line.replace('"max_age":0', '"max_age":3600000000000'));
   });
 
   it('preserves integers beyond 2^53 in both the configuration and the file', () => {
     const max = 9_007_199_254_740_993n;
     const text = canonical.replace('"max_bytes": -1', '"max_bytes": 9007199254740995');
-    const formatted = format({ ...live, max_msgs: max, max_bytes: 9_007_199_254_740_995n }, text);
+    const formatted = formatAndVerify({ ...live, max_msgs: max, max_bytes: 9_007_199_254_740_995n }, text);
     assert.deepEqual(diff(text, formatted), ['- "max_msgs": -1,', '+ "max_msgs": 9007199254740993,']);
   });
 
   it("inserts a new field in canonical order, using the file's line endings", () => {
     const text = canonical.replaceAll('\n', '\r\n');
-    const formatted = format({ ...live, description: 'all orders', deny_delete: true }, text);
+    const formatted = formatAndVerify({ ...live, description: 'all orders', deny_delete: true }, text);
     assert.match(formatted, /"name": "ORDERS",\r\n {2}"description": "all orders",\r\n {2}"subjects"/);
     assert.match(formatted, /"duplicate_window": 120000000000,\r\n {2}"deny_delete": true,\r\n {2}"metadata"/);
     assert.deepEqual(diff(text, formatted), ['+ "description": "all orders",', '+ "deny_delete": true,']);
@@ -86,40 +89,47 @@ describe('formatToMatch', () => {
   it("removes a field that the server's configuration lacks, at any position", () => {
     const { retention: _, ...rest } = live;
     void _;
-    assert.deepEqual(diff(canonical, format(live, canonical.replace('{\n', '{\n  "description": "x",\n'))), []);
+    assert.deepEqual(
+      diff(canonical, formatAndVerify(live, canonical.replace('{\n', '{\n  "description": "x",\n'))),
+      [],
+    );
     const last = `${canonical.slice(0, -3)},\n  "zone": "a"\n}\n`;
-    assert.equal(format(live, last), canonical);
+    assert.equal(formatAndVerify(live, last), canonical);
     const onlyUnknownFields = '{ "zone": 1, "zone2": 2 }';
     assert.equal(formatToMatch('stream', { name: 'A' }, onlyUnknownFields, server), '{ "name": "A" }');
-    assert.equal(format(rest as StreamConfig, canonical), canonical, 'a default value does not count as a difference');
+    assert.equal(
+      formatAndVerify(rest as StreamConfig, canonical),
+      canonical,
+      'a default value does not count as a difference',
+    );
     const other = canonical.replace('"limits"', '"interest"');
-    assert.equal(format(rest as StreamConfig, other).includes('"retention"'), false);
+    assert.equal(formatAndVerify(rest as StreamConfig, other).includes('"retention"'), false);
   });
 
   it('keeps single-line arrays on one line and preserves the order of unordered arrays', () => {
     const text = '{\n\t"name": "ORDERS",\n\t"subjects": ["orders.old", "orders.new"]\n}';
     const config: StreamConfig = { name: 'ORDERS', subjects: ['orders.ever', 'orders.new', 'orders.old'] };
     assert.equal(
-      format(config, text),
+      formatAndVerify(config, text),
       '{\n\t"name": "ORDERS",\n\t"subjects": ["orders.old", "orders.new", "orders.ever"]\n}',
     );
     assert.equal(
-      format({ ...config, subjects: ['orders.new'], placement: { cluster: 'C', tags: ['a', 'b'] } }, text),
+      formatAndVerify({ ...config, subjects: ['orders.new'], placement: { cluster: 'C', tags: ['a', 'b'] } }, text),
       '{\n\t"name": "ORDERS",\n\t"subjects": ["orders.new"],\n\t"placement": {\n\t\t"cluster": "C",\n\t\t"tags": ["a", "b"]\n\t}\n}',
     );
   });
 
   it('keeps multi-line arrays at one element per line', () => {
-    const formatted = format({ ...live, subjects: ['orders.new', 'orders.old', 'orders.ever'] }, canonical);
+    const formatted = formatAndVerify({ ...live, subjects: ['orders.new', 'orders.old', 'orders.ever'] }, canonical);
     assert.deepEqual(diff(canonical, formatted), ['- "orders.old"', '+ "orders.old",', '+ "orders.ever"']);
   });
 
   it('edits nested properties, including those with dots in their names', () => {
     const text = canonical.replace('"sales"', '"buying"');
-    assert.equal(format(live, text), canonical);
-    const added = format({ ...live, metadata: { 'a.b': '1', 'owner.team': 'sales' } }, canonical);
+    assert.equal(formatAndVerify(live, text), canonical);
+    const added = formatAndVerify({ ...live, metadata: { 'a.b': '1', 'owner.team': 'sales' } }, canonical);
     assert.deepEqual(diff(canonical, added), ['+ "a.b": "1",']);
-    assert.equal(format({ ...live, metadata: {} }, canonical).includes('metadata'), false);
+    assert.equal(formatAndVerify({ ...live, metadata: {} }, canonical).includes('metadata'), false);
   });
 
   it('edits one of several sources without reformatting the others', () => {
@@ -129,8 +139,11 @@ describe('formatToMatch', () => {
     ];
     const text =
       '{ "name": "S",\n  "sources": [\n    { "name": "A", "filter_subject": "a" },\n    {"name":"B","opt_start_seq":5}\n  ] }\n';
-    assert.equal(format({ name: 'S', sources }, text), text.replace('5}', '7}'));
-    const withAddedSource = format({ name: 'S', sources: [...sources, { name: 'C' }] }, text.replace('5}', '7}'));
+    assert.equal(formatAndVerify({ name: 'S', sources }, text), text.replace('5}', '7}'));
+    const withAddedSource = formatAndVerify(
+      { name: 'S', sources: [...sources, { name: 'C' }] },
+      text.replace('5}', '7}'),
+    );
     assert.match(
       withAddedSource,
       /\{ "name": "A", "filter_subject": "a" \},\n {4}\{"name":"B","opt_start_seq":7\},\n {4}\{/,
@@ -138,7 +151,7 @@ describe('formatToMatch', () => {
   });
 
   it('returns the canonical text if the file is not a JSON object', () => {
-    for (const text of ['', '[]', '{"name":', 'null']) assert.equal(format(live, text || ' '), canonical);
+    for (const text of ['', '[]', '{"name":', 'null']) assert.equal(formatAndVerify(live, text || ' '), canonical);
   });
 
   it('updates a changed value in a consumer file and leaves a matching file unchanged', () => {

@@ -7,7 +7,7 @@ import { exportTgz } from '../../../../src/engine/jobs/extract/exportTgz';
 import { extractToStore } from '../../../../src/engine/jobs/extract/extractToStore';
 import type { ExtractToStoreRequest } from '../../../../src/engine/jobs/extract/extractRequest';
 import type { ExtractedStream } from '../../../../src/engine/results/runResults';
-import { findFolderUsers } from '../../../../src/engine/serverStore/assertServerStopped';
+import { detectFolderUsage } from '../../../../src/engine/serverStore/assertServerStopped';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, workerFile } from '../../../support/engine/engineRun';
 import { writeStreamFolder, type SyntheticBackup } from '../../../support/streams/streamFolder';
@@ -114,11 +114,11 @@ describe('extractToStore', () => {
     await createBackup();
     const file = openSync(temp('store', 'jetstream', 'x'), 'w');
     // Files opened by this process are ignored, because they belong to other streams that it is extracting.
-    assert.deepEqual((await findFolderUsers(temp('store', 'jetstream'))).openBy, []);
+    assert.deepEqual((await detectFolderUsage(temp('store', 'jetstream'))).openBy, []);
     const other = spawn('sleep', ['60'], { stdio: [file, 'ignore', 'ignore'] });
     try {
       await once(other, 'spawn');
-      const { openBy } = await findFolderUsers(temp('store', 'jetstream'));
+      const { openBy } = await detectFolderUsage(temp('store', 'jetstream'));
       assert.deepEqual(openBy, [`sleep (process ${other.pid})`]);
       const isInUseError = (error: unknown) =>
         isBackupError(error) && /is in use by .*Stop every process that has files open there/.test(error.message);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { assessStream, assessStreams } from '../../../../src/engine/jobs/recovery/verdict';
+import { assessStream, assessStreams } from '../../../../src/engine/jobs/recovery/assessStreams';
 import { simulateServerLoss } from '../../../../src/engine/jobs/recovery/simulateServerLoss';
 import type {
   RecoveryPicture,

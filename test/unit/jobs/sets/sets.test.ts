@@ -7,7 +7,7 @@ import { findBackups } from '../../../../src/engine/backupSet/read/findBackups';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
 import { copySet } from '../../../../src/engine/jobs/sets/copySet';
 import { assertSetNotInUse, assessSetDeletion } from '../../../../src/engine/jobs/sets/assessSetDeletion';
-import { resolveRenameTarget } from '../../../../src/engine/jobs/sets/nameOfSet';
+import { resolveRenameTarget } from '../../../../src/engine/jobs/sets/findSetNameProblem';
 import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, workerFile } from '../../../support/engine/engineRun';
@@ -19,7 +19,7 @@ describe('backup set management', () => {
   const temp = useTempDir();
 
   /** Creates a set for the context `local`. */
-  async function makeSet(started: string, ...streams: string[]): Promise<string> {
+  async function createTestSet(started: string, ...streams: string[]): Promise<string> {
     const startedAt = new Date(started);
     const set = await createSet({ backupFolder: temp('backups'), context: 'local', startedAt, streams });
     for (const stream of streams) {
@@ -40,7 +40,7 @@ describe('backup set management', () => {
     (await finishRun(copySet({ source, target, workerFile }, signal))).result;
 
   it('copies a set with all its files, unchanged, and never overwrites a copy', async () => {
-    const set = await makeSet('2026-11-23T12:00:00Z', 'A', 'B');
+    const set = await createTestSet('2026-11-23T12:00:00Z', 'A', 'B');
     writeFileSync(join(set, 'notes.txt'), 'before the upgrade');
     const target = temp('elsewhere');
     const { directory, files } = await copy(set, target);
@@ -55,7 +55,7 @@ describe('backup set management', () => {
   });
 
   it('leaves nothing behind if a copy is canceled, the set is damaged or the target is inside a set', async () => {
-    const set = await makeSet('2026-11-23T12:00:00Z', 'A');
+    const set = await createTestSet('2026-11-23T12:00:00Z', 'A');
     const target = temp('elsewhere');
     await assert.rejects(copy(set, target, AbortSignal.abort()), { code: 'cancelled' });
     await assert.rejects(copy(set, join(set, 'data')), { code: 'invalidOption', option: 'target' });
@@ -75,7 +75,7 @@ describe('backup set management', () => {
   });
 
   it('rejects changes to a set that is being read and to a folder that is not a set', async () => {
-    const set = await makeSet('2026-11-23T12:00:00Z', 'A');
+    const set = await createTestSet('2026-11-23T12:00:00Z', 'A');
     await withReadLock(join(set, 'data', 'A'), async () => {
       await assert.rejects(assertSetNotInUse(set), { code: 'fileAccess', message: /is being read/ });
       const found = [];
@@ -92,8 +92,8 @@ describe('backup set management', () => {
   });
 
   it('rejects renaming a set to a name that is not portable, is in use or is reserved', async () => {
-    const set = await makeSet('2026-11-23T12:00:00Z', 'A');
-    const other = await makeSet('2026-11-24T12:00:00Z', 'A');
+    const set = await createTestSet('2026-11-23T12:00:00Z', 'A');
+    const other = await createTestSet('2026-11-24T12:00:00Z', 'A');
     const rejected = ['', ' ', '..', 'a/b', 'a:b', 'con', '.hidden', 'x'.repeat(300), 'config', 'UNDO', 'data'];
     const reservedPatternNames = ['2026-01-01T00-00-00Z', `${basename(set)}.partial-00000000`, 'a.read-00000000'];
     for (const name of [...rejected, ...reservedPatternNames, basename(other), basename(set)]) {
@@ -106,9 +106,9 @@ describe('backup set management', () => {
   });
 
   it('reports the streams for which a set is the last verified backup', async () => {
-    const old = await makeSet('2026-11-22T12:00:00Z', 'A', 'OLD');
-    const middle = await makeSet('2026-11-23T12:00:00Z', 'A', 'B');
-    const last = await makeSet('2026-11-24T12:00:00Z', 'A', 'B');
+    const old = await createTestSet('2026-11-22T12:00:00Z', 'A', 'OLD');
+    const middle = await createTestSet('2026-11-23T12:00:00Z', 'A', 'B');
+    const last = await createTestSet('2026-11-24T12:00:00Z', 'A', 'B');
     const findStreamsLosingBackup = async (...sets: string[]) =>
       (await assessSetDeletion(sets, [temp('backups')])).map((set) => set.lastOf);
     assert.deepEqual(await findStreamsLosingBackup(old), [['OLD']]);
@@ -122,7 +122,7 @@ describe('backup set management', () => {
   it('plans pruning from the current state of the files, separately for each folder', async () => {
     const days = ['20', '21', '22'];
     const sets = [];
-    for (const day of days) sets.push(await makeSet(`2026-11-${day}T12:00:00Z`, 'A'));
+    for (const day of days) sets.push(await createTestSet(`2026-11-${day}T12:00:00Z`, 'A'));
     const [first = '', second = '', third = ''] = sets;
     await startSampleSet(temp('backups'), ['A']);
     // Neither a partial set nor a backup from the NATS CLI counts as a set.

@@ -3,7 +3,7 @@ import { createViolation, type RuleInput, type ConfigurationRule, type RuleViola
 import { checkMaxWaitingCrash } from '../server/serverCrashRules';
 import { integerField, stringField } from '../server/normalForm';
 import { isLiteralSubject, isSubjectSubset, isValidSubject } from '../server/subjectChecks';
-import { rulesFromUpdateTable } from '../server/updateRows';
+import { rulesFromUpdateTable } from '../server/rulesFromUpdateTable';
 import { checkLegacyBackoff, checkLegacyFilter } from './legacyConsumerRules';
 import {
   checkAccountMaxAckPending,

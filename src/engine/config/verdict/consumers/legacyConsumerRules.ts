@@ -1,7 +1,7 @@
 import { effectiveSubjects } from '../../names/subjects';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { createViolation, type RuleInput, type RuleViolation } from '../server/ruleContext';
-import { mirrorAndSourcesOf } from '../../names/feeds';
+import { mirrorAndSourcesOf } from '../../names/origins';
 import { integerField, objectField, stringField } from '../server/normalForm';
 import { isLiteralSubject, isSubjectSubset, isValidSubject } from '../server/subjectChecks';
 
@@ -28,9 +28,10 @@ export function checkLegacyFilter({
 }: RuleInput): RuleViolation | undefined {
   const filter = stringField(desired, 'filter_subject');
   if (isServerVersionAtLeast(version, 10) || filter === '' || stream === undefined) return undefined;
-  const feeds = mirrorAndSourcesOf(stream);
-  if (feeds.some((feed) => objectField(feed, 'external') !== undefined)) return undefined;
-  const origins = feeds.map((feed) => streams.find(stringField(feed, 'name')));
+  const mirrorAndSources = mirrorAndSourcesOf(stream);
+  if (mirrorAndSources.some((mirrorOrSource) => objectField(mirrorOrSource, 'external') !== undefined))
+    return undefined;
+  const origins = mirrorAndSources.map((mirrorOrSource) => streams.find(stringField(mirrorOrSource, 'name')));
   const subjects = [stream, ...origins.filter((each) => each !== undefined)].flatMap(effectiveSubjects);
   const matches = (subject: string) =>
     isSubjectSubset(filter, subject) || (!isLiteralSubject(filter) && isSubjectSubset(subject, filter));

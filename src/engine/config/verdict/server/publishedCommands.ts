@@ -1,6 +1,6 @@
 import type { JsonObject, JsonValue } from '../../../model';
 import { objectField, objectArrayField, stringField, stringArrayField } from './normalForm';
-import { mirrorAndSourcesOf } from '../../names/feeds';
+import { mirrorAndSourcesOf } from '../../names/origins';
 import { subjectsOverlap } from '../../names/subjects';
 import { foldName } from '../../../util/json/repeatedName';
 
@@ -28,17 +28,17 @@ export interface PublishedCommand {
  */
 export function findStreamCommand(config: JsonObject, apiPrefix: string): PublishedCommand | undefined {
   const stream = withFoldedKeys(config);
-  const feeds = mirrorAndSourcesOf(stream);
+  const mirrorAndSources = mirrorAndSourcesOf(stream);
   const transform = objectField(stream, 'subject_transform');
   const republish = objectField(stream, 'republish');
   const destinations = [
     ['subject_transform.dest', stringField(transform ?? {}, 'dest')] as const,
-    ...feeds.flatMap((feed) => [
-      ...objectArrayField(feed, 'subject_transforms').map(
+    ...mirrorAndSources.flatMap((mirrorOrSource) => [
+      ...objectArrayField(mirrorOrSource, 'subject_transforms').map(
         (each) => ['subject_transforms.dest', stringField(each, 'dest')] as const,
       ),
       ...['api', 'deliver'].map(
-        (field) => [`external.${field}`, stringField(objectField(feed, 'external') ?? {}, field)] as const,
+        (field) => [`external.${field}`, stringField(objectField(mirrorOrSource, 'external') ?? {}, field)] as const,
       ),
     ]),
     ['republish.dest', stringField(republish ?? {}, 'dest')] as const,
@@ -49,7 +49,8 @@ export function findStreamCommand(config: JsonObject, apiPrefix: string): Publis
   if (definiteCommand !== undefined || republish === undefined) return definiteCommand;
   // If the destination is empty or ">", each message keeps its subject.
   const subject = toSubjectPattern(stringField(republish, 'dest')) || '>';
-  const inputSubjects = feeds.length === 0 && transform === undefined ? stringArrayField(stream, 'subjects') : ['>'];
+  const inputSubjects =
+    mirrorAndSources.length === 0 && transform === undefined ? stringArrayField(stream, 'subjects') : ['>'];
   const possibleSubjects = subject === '>' ? inputSubjects : [subject];
   return possibleSubjects.some((each) => isCommandSubject(each, apiPrefix))
     ? { field: 'republish.dest', subject, byMessages: true }

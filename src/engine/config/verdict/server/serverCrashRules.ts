@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../model';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { mirrorAndSourcesOf } from '../../names/feeds';
+import { mirrorAndSourcesOf } from '../../names/origins';
 import { createViolation, type RuleViolation } from './ruleContext';
 import { integerField, objectField, objectArrayField, stringField } from './normalForm';
 
@@ -29,8 +29,8 @@ export function checkZeroPartitionCrash(stream: JsonObject, version: string): Ru
   const mappings = [
     ['republish', objectField(stream, 'republish')] as const,
     ['subject_transform', objectField(stream, 'subject_transform')] as const,
-    ...mirrorAndSourcesOf(stream).flatMap((feed) =>
-      objectArrayField(feed, 'subject_transforms').map((each) => ['sources mirror', each] as const),
+    ...mirrorAndSourcesOf(stream).flatMap((mirrorOrSource) =>
+      objectArrayField(mirrorOrSource, 'subject_transforms').map((each) => ['sources mirror', each] as const),
     ),
   ];
   const found = mappings.find(([, mapping]) => hasZeroPartitions(stringField(mapping ?? {}, 'dest')));

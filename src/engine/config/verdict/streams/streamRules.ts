@@ -1,7 +1,7 @@
 import { createViolation, type RuleInput, type ConfigurationRule, type RuleViolation } from '../server/ruleContext';
 import { checkZeroPartitionCrash } from '../server/serverCrashRules';
 import { subjectConfigOf } from '../server/accountStreams';
-import { mirrorAndSourcesOf } from '../../names/feeds';
+import { mirrorAndSourcesOf } from '../../names/origins';
 import { integerField, objectField, stringField, stringArrayField } from '../server/normalForm';
 import type { JsonObject } from '../../../model';
 import { subjectsOverlap } from '../../names/subjects';
@@ -45,7 +45,7 @@ export const streamCreateRules: readonly ConfigurationRule[] = [
   // Neither an update nor server validation checks these filters.
   ({ desired, server }) => {
     if (!isServerVersionAtLeast(server.version, 10)) return undefined;
-    const filters = mirrorAndSourcesOf(desired).map((feed) => stringField(feed, 'filter_subject'));
+    const filters = mirrorAndSourcesOf(desired).map((mirrorOrSource) => stringField(mirrorOrSource, 'filter_subject'));
     const invalidFilter = filters.find((filter) => filter !== '' && !isValidSubject(filter));
     if (invalidFilter === undefined) return undefined;
     return createViolation(
@@ -108,15 +108,15 @@ function checkSourceCycle({ desired, server }: RuleInput): RuleViolation | undef
   const visited = new Set<string>();
   for (let config = queue.shift(); config !== undefined; config = queue.shift()) {
     visited.add(stringField(config, 'name'));
-    for (const feed of mirrorAndSourcesOf(config)) {
-      if (objectField(feed, 'external') !== undefined) continue;
-      const name = stringField(feed, 'name');
-      const filter = stringField(feed, 'filter_subject');
+    for (const mirrorOrSource of mirrorAndSourcesOf(config)) {
+      if (objectField(mirrorOrSource, 'external') !== undefined) continue;
+      const name = stringField(mirrorOrSource, 'name');
+      const filter = stringField(mirrorOrSource, 'filter_subject');
       if (!visited.has(name)) {
         const origin = server.streams.find(name);
         if (origin !== undefined) queue.push(origin);
       } else if (
-        feed === objectField(config, 'mirror') ||
+        mirrorOrSource === objectField(config, 'mirror') ||
         filter === '' ||
         !isServerVersionAtLeast(server.version, 10) ||
         overlapsStreamSubjects(config, filter)

@@ -1,7 +1,7 @@
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { createViolation, type RuleInput, type ConfigurationRule, type RuleViolation } from '../server/ruleContext';
 import { integerField, objectField, stringField } from '../server/normalForm';
-import { rulesFromUpdateTable } from '../server/updateRows';
+import { rulesFromUpdateTable } from '../server/rulesFromUpdateTable';
 import { restoreInsteadAdvice } from '../server/updateTable';
 
 /** Rules for updating an existing stream: the version-dependent update table, plus rules that it cannot express. */

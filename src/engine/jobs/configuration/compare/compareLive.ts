@@ -1,7 +1,7 @@
 import type { ConfigurationSource, SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { entityKey } from '../../../config/names/entityKey';
-import { relatedStreamName } from '../../../config/names/feeds';
+import { relatedStreamName } from '../../../config/names/origins';
 import type { ComparisonProblem, LiveState } from '../../../results/configurationResults';
 import { toPlainError } from '../../../errors';
 import type { ConnectionSettings, JsonObject, StreamConfig, StreamInfo } from '../../../model';

@@ -1,6 +1,6 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { findEffectiveChanges, type ServerDefaults } from '../../../config/verdict/formatToMatch';
-import { relatedStreamName } from '../../../config/names/feeds';
+import { relatedStreamName } from '../../../config/names/origins';
 import { entityKey } from '../../../config/names/entityKey';
 import type { ComparedConfiguration, ComparedField } from '../../../results/configurationResults';
 import type { ConsumerConfig, StreamConfig } from '../../../model';

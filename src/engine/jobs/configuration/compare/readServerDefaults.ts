@@ -1,4 +1,4 @@
-import { relatedStreamName } from '../../../config/names/feeds';
+import { relatedStreamName } from '../../../config/names/origins';
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { NamedConfiguration } from './comparison';

@@ -19,7 +19,7 @@ import { publishedCommandError } from './commandChecks';
 import type { ServerValidations } from './validateOnServer';
 import type { PlannedConfiguration } from './plan';
 import { entityKey } from '../../../config/names/entityKey';
-import { originStreamNamesOf, relatedStreamName } from '../../../config/names/feeds';
+import { originStreamNamesOf, relatedStreamName } from '../../../config/names/origins';
 import { newestServerDefaults, type ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { LivePlanState } from './livePlanState';
 import { sortIntoSendingOrder, type OutgoingConfiguration } from './sendingOrder';

@@ -1,5 +1,5 @@
 import { entityKey } from '../../../config/names/entityKey';
-import { sortByDependencies, originStreamNamesOf } from '../../../config/names/feeds';
+import { sortByDependencies, originStreamNamesOf } from '../../../config/names/origins';
 import { filterSubjectsOf } from '../../../config/verdict/consumers/consumerWorkQueue';
 import { AccountStreams, reservationOf } from '../../../config/verdict/server/accountStreams';
 import type { JsonObject, StreamConfig } from '../../../model';

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { setFolderName } from '../../../backupSet/layout/layout';
+import { formatSetFolderName } from '../../../backupSet/layout/layout';
 import { withFileErrors } from '../../../disk/fileError';
 import { claimFolder, type Heartbeat } from '../../../disk/owner';
 import { flush, createPrivateFolder, writePrivateFile } from '../../../disk/privateFile';
@@ -35,7 +35,11 @@ export class RecordedOperation {
     details: Omit<OperationRecord, 'startedAt' | 'isDeleted' | 'isInterrupted'>,
   ): Promise<RecordedOperation> {
     const now = new Date();
-    const folder = join(location, operationsFolderName, `${setFolderName(now)}-${randomBytes(4).toString('hex')}`);
+    const folder = join(
+      location,
+      operationsFolderName,
+      `${formatSetFolderName(now)}-${randomBytes(4).toString('hex')}`,
+    );
     const record = { ...details, startedAt: now.toISOString(), isDeleted: false, isInterrupted: false };
     await createPrivateFolder(folder);
     const operation = new RecordedOperation(location, folder, await claimFolder(folder), record);

@@ -76,7 +76,7 @@ const stepsRequiringQuorum: readonly RunbookStepKind[] = [
  * Statuses of recoverable streams. If such a stream is missing from the account, it was deleted for a restore that has
  * not completed.
  */
-const recoverableVerdicts: readonly StreamRecovery['verdict'][] = [
+const recoverableStatuses: readonly StreamRecovery['verdict'][] = [
   'restoreFromBackup',
   'restoreFromMirror',
   'behindBackup',
@@ -112,22 +112,22 @@ export async function buildRunbook(report: RecoveryReport, before?: Runbook): Pr
 
 function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): RunbookState {
   const { quorumOfMeta: meta, servers } = report;
-  const hasMajority = meta?.held !== false;
+  const hasMetaQuorum = meta?.held !== false;
   const streams = new Map(report.streams.map((stream) => [stream.name, stream]));
   for (const stream of memory.streams) {
     // Streams cannot be listed without a quorum, so an unlisted stream may still exist.
-    if ((!hasMajority || recoverableVerdicts.includes(stream.verdict)) && !streams.has(stream.name))
+    if ((!hasMetaQuorum || recoverableStatuses.includes(stream.verdict)) && !streams.has(stream.name))
       streams.set(stream.name, stream);
   }
-  const byVerdict = new Map<StreamRecovery['verdict'], StreamRecovery[]>();
+  const streamsByStatus = new Map<StreamRecovery['verdict'], StreamRecovery[]>();
   for (const stream of streams.values()) {
-    const sameVerdict = byVerdict.get(stream.verdict);
-    if (sameVerdict === undefined) byVerdict.set(stream.verdict, [stream]);
-    else sameVerdict.push(stream);
+    const streamsWithSameStatus = streamsByStatus.get(stream.verdict);
+    if (streamsWithSameStatus === undefined) streamsByStatus.set(stream.verdict, [stream]);
+    else streamsWithSameStatus.push(stream);
   }
-  const having: RunbookState['streamsWithVerdict'] = (...verdicts) =>
-    verdicts.flatMap((verdict) => byVerdict.get(verdict) ?? []);
-  const members = hasMajority ? meta?.peers : undefined;
+  const streamsWithVerdict: RunbookState['streamsWithVerdict'] = (...verdicts) =>
+    verdicts.flatMap((verdict) => streamsByStatus.get(verdict) ?? []);
+  const members = hasMetaQuorum ? meta?.peers : undefined;
   const offline = [
     ...servers.filter(({ online }) => !online).map(({ name }) => name),
     ...(meta?.peers?.filter(isOffline).map(({ server }) => server) ?? []),
@@ -137,10 +137,10 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Runbo
   return {
     report,
     streams,
-    streamsWithVerdict: having,
+    streamsWithVerdict,
     deadServers: [...new Set(offline)].filter(isClusterMember).sort(),
-    hasMetaQuorum: hasMajority,
-    restoredStreams: findRestoredStreams(having(...recoverableVerdicts), servers, memory),
+    hasMetaQuorum,
+    restoredStreams: findRestoredStreams(streamsWithVerdict(...recoverableStatuses), servers, memory),
     rules: serverRules(report.serverVersion),
   };
 }

@@ -8,7 +8,7 @@ import { countOf } from '../../../util/countOf';
 const maxPerStreamCommands = 5;
 
 const namesOf = (streams: readonly StreamRecovery[]) => streams.map(({ name }) => name);
-const selectNamesByVerdict = (verdict: RecoveryVerdict) => (runbookState: RunbookState) =>
+const selectNamesByStatus = (verdict: RecoveryVerdict) => (runbookState: RunbookState) =>
   namesOf(runbookState.streamsWithVerdict(verdict));
 
 const settleWhenHealthy: StepRule['getSettledState'] = (name, { streams }) => {
@@ -67,7 +67,7 @@ export const backUpDegradedStreamsRule: StepRule = {
 export const replaceResetStreamsRule: StepRule = {
   kind: 'replaceEmptied',
   phase: 'first',
-  findAffected: selectNamesByVerdict('behindBackup'),
+  findAffected: selectNamesByStatus('behindBackup'),
   getSettledState: settleWhenHealthy,
   describe: (names, runbookState) => ({
     text: `Restore ${formatNamesOrCount(names)} from before the reset, or accept the reset.`,
@@ -87,7 +87,7 @@ export const replaceResetStreamsRule: StepRule = {
 export const redoRestoreRule: StepRule = {
   kind: 'redoRestore',
   phase: 'first',
-  findAffected: selectNamesByVerdict('leftByRestore'),
+  findAffected: selectNamesByStatus('leftByRestore'),
   getSettledState: (name, runbookState) =>
     runbookState.streams.has(name) ? settleWhenHealthy(name, runbookState) : 'done',
   describe: (names, runbookState) => {
@@ -137,7 +137,7 @@ function describeRedoReason(names: readonly string[], { streams }: RunbookState)
 export const restoreFromBackupRule: StepRule = {
   kind: 'restore',
   phase: 'ifGone',
-  findAffected: selectNamesByVerdict('restoreFromBackup'),
+  findAffected: selectNamesByStatus('restoreFromBackup'),
   getSettledState: settleWhenHealthy,
   describe: (names, runbookState) => ({
     text: `Restore ${formatNamesOrCount(names)} from ${singularOrPlural(names, 'its backup', 'their backups')}.`,
@@ -154,7 +154,7 @@ export const restoreFromBackupRule: StepRule = {
 export const recoverFromMirrorRule: StepRule = {
   kind: 'fromMirror',
   phase: 'ifGone',
-  findAffected: selectNamesByVerdict('restoreFromMirror'),
+  findAffected: selectNamesByStatus('restoreFromMirror'),
   getSettledState: settleWhenHealthy,
   describe: (names, { streams }) => {
     const found = lookUpStreams(names, streams);
@@ -179,7 +179,7 @@ export const recoverFromMirrorRule: StepRule = {
 export const keepDisksRule: StepRule = {
   kind: 'keepDisks',
   phase: 'ifGone',
-  findAffected: selectNamesByVerdict('noWayBack'),
+  findAffected: selectNamesByStatus('noWayBack'),
   getSettledState: (name, runbookState) =>
     runbookState.streams.has(name) ? settleWhenHealthy(name, runbookState) : 'done',
   describe: (names, { report }) => ({

@@ -1,4 +1,4 @@
-import { originStreamNamesOf } from '../../../config/names/feeds';
+import { originStreamNamesOf } from '../../../config/names/origins';
 import { evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
 import { checkMaxWaitingCrash } from '../../../config/verdict/server/serverCrashRules';
 import type { FieldChange } from '../../../results/configurationResults';

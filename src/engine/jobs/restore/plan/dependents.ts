@@ -1,4 +1,4 @@
-import { originStreamNamesOf } from '../../../config/names/feeds';
+import { originStreamNamesOf } from '../../../config/names/origins';
 import { effectiveSubjects } from '../../../config/names/subjects';
 import type { JsonObject, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';

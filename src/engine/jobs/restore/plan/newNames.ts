@@ -1,5 +1,5 @@
 import type { SourceStream } from '../../../backupSet/read/source';
-import { originStreamNamesOf, relatedStreamName } from '../../../config/names/feeds';
+import { originStreamNamesOf, relatedStreamName } from '../../../config/names/origins';
 import { findEntityNameProblem } from '../../../config/names/entityName';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';

@@ -3,7 +3,7 @@ import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../../model'
 import { inactiveDeliverSubjectOf } from '../../../util/inactiveDeliverSubject';
 import { foldName } from '../../../util/json/repeatedName';
 import type { TargetServer } from '../checks/targetServer';
-import { describeConsumingFeed, findConsumingFeeds, originOf, withoutFeeds } from './consumingFeeds';
+import { describeConsumingSource, findConsumingSources, originNameOf, omitMirrorOrSources } from './consumingSources';
 import type { PlannedStream, PlannedUpload, RestoreRequest } from './restorePlan';
 
 /** How a plan handles the outputs of a stream: its push consumers, `republish` and message schedules. */
@@ -31,12 +31,15 @@ export function planOutputs(
   const isSameAccount = isFromTargetContext || server.present.has(source.name);
   const isInactive = inactive === 'copiesInSameAccount' ? isCopy && isSameAccount : inactive;
   if (!isCopy && !isInactive) return { upload, warnings: [] };
-  const feeds = findConsumingFeeds(config, server);
-  const active = [...describeActiveOutputs(upload), ...feeds.map((feed) => describeConsumingFeed(config, feed))];
+  const consumingSources = findConsumingSources(config, server);
+  const active = [
+    ...describeActiveOutputs(upload),
+    ...consumingSources.map((mirrorOrSource) => describeConsumingSource(config, mirrorOrSource)),
+  ];
   if (active.length === 0) return { upload, warnings: [] };
   if (!isInactive) return { upload, outputs: 'active', warnings: active };
-  const inactiveUpload = disableOutputs({ ...upload, config: withoutFeeds(config, feeds) });
-  return { upload: inactiveUpload, outputs: 'inactive', warnings: [describeDisabledOutputs(upload, feeds)] };
+  const inactiveUpload = disableOutputs({ ...upload, config: omitMirrorOrSources(config, consumingSources) });
+  return { upload: inactiveUpload, outputs: 'inactive', warnings: [describeDisabledOutputs(upload, consumingSources)] };
 }
 
 /**
@@ -77,7 +80,10 @@ function describeActiveOutputs({ config, summary, source }: PlannedUpload): stri
   ];
 }
 
-function describeDisabledOutputs({ config, summary, source }: PlannedUpload, feeds: readonly JsonObject[]): string {
+function describeDisabledOutputs(
+  { config, summary, source }: PlannedUpload,
+  consumingSources: readonly JsonObject[],
+): string {
   const consumers = pushConsumersOf([...summary.consumers, ...source.missingConsumers]);
   const consumerTexts = consumers
     .slice(0, maxListedConsumers)
@@ -89,7 +95,7 @@ function describeDisabledOutputs({ config, summary, source }: PlannedUpload, fee
       : []),
     ...(republishSubjectOf(config) === undefined ? [] : ['republish is removed']),
     ...(hasSchedules(config) ? ['message schedules are off'] : []),
-    ...feeds.map((feed) => `it no longer reads from ${originOf(feed)}`),
+    ...consumingSources.map((mirrorOrSource) => `it no longer reads from ${originNameOf(mirrorOrSource)}`),
   ];
   return `${config.name} is restored as an inactive stream: ${disabled.join(', ')}.`;
 }

@@ -2,7 +2,7 @@ import { BackupError, toBackupError } from '../../../errors';
 import { withReadLock } from '../../../backupSet/manifest/readLocks';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
-import { sortOriginsFirst } from '../../../config/names/feeds';
+import { sortOriginsFirst } from '../../../config/names/origins';
 import { connectServer } from '../../../nats/connection/connect';
 import { assertOwnAccount } from '../../../nats/api/importedApi';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';

@@ -1,7 +1,7 @@
 import type { FileIdentity } from '../../../disk/archiveFile';
 import { inspectSource } from '../../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../../backupSet/read/source';
-import { sortOriginsFirst } from '../../../config/names/feeds';
+import { sortOriginsFirst } from '../../../config/names/origins';
 import { BackupError, toPlainError, type PlainError } from '../../../errors';
 import type { ArchiveSummary, ConnectionSettings, JsonObject, StreamConfig } from '../../../model';
 import type { RunEvent } from '../../../progress';

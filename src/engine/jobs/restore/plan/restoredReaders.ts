@@ -1,4 +1,4 @@
-import { originStreamNamesOf } from '../../../config/names/feeds';
+import { originStreamNamesOf } from '../../../config/names/origins';
 import type { ArchiveSummary, JsonObject, StreamConfig } from '../../../model';
 import { textOf } from '../../../nats/api/replies';
 import type { ServerRules } from '../../../nats/api/serverRules';

@@ -1,4 +1,4 @@
-import { originStreamNamesOf } from '../../../config/names/feeds';
+import { originStreamNamesOf } from '../../../config/names/origins';
 import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool';
 import { Semaphore } from '../../../util/semaphore';
 import { runInDependencyOrder } from '../../run/runInDependencyOrder';

@@ -24,10 +24,10 @@ interface Assessment {
 /** Determines the recovery status of every stream of an account. The result depends only on the arguments. */
 export async function assessStreams(
   streams: readonly SeenStream[],
-  picture: RecoveryPicture,
+  clusterState: RecoveryPicture,
 ): Promise<StreamRecovery[]> {
   const streamsByName = new Map(streams.map((stream) => [stream.name, stream]));
-  return await mapYielding(streams, (stream) => assessStream(stream, picture, streamsByName));
+  return await mapYielding(streams, (stream) => assessStream(stream, clusterState, streamsByName));
 }
 
 /**
@@ -37,16 +37,16 @@ export async function assessStreams(
  */
 export function assessStream(
   seen: SeenStream,
-  picture: RecoveryPicture,
+  clusterState: RecoveryPicture,
   streamsByName: ReadonlyMap<string, SeenStream>,
 ): StreamRecovery {
   const stream = withLiveState(seen);
-  const conditions = evaluateRecoveryConditions(stream, picture);
+  const conditions = evaluateRecoveryConditions(stream, clusterState);
   return {
     ...stream,
     quorumNeeded: quorumOf(stream.replicas),
     current: stream.peers.filter(({ state }) => state === 'current').length,
-    ...classifyStream(stream, conditions, picture, streamsByName),
+    ...classifyStream(stream, conditions, clusterState, streamsByName),
     conditions,
   };
 }
@@ -62,7 +62,7 @@ function withLiveState(seen: SeenStream): SeenStream {
 function classifyStream(
   stream: SeenStream,
   conditions: RecoveryConditions,
-  picture: RecoveryPicture,
+  clusterState: RecoveryPicture,
   streamsByName: ReadonlyMap<string, SeenStream>,
 ): Assessment {
   const { peers, holds, needsNewerServer } = stream;
@@ -71,9 +71,9 @@ function classifyStream(
     return { verdict: 'needsNewerServer', why };
   }
   if (stream.leftByRestore !== undefined) return assessRestoreLeftover(stream, stream.leftByRestore);
-  if (holds === undefined || peers.every(isOffline)) return assessUnreachable(stream, picture, streamsByName);
-  if (conditions.quorum.state === 'notMet') return assessWithoutQuorum(stream, picture);
-  const assessment = assessReset(stream) ?? assessWithQuorum(stream, conditions, picture);
+  if (holds === undefined || peers.every(isOffline)) return assessUnreachable(stream, clusterState, streamsByName);
+  if (conditions.quorum.state === 'notMet') return assessWithoutQuorum(stream, clusterState);
+  const assessment = assessReset(stream) ?? assessWithQuorum(stream, conditions, clusterState);
   if (assessment.verdict !== 'healsByItself' || stream.change === undefined) return assessment;
   return { ...assessment, why: `${assessment.why} Its server reports: ${stream.change}.` };
 }
@@ -109,15 +109,15 @@ function assessReset({ name, lastVerifiedBackup: backup }: SeenStream): Assessme
 function assessWithQuorum(
   stream: SeenStream,
   { freeServer }: RecoveryConditions,
-  picture: RecoveryPicture,
+  clusterState: RecoveryPicture,
 ): Assessment {
   const { name, peers, replicas } = stream;
   const offline = peers.filter(isOffline);
   const [lost] = offline;
   if (lost === undefined)
     return peers.length < replicas
-      ? assessUnderReplicated(stream, freeServer.state, picture)
-      : assessReachable(stream, picture);
+      ? assessUnderReplicated(stream, freeServer.state, clusterState)
+      : assessReachable(stream, clusterState);
   const startAdvice = `Start ${formatServerNames(offline)} to make the stream fully replicated again`;
   if (freeServer.state === 'notMet') {
     const why = `${startAdvice}. There is no spare server to host a replacement replica unless you add one to the cluster.`;
@@ -127,7 +127,7 @@ function assessWithQuorum(
   const removeAdvice = `${startAdvice}. Alternatively, remove each lost peer so that another server takes its place`;
   if (freeServer.state === 'met') return { verdict: 'waitsForPeerRemoval', why: `${removeAdvice}.`, command };
   // Up to 2.14, the replica is lost even if the removal fails because no server is free.
-  const isSafe = serverRules(picture.serverVersion).refusedRemovalKeepsPeer;
+  const isSafe = serverRules(clusterState.serverVersion).refusedRemovalKeepsPeer;
   const why = `${removeAdvice}. This requires a spare server, and only a system account context can show whether there is one.`;
   return { verdict: 'waitsForPeerRemoval', why, ...(isSafe ? { command } : {}) };
 }

@@ -11,9 +11,9 @@ const streamsPerInterval = 256;
  * lost does not still appear healthy. Skips simulations. Also skips contexts that are protected or run credential
  * programs, because each assessment opens a connection.
  */
-export class FollowedRecovery implements Disposable {
+export class RecoveryRefresher implements Disposable {
   private readonly listener: Disposable;
-  private followed: { context: string; end: Disposable } | undefined;
+  private trackedContext: { context: string; end: Disposable } | undefined;
   private intervalsSinceAssessment = 0;
 
   /** @param live An instance for this view only, because it pauses while the view is hidden. */
@@ -22,7 +22,7 @@ export class FollowedRecovery implements Disposable {
     private readonly contexts: Contexts,
     private readonly live: LiveUpdates,
   ) {
-    this.listener = recoveries.onDidChange(() => this.follow());
+    this.listener = recoveries.onDidChange(() => this.trackShownContext());
   }
 
   /** Sets whether the view is visible. */
@@ -32,21 +32,21 @@ export class FollowedRecovery implements Disposable {
 
   dispose(): void {
     this.listener.dispose();
-    this.followed?.end.dispose();
+    this.trackedContext?.end.dispose();
   }
 
-  private follow(): void {
+  private trackShownContext(): void {
     const context = this.recoveries.shown?.context;
-    if (context === this.followed?.context) return;
-    this.followed?.end.dispose();
-    this.followed = undefined;
+    if (context === this.trackedContext?.context) return;
+    this.trackedContext?.end.dispose();
+    this.trackedContext = undefined;
     if (context === undefined) return;
-    const end = this.live.follow(
+    const end = this.live.startRefreshing(
       context,
       () => this.reassess(context),
       (error) => this.recoveries.showError(context, error),
     );
-    this.followed = { context, end };
+    this.trackedContext = { context, end };
   }
 
   private async reassess(context: string): Promise<void> {

@@ -37,7 +37,7 @@ export interface ScheduleServices {
 const hourMs = 3_600_000;
 
 /** Runs one schedule in this window. Starts due backups, prompts for permission if needed, and reports failures. */
-export class FollowedSchedule implements Disposable {
+export class ScheduleRunner implements Disposable {
   /** Current state. Undefined until it has been read from disk. */
   state: ScheduleState | undefined;
   private readonly scheduledBackup: ScheduledBackup;

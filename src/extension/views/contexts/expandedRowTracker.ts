@@ -29,7 +29,7 @@ interface OpenContext {
 /**
  * Tracks the expanded rows by name. VS Code reports an expansion only once, even if the row object is replaced later.
  */
-export class OpenRows implements Disposable {
+export class ExpandedRowTracker implements Disposable {
   private readonly contexts = new Map<string, OpenContext>();
   private readonly listener: Disposable;
   private visible = true;
@@ -51,7 +51,7 @@ export class OpenRows implements Disposable {
     if (!(row instanceof ContextRow)) return;
     const { context } = row;
     const open = this.getOrCreateContext(context);
-    open.following ??= this.live.follow(context, (...read) => this.update(context, open.streams, ...read));
+    open.following ??= this.live.startRefreshing(context, (...read) => this.update(context, open.streams, ...read));
     this.updateConnectionHolds();
   }
 

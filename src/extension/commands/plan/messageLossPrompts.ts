@@ -14,7 +14,7 @@ const maxListedStreams = 10;
 /**
  * Asks the user to confirm a change that deletes messages, by typing the names of the affected streams or their number.
  */
-export class DeletionPrompts {
+export class MessageLossPrompts {
   constructor(private readonly backups: BackupPrompts) {}
 
   /**

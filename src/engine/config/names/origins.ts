@@ -8,8 +8,10 @@ export function mirrorAndSourcesOf({ mirror, sources }: JsonObject): JsonObject[
 
 /** Returns the names of the streams in the same account that this stream mirrors or sources. */
 export function originStreamNamesOf(config: StreamConfig): string[] {
-  return mirrorAndSourcesOf(config).flatMap((feed) =>
-    typeof feed['name'] === 'string' && feed['external'] === undefined ? [feed['name']] : [],
+  return mirrorAndSourcesOf(config).flatMap((mirrorOrSource) =>
+    typeof mirrorOrSource['name'] === 'string' && mirrorOrSource['external'] === undefined
+      ? [mirrorOrSource['name']]
+      : [],
   );
 }
 

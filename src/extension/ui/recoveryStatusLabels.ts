@@ -2,7 +2,7 @@ import type { RecoveryVerdict, StreamRecovery } from '../../engine';
 import { t } from './l10n';
 
 /** Display text of each recovery status, most severe first. */
-export const verdictText: Readonly<Record<RecoveryVerdict, string>> = {
+export const recoveryStatusLabels: Readonly<Record<RecoveryVerdict, string>> = {
   noWayBack: t('unrecoverable'),
   behindBackup: t('messages lost'),
   leftByRestore: t('possibly left by a failed restore'),
@@ -15,11 +15,11 @@ export const verdictText: Readonly<Record<RecoveryVerdict, string>> = {
   healthy: t('healthy'),
 };
 
-const verdictsBySeverity = Object.keys(verdictText) as RecoveryVerdict[];
+const statusesBySeverity = Object.keys(recoveryStatusLabels) as RecoveryVerdict[];
 
 /** Compares by recovery status, most severe first. */
 export function compareBySeverity(a: { verdict: RecoveryVerdict }, b: { verdict: RecoveryVerdict }): number {
-  return verdictsBySeverity.indexOf(a.verdict) - verdictsBySeverity.indexOf(b.verdict);
+  return statusesBySeverity.indexOf(a.verdict) - statusesBySeverity.indexOf(b.verdict);
 }
 
 type SortableStream = Pick<StreamRecovery, 'name' | 'verdict' | 'lastVerifiedBackup'>;
@@ -39,9 +39,11 @@ function lastBackupTimeOf({ lastVerifiedBackup: backup }: SortableStream): numbe
 }
 
 /** Formats the number of streams in each recovery status, most severe first: `unrecoverable: 2 · healthy: 10`. */
-export function formatVerdictCounts(streams: readonly { verdict: RecoveryVerdict }[]): string {
-  const counts = verdictsBySeverity.map(
+export function formatRecoveryStatusCounts(streams: readonly { verdict: RecoveryVerdict }[]): string {
+  const counts = statusesBySeverity.map(
     (verdict) => [verdict, streams.filter((stream) => stream.verdict === verdict).length] as const,
   );
-  return counts.flatMap(([verdict, count]) => (count === 0 ? [] : [`${verdictText[verdict]}: ${count}`])).join(' · ');
+  return counts
+    .flatMap(([verdict, count]) => (count === 0 ? [] : [`${recoveryStatusLabels[verdict]}: ${count}`]))
+    .join(' · ');
 }

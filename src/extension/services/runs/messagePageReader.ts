@@ -7,7 +7,7 @@ import type { ContextAccess } from './contextAccess';
 import type { Runner } from './runner';
 
 /** Reads pages of messages from servers and backups while showing progress. */
-export class MessageReading implements Disposable {
+export class MessagePageReader implements Disposable {
   private readonly backups: BackupMessageReader;
 
   constructor(

@@ -6,7 +6,7 @@ import {
   isPartialFolderName,
   isReadLockName,
   isSetFolderName,
-  setFolderName,
+  formatSetFolderName,
   undoFolderName,
 } from '../../backupSet/layout/layout';
 import { isPlainName } from '../../backupSet/layout/names';
@@ -27,7 +27,7 @@ export function findSetNameProblem(name: string, started?: Date): string | undef
   if (name === '') return 'is empty';
   if (!isPlainName(name)) return 'is too long or contains a character that some file systems do not allow';
   if (reservedNames.has(name.toLowerCase())) return 'is reserved in backup folders';
-  const isOwnTime = started !== undefined && name.startsWith(setFolderName(started));
+  const isOwnTime = started !== undefined && name.startsWith(formatSetFolderName(started));
   const isOtherTimestamp = isSetFolderName(name) && !isOwnTime;
   return isOtherTimestamp || isPartialFolderName(name) || isReadLockName(name)
     ? 'looks like a name that is generated for another backup or a temporary folder'

@@ -28,7 +28,7 @@ import type { BackupSets } from './backupSets';
 export type PruneParameters = Pick<PruneRequest, 'folders' | 'context' | 'rule'>;
 
 /** Deletes, renames, copies and prunes backup sets, and refreshes the Backups view. */
-export class SetKeeper {
+export class BackupSetManager {
   constructor(
     private readonly sets: BackupSets,
     private readonly runner: Runner,

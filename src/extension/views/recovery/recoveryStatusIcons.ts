@@ -4,7 +4,7 @@ import type { RecoveryVerdict } from '../../../engine';
 const errorColor = new ThemeColor('list.errorForeground');
 const warningColor = new ThemeColor('list.warningForeground');
 
-export const verdictIcons: Readonly<Record<RecoveryVerdict, ThemeIcon>> = {
+export const recoveryStatusIcons: Readonly<Record<RecoveryVerdict, ThemeIcon>> = {
   noWayBack: new ThemeIcon('error', errorColor),
   behindBackup: new ThemeIcon('error', errorColor),
   leftByRestore: new ThemeIcon('debug-disconnect', errorColor),

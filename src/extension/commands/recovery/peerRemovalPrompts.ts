@@ -26,7 +26,7 @@ import { findRestorableSources } from './findRestorableSources';
 import type { SystemContexts } from './systemContexts';
 
 /** Prompts the user before a server is removed from streams or from the cluster. */
-export class RemovalPrompts {
+export class PeerRemovalPrompts {
   constructor(
     private readonly peers: Peers,
     private readonly recoveries: Recoveries,
