@@ -179,8 +179,8 @@ eachServerTiered('snapshot archives', (server, version) => {
   });
 
   it('pass verification if messages are published and deleted during the snapshot', async () => {
-    // nats-server 2.9 aborts a snapshot if an entire block is removed while it runs, so no limit is set on that
-    // version.
+    // nats-server 2.9 aborts a snapshot if an entire message block is removed during the snapshot, so `max_msgs` is not
+    // set on that version.
     await addStream(jsm, 'LIVE', version.startsWith('2.9.') ? {} : { max_msgs: 4000 });
     await publish(nc, () => 'LIVE.x', 4000, createLargeBody(3000));
     const stopWriting = new AbortController();

@@ -16,7 +16,10 @@ const backupCount = Number(process.env['JETSTREAM_TEST_BUSY_BACKUPS'] ?? 3);
 eachServer('backups of a bucket that is written all the time @full', (server, version) => {
   const folder = useTempDir();
 
-  /** Backs up and restores a stream repeatedly while `write` runs in a loop. Returns the totals. */
+  /**
+   * Backs up and restores a stream repeatedly while `write` runs in a loop. Returns the number of complete backups, the
+   * number of those that were extended past the snapshot, and the sum of the `countLost` results.
+   */
   async function backUpUnderLoad(
     stream: string,
     write: (iteration: number) => Promise<unknown>,
@@ -93,7 +96,8 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
         },
       );
       assert.equal(lost, 0);
-      // 2.9.10 omits replaced objects, so its backups are reported as incomplete.
+      // Snapshots of nats-server 2.9.10 omit objects that are replaced during the snapshot, so those backups are
+      // reported as incomplete.
       if (version !== '2.9.10') assert.equal(complete, backupCount);
     });
   });

@@ -33,7 +33,10 @@ const fillerCount = 24;
 const snapshotOnlyUserSettings = { credentials: { user: 'blind', password: 'blind' } };
 const createFillerBody = () => randomBytes(400_000);
 
-/** Creates bucket B. Keys `hot.0` to `hot.4` follow enough filler that a snapshot reads them late. */
+/**
+ * Creates key-value bucket B with large filler values followed by the keys `hot.0` to `hot.4`, so that a snapshot
+ * reaches those keys last.
+ */
 async function createBucket(nc: NatsConnection, options: Partial<KvOptions> = {}, domain?: string): Promise<KV> {
   const kv = await nc.jetstream(domain === undefined ? {} : { domain }).views.kv('B', { history: 1, ...options });
   for (let id = 0; id < fillerCount; id += 1) await kv.put(`filler.${id}`, createFillerBody());
@@ -141,7 +144,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
       for (const name of ['early', 'half read', 'late']) await store.putBlob({ name }, createFillerBody());
       await store.delete('deleted');
       await store.update('renamed', { name: 'new name' });
-      // Other clients purge the old metadata after a rename.
+      // Purge the old metadata, as other NATS client libraries do after renaming an object.
       const filter = `$O.O.M.${Buffer.from('renamed').toString('base64')}`;
       await (await nc.jetstreamManager()).streams.purge('OBJ_O', { filter });
     };
@@ -179,7 +182,8 @@ describe('a V2 snapshot during which messages are overwritten', () => {
       await jsm.streams.deleteMessage('S', seq, false);
       await nc.jetstream().publish(`s.new${seq}`, 'new');
     };
-    // Job 2 is in the snapshot, and the last one is not. A restore above the limit would drop job 1.
+    // Job 2 is deleted after the snapshot has read it, and the last job before. Adding both replacement jobs to the
+    // backup would exceed `max_msgs`, so a restore would drop job 1.
     const actions = { duringSnapshot: () => replaceJob(fillerCount), beforeTail: () => replaceJob(2) };
     const { result } = await backUpWithPauses(request(), actions);
     assert.equal(reportBackup(result).status, 'ok');

@@ -171,7 +171,8 @@ eachServerTiered(
 
     before(async () => {
       await createSampleStreams(server().url, admin);
-      // Larger than the amount that the server sends without waiting for an acknowledgment.
+      // Make the stream larger than the amount of snapshot data that the server sends without waiting for an
+      // acknowledgment.
       await createBigStream(server().url, { name: 'BIG', megabytes: 12, credentials: admin });
     });
 

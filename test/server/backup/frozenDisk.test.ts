@@ -12,7 +12,7 @@ import { createBigStream } from '../../support/streams/bigStream';
 
 /** Duration of the freeze. Exceeds the 5 s after which a server aborts a snapshot that is not acknowledged. */
 const freezeDurationMs = 7000;
-/** Stream size. Exceeds the amount that is buffered while the disk is frozen. */
+/** Stream size in MiB. Exceeds the amount of data that is buffered while the disk is frozen. */
 const megabytes = 48;
 const bytesBeforeFreeze = 4 * 1024 * 1024;
 /** Relay throughput in bytes per second. Low enough that most of the data is still pending when the disk is frozen. */

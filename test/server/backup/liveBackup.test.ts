@@ -85,8 +85,8 @@ eachServerTiered('the backup of a stream in use', (server, version) => {
         if (live.has(message.seq)) assert.deepEqual(message, live.get(message.seq));
         else assert.ok(message.seq < original.firstSeq, `sequence ${message.seq} is not in the original stream`);
       }
-      // On 2.14, the index can include a message that arrived after its block was read. That sequence is used up, so
-      // take the last sequence from the restored messages.
+      // On nats-server 2.14, the archive's index can include a message that arrived after its block was read. The
+      // restored stream then skips that sequence, so take the last sequence from the restored messages.
       const lastSeq = restored.messages.at(-1)?.seq ?? 0;
       assert.equal(
         restored.messages.length,

@@ -19,7 +19,7 @@ import { hasArchiveV2 } from '../../support/servers/tools';
 
 const neverAborted = new AbortController().signal;
 
-/** V1 archives do not include consumers that use memory storage. */
+/** Tests consumers that are missing from a snapshot, such as memory storage consumers, which V1 archives omit. */
 eachServerTiered('a consumer that the snapshot omits', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { runModels } from '../../model/modelRuns';
 import { natsServerVersions } from '../../support/servers/tools';
 
-/** Fixed seeds. `npm run model` runs any number of new seeds each time, on more servers and on streams in use. */
+/**
+ * Fixed random seeds for this suite. `npm run model` uses any number of new seeds on each run, and also covers more
+ * servers and streams that are in use.
+ */
 const seeds = [300, 301];
 
 describe('random streams that are backed up and restored @full', () => {

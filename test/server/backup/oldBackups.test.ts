@@ -32,13 +32,16 @@ import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 const neverAborted = new AbortController().signal;
 const streams = ['EVENTS', 'KV_settings', 'ORDERS'];
 const oldestVersion = natsServerVersions[0] ?? '';
-/** Streams whose archives the tests arrange in legacy layouts. Only the configuration of the bucket is used. */
+/**
+ * Streams whose archives the tests arrange in legacy folder layouts. KV_settings is excluded because the tests use only
+ * its configuration.
+ */
 const archivedStreams = ['EVENTS', 'ORDERS'];
 
 describe('old backups @full', () => {
   const fixtureDir = useSuiteTempDir();
   const original = new Map<string, RestorableStreamState>();
-  /** Folder with a backup of the oldest server, written by the real legacy NATS CLI. */
+  /** Folder that contains a backup of the oldest server version, written by the legacy NATS CLI. */
   const legacyBackupFolder = fixtureDir('old');
   /** Returns the path of a stream's raw V1 archive from the oldest server. */
   const rawArchivePath = (stream: string) => fixtureDir('raw', 'data', stream, 'stream.tar.s2');

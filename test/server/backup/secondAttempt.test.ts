@@ -9,7 +9,8 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const megabyte = 1024 * 1024;
 /**
- * Number of consumers, 100 KB each. Their total size exceeds what the server has in flight when the first ones arrive.
+ * Number of consumers, each with 100 KB of metadata. Their total size exceeds the snapshot data in flight, so the
+ * server has not yet read the last consumer when the first ones arrive.
  */
 const consumerCount = 120;
 

@@ -13,8 +13,8 @@ const neverAborted = new AbortController().signal;
 
 for (const { folder, record } of readFixtures()) {
   const { commit, serverVersion, items } = record;
-  // Restoring to an older server is not guaranteed to work, because it may lack the archive format or a configuration
-  // field.
+  // Server versions to restore to: the fixture's version and newer. An older server may not support the archive format
+  // or a configuration field.
   const targets = natsServerVersions.filter((each) => each.localeCompare(serverVersion, 'en', { numeric: true }) >= 0);
 
   for (const version of targets) {

@@ -23,7 +23,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const neverAborted = new AbortController().signal;
 
-/** Formats each pair as a string such as `ORDERS/NEW differs`. */
+/** Formats the name and comparison state of each compared stream or consumer, such as `ORDERS/NEW differs`. */
 function statesOf({ pairs }: { pairs: { compared: ComparedConfiguration<string> }[] }): string[] {
   return pairs.map(({ compared: { stream, consumer, state } }) => {
     return `${stream}${consumer === undefined ? '' : `/${consumer}`} ${state}`;
