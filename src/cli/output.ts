@@ -4,7 +4,7 @@ import { countOf, formatBytes, redact, stringifyRedacted, escapeInvisible } from
 /** A report together with the result or error that it describes. */
 export type CommandOutcome = RunReport & ({ result: object } | { error: PlainError });
 
-/** Minimum interval between progress lines. It is long because a CI log keeps every line. */
+/** Minimum interval between progress lines. The interval is long because a CI log keeps every line. */
 const progressIntervalMs = 5000;
 
 /** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */

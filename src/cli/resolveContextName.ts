@@ -2,7 +2,7 @@ import { BackupError, ContextStore, isBackupError, resolveContext, type Connecti
 import type { Invocation } from './readArguments';
 
 /**
- * Returns the name of the context to use, chosen in the same order as the NATS CLI does.
+ * Returns the context name from `--context`, then `NATS_CONTEXT`, then the selected context, as the NATS CLI does.
  *
  * @throws BackupError `invalidOption`, `fileAccess`
  */

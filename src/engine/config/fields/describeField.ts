@@ -62,7 +62,10 @@ function formatQuantity(value: bigint, unit: FieldUnit): string | undefined {
   }
 }
 
-/** Formats any value, however small. Omits the exact byte count, because the raw number is shown next to the result. */
+/**
+ * Formats a value with its unit, even if the value is small. Omits the exact byte count, because the raw number is
+ * shown next to the result.
+ */
 function formatValue(value: bigint, { unit, special }: IntegerMeaning): string {
   const specialText = special[value.toString()];
   if (specialText !== undefined) return specialText;

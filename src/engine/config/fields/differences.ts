@@ -27,7 +27,10 @@ export function diffConfigurations(from: JsonObject, to: JsonObject, prefix = ''
   });
 }
 
-/** Returns whether two values are equivalent. A number equals a bigint of the same value. */
+/**
+ * Returns whether two values of the field `name` are equivalent. A number equals a bigint of the same value, and
+ * element order is ignored for {@link unorderedFields}.
+ */
 export function isSameValue(name: string, a: JsonValue | undefined, b: JsonValue | undefined): boolean {
   if (Array.isArray(a) && Array.isArray(b)) {
     if (a.length !== b.length) return false;

@@ -16,7 +16,9 @@ const describeSequence = (zeroMeaning: string): FieldMeaning => ({ unit: 'sequen
 /** Describes a duration field, given the meaning of 0. */
 const describeDuration = (zeroMeaning: string): FieldMeaning => ({ special: { '0': zeroMeaning } });
 
-/** Describes a field for which the server replaces 0 with its own default. `condition` states when that default applies. */
+/**
+ * Describes a field for which the server replaces 0 with a default value. `condition` states when that default applies.
+ */
 function describeServerDefault(value: number, condition: string, unit: FieldUnit = 'nanoseconds'): FieldMeaning {
   const formatted = unit === 'nanoseconds' ? formatDuration(value) : groupDigits(value);
   return { unit, usual: value, special: { '0': `the server's default: ${formatted}${condition}` } };

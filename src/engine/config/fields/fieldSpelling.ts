@@ -4,7 +4,10 @@ import { foldName } from '../../util/json/repeatedName';
 import { fieldsOf, memberFields } from './knownFields';
 import { isObject } from '../../util/isObject';
 
-/** A property that the server would read as a different one, because it matches names case-insensitively. */
+/**
+ * A property whose name differs only in case from a known field or an earlier property. The server treats the two as
+ * the same field.
+ */
 export interface Misspelling {
   path: (string | number)[];
   /**

@@ -25,7 +25,7 @@ export type FieldType =
   /** An enum. Maps each value to the 2.x minor version that introduced it, or to 0 if it is as old as the field. */
   | {
       readonly choice: Readonly<Record<string, number>>;
-      /** An alternative spelling of the first value. */
+      /** An alternative spelling of the enum's first value. */
       readonly alias?: string;
     };
 
@@ -62,7 +62,7 @@ export interface FieldMeaning {
   readonly special?: Readonly<Record<string, string>>;
   /** Value that the server uses if the field is missing. Set only if it differs from the type's zero value. */
   readonly default?: number;
-  /** Value that the server substitutes for 0, if the other fields allow it. */
+  /** Default that the server substitutes for 0. Whether the default applies can depend on other fields. */
   readonly usual?: number;
 }
 

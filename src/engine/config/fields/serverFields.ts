@@ -24,16 +24,16 @@ export interface UnknownField {
   field: string;
   value: JsonValue;
   /**
-   * The 2.x minor version that introduced the field (`until` is the one that removed it). Both are undefined for a
-   * field that is not in the table.
+   * The 2.x minor version that introduced the field. Undefined if the field is not in the field table or is as old as
+   * the oldest supported server.
    */
   since?: number;
   until?: number;
 }
 
 /**
- * Returns whether this server version supports the field. A server newer than the table is assumed to support fields
- * that are not in it.
+ * Returns whether this server version supports the field. A server newer than the field table is assumed to support any
+ * field that the table does not list.
  */
 export function isFieldSupported(field: Field | undefined, version: string): boolean {
   if (field === undefined) return isNewerThanFieldTable(version);
@@ -116,8 +116,8 @@ export function omitPaths<T extends JsonObject>(config: T, paths: readonly strin
 }
 
 /**
- * Returns whether a value is the field's default or the Go zero value, which most servers send for the default. Neither
- * needs to be reported.
+ * Returns whether a value is the field's default or the Go zero value, which most servers send for the default. An
+ * unsupported field with such a value can be dropped without a warning.
  */
 function isUnset(name: string, value: JsonValue, field: Field | undefined): boolean {
   if (value === null || value === false || value === 0 || value === '' || isZeroTime(value)) return true;

@@ -1,6 +1,9 @@
 import { findExistingNameProblem } from '../../util/existingName';
 
-/** Patterns that a name in a configuration must not contain, in addition to those that no server has ever allowed. */
+/**
+ * Patterns that a stream or consumer name in a configuration must not contain, each with its description. They apply in
+ * addition to the checks in `findExistingNameProblem`.
+ */
 const forbiddenPatterns: readonly [RegExp, string][] = [
   [/\.\./, 'two consecutive dots'],
   [/\//, 'a slash'],

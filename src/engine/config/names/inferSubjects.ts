@@ -15,7 +15,12 @@ export async function inferSubjects(
   return (await findWidestPatterns(all, 1, isTaken)).sort();
 }
 
-/** @param depth Number of tokens before the wildcard. All subjects share the first `depth - 1` tokens. */
+/**
+ * Groups tokenized subjects by prefix and returns the widest patterns that cover them without overlapping another
+ * stream.
+ *
+ * @param depth Number of tokens before the wildcard. All subjects share the first `depth - 1` tokens.
+ */
 async function findWidestPatterns(
   subjects: readonly (readonly string[])[],
   depth: number,

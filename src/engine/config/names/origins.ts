@@ -1,7 +1,7 @@
 import type { JsonObject, StreamConfig } from '../../model';
 import { isObject } from '../../util/isObject';
 
-/** Returns a stream's mirror and sources, which supply messages in addition to its subjects. */
+/** Returns the `mirror` and `sources` entries of a stream configuration as one array. */
 export function mirrorAndSourcesOf({ mirror, sources }: JsonObject): JsonObject[] {
   return [mirror, ...(Array.isArray(sources) ? sources : [])].filter(isObject);
 }

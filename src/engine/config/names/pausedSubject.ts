@@ -1,19 +1,31 @@
 import { BackupError } from '../../errors';
 
-/** Prefix of the placeholder subject. The subject is a single token, so only the patterns `*` and `>` overlap it. */
+/**
+ * Prefix of the placeholder subject that replaces a stream's subjects before the stream is deleted. The placeholder is
+ * a single token, so only the patterns `*` and `>` overlap it.
+ */
 const pausedSubjectPrefix = '_JETSTREAM_BACKUP_PAUSED_';
 
-/** Returns an unused subject. It replaces the subjects of a stream to stop intake before the stream is deleted. */
+/**
+ * Returns a unique placeholder subject. Replacing a stream's subjects with it stops the stream from storing newly
+ * published messages before it is deleted.
+ */
 export function createPausedSubject(): string {
   return `${pausedSubjectPrefix}${crypto.randomUUID().replaceAll('-', '')}`;
 }
 
-/** Returns whether a replace or delete has swapped the stream's subjects. Such a configuration must never be saved. */
+/**
+ * Returns whether a replace or delete operation has replaced the stream's subjects with a placeholder subject. Such a
+ * configuration must never be saved.
+ */
 export function isPaused({ subjects }: { subjects?: string[] }): boolean {
   return subjects?.some((subject) => subject.startsWith(pausedSubjectPrefix)) === true;
 }
 
-/** Returns the error for a stream that cannot be backed up, exported or replaced because it {@link isPaused}. */
+/**
+ * Creates the error for a stream that cannot be backed up, exported or replaced because its subjects were replaced with
+ * a placeholder subject.
+ */
 export function pausedStreamError(stream: string): BackupError {
   const text =
     `Stream ${stream} does not have its real subjects, because a replace or delete is in progress or was interrupted. ` +

@@ -10,7 +10,7 @@ export interface FieldDocumentation {
   /** Markdown description of the default, if the field table does not provide it. */
   readonly default?: string;
   readonly required?: true;
-  /** Minimum value other than 0. */
+  /** Minimum allowed value of the field. 0 is always allowed too. */
   readonly least?: number;
   readonly most?: number;
   /** Marks a field that users should not set. It is never suggested. */

@@ -50,8 +50,8 @@ export function schemaText(kind: ConfigurationKind): string {
 }
 
 /**
- * Generates the JSON schema for the extension's drafts, which can contain any stream fields, comments and trailing
- * commas. A null value removes a field.
+ * Generates the JSON schema for the draft document in which the user edits stream configuration. A draft can contain
+ * any stream fields, comments and trailing commas. A null value removes a field.
  */
 export function draftSchemaText(): string {
   const stream = 'stream.schema.json#/definitions';

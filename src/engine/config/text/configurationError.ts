@@ -6,6 +6,8 @@ export class ConfigurationError extends BackupError {
   readonly line: number | undefined;
 
   /**
+   * Creates an error whose message starts with the file name and line number.
+   *
    * @param file Absolute path of the file.
    * @param text Message text that follows the file name and includes a remedy: `is empty. Remove it.`
    */

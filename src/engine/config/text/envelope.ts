@@ -4,7 +4,10 @@ import { ConfigurationError } from './configurationError';
 import { parseJsonText, type ParsedJsonText } from './jsonText';
 import { isObject } from '../../util/isObject';
 
-/** The contents of an envelope. A consumer envelope also names its stream. */
+/**
+ * The decoded contents of an envelope, the JSON wrapper that `nats backup` wrote around each configuration until 2022.
+ * A consumer envelope also names its stream.
+ */
 export type EnvelopeContents =
   { kind: 'stream'; config: JsonObject } | { kind: 'consumer'; stream: string; config: JsonObject };
 

@@ -39,7 +39,7 @@ export function copyMemberIntoText(
     if (member === undefined) return edit.insert(node, String(key), desired, shape);
     const existing = member.type === 'property' ? member.children?.[1] : member;
     if (existing === undefined) return text;
-    // An array's shape describes its elements, so an index does not change the shape.
+    // An array's field order applies to its elements, so an array index leaves the field order unchanged.
     shape = typeof key === 'string' ? (shape[key] ?? {}) : shape;
     const shouldDescend = index + 1 < path.length && isMatchingContainer(existing, desired);
     if (!shouldDescend) return edit.replace(existing, String(key), desired, shape);
@@ -48,7 +48,7 @@ export function copyMemberIntoText(
   return text;
 }
 
-/** A single edit to a JSON text. */
+/** Replaces, removes or inserts one property of a JSON text. Each method returns the edited text. */
 class JsonTextEdit {
   constructor(
     private readonly text: string,

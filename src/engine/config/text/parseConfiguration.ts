@@ -19,13 +19,19 @@ export type ParsedConfiguration = {
    * archive and which `nats stream info -j` and `nats consumer info -j` print.
    */
   form: 'plain' | 'envelope' | 'backupJson';
-  /** 1-based line number of the name. */
+  /** 1-based line number of the stream or consumer name in the file. */
   line?: number;
 } &
-  /** `uncertain` is set if the object has a name but only fields that are also common in unrelated JSON. */
+  /**
+   * A stream configuration. `uncertain` is set if the object has only fields that are also common in unrelated JSON,
+   * such as `name`.
+   */
   (
     | { kind: 'stream'; name: string; config: StreamConfig; uncertain?: true }
-    /** `stream` is set only for forms other than `plain`, because a plain consumer file does not name its stream. */
+    /**
+     * A consumer configuration. `stream` is set only for forms other than `plain`, because a plain consumer file does
+     * not name its stream.
+     */
     | { kind: 'consumer'; name: string; stream?: string; config: ConsumerConfig }
   );
 
@@ -106,7 +112,8 @@ function hasOnlyCommonFields(config: JsonObject): boolean {
 }
 
 /**
- * Copies the consumer name into the configuration. Older servers report an ephemeral consumer's name only outside it.
+ * Adds the name from the consumer info to a configuration that has none. Older servers report an ephemeral consumer's
+ * name only outside its configuration.
  */
 function withConsumerName(config: JsonObject, { name }: JsonObject): JsonObject {
   const isNamed = [config['durable_name'], config['name']].some(

@@ -70,8 +70,8 @@ export function configurationToSend<T extends JsonObject>(kind: ConfigurationKin
 }
 
 /**
- * Removes all unsupported fields for a cluster that has a member older than 2.12. That member would silently drop them
- * while a newer member might accept them, and a stream replicated on both would go offline.
+ * Removes all unsupported fields if the cluster has a member older than 2.12. The old member would silently drop the
+ * fields while a newer member might accept them, and a stream replicated on both would go offline.
  */
 export function dropFieldsUnknownToCluster<T extends JsonObject>(
   kind: ConfigurationKind,
@@ -302,7 +302,8 @@ function evaluateUnknownField(
 }
 
 /**
- * Marks each change that violates a rule as rejected. If a change violates several rules, the first one is reported.
+ * Marks each change that violates a rule as rejected, and adds an entry for a violation that matches no change. If a
+ * change violates several rules, the first violation is reported.
  */
 function markViolations(
   violations: RuleViolation[],

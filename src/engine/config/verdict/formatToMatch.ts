@@ -46,11 +46,11 @@ export function formatToMatch(
 
 /** The server properties that determine default values. */
 export interface ServerDefaults extends Pick<RuleContext, 'version' | 'clustered' | 'account'> {
-  /** The stream from which the configuration inherits some defaults. See `relatedStreamName`. */
+  /** The stream from which the configuration inherits some defaults: a consumer's stream or a mirror's origin. */
   related?: StreamConfig;
 }
 
-/** The server whose defaults apply if no server is connected. */
+/** Server properties to assume if no server is connected: a standalone server of the newest known version. */
 export const newestServerDefaults: ServerDefaults = { version: newestKnownVersion, clustered: false };
 
 /**

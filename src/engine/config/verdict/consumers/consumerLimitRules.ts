@@ -86,8 +86,8 @@ export function checkConsumerCount({ desired, server }: RuleInput): RuleViolatio
 const defaultMaxConsumers = 1000;
 
 /**
- * Returns a warning if one more consumer would exceed the default limit. This is not a rule, because clients cannot
- * read the server's `default_max_consumers`.
+ * Returns a warning if one more consumer would exceed the default limit. This is a warning and not a violation, because
+ * clients cannot read the server's `default_max_consumers`.
  *
  * @param currentCount Number of consumers that the stream currently has on the server.
  * @param countBeforeCreate Number of consumers that the stream will have just before this one is created.

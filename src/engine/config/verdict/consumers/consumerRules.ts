@@ -46,7 +46,10 @@ export const consumerCreateRules: readonly ConfigurationRule[] = [
   ({ desired, server }) => checkMaxWaitingCrash(desired, server.version),
 ];
 
-/** Rules for updating an existing consumer: the version-dependent update table, plus rules that it cannot express. */
+/**
+ * Rules for updating an existing consumer: those from the version-dependent table of updatable fields, plus rules that
+ * the table cannot express.
+ */
 export const consumerUpdateRules: readonly ConfigurationRule[] = [
   checkNamesMatch,
   ...rulesFromUpdateTable('consumer'),

@@ -32,14 +32,18 @@ export function predictStoredConsumer(
   return { checked: config, config, overrides };
 }
 
-/** Returns the normal form with the defaults that depend on the consumer's other fields. */
+/** Normalizes a consumer configuration and fills in the defaults that depend on its other fields. */
 export function withConsumerDefaults(given: JsonObject): JsonObject {
   const config: JsonObject = { ...toNormalForm('consumer', given) };
   fillDefaults(config);
   return config;
 }
 
-/** @param maxAckPending The account's `max_ack_pending` limit, which can be lower than the default. 0 means no limit. */
+/**
+ * Fills in the server's defaults for unset consumer fields, modifying `config` in place.
+ *
+ * @param maxAckPending The account's `max_ack_pending` limit, which can be lower than the default. 0 means no limit.
+ */
 function fillDefaults(config: JsonObject, maxAckPending = 0): void {
   const fill = (field: string, applies: boolean, max = 0) => {
     const { usual: serverDefault = 0 } = fieldsOf('consumer')[field] ?? {};

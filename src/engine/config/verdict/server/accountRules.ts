@@ -38,7 +38,10 @@ export function countConsumersInTier(server: RuleContext, consumer: JsonObject, 
   return others.filter((other) => replicasOfConsumer(other, stream, version) === replicas).length;
 }
 
-/** Returns the replica count that selects a consumer's tier. Servers up to 2.9 use the stream's. */
+/**
+ * Returns the replica count that selects a consumer's account limit tier. Servers up to 2.9 use the stream's replica
+ * count.
+ */
 function replicasOfConsumer(consumer: JsonObject, stream: JsonObject, version: string): bigint {
   const [own, max] = [integerField(consumer, 'num_replicas'), integerField(stream, 'num_replicas') || 1n];
   if (!isServerVersionAtLeast(version, 10) || own > max) return max;
@@ -51,8 +54,8 @@ function tierNameOf(replicas: bigint): string {
 }
 
 /**
- * Returns a note for a change to a replica count that has no tier, because only the server can decide whether it is
- * allowed.
+ * Returns a note if the account has no limit tier for the new replica count, because only the server can decide whether
+ * the change is allowed.
  */
 export function describeMissingTier(field: string, replicas: unknown, { account }: RuleContext): string | undefined {
   if (account?.tiers === undefined || field !== 'num_replicas' || tierNameOf(BigInt(Number(replicas))) in account.tiers)
@@ -87,7 +90,10 @@ function checkStreamCount({ desired, server }: RuleInput): RuleViolation | undef
   );
 }
 
-/** Returns the reservations of the other streams that fall under the same limits. */
+/**
+ * Returns the memory and storage reservations of the other streams that count toward the same account limits as
+ * `desired`.
+ */
 function otherReservations(desired: JsonObject, { account, streams }: RuleContext): CombinedReservation[] {
   const { replicas } = reservationOf(desired);
   const others = streams.reservedWithout(stringField(desired, 'name'));
@@ -142,8 +148,8 @@ function checkReservedBytes({ desired, live, server }: RuleInput): RuleViolation
 }
 
 /**
- * Returns whether the server skips the check. Before 2.14.5, a stream that moves to another tier by changing its
- * replica count can exceed that tier's limits.
+ * Returns whether the server skips its memory and storage limit check for this update. Before 2.14.5, a stream that
+ * moves to another tier by changing its replica count can exceed that tier's limits.
  */
 function isUncheckedTierChange(
   live: JsonObject | undefined,

@@ -26,7 +26,7 @@ export interface Reservation {
 
 /** The combined reservation of several streams. */
 export interface CombinedReservation extends Reservation {
-  /** Number of streams. An entry with -1 subtracts one stream. */
+  /** Number of streams in the combined reservation, or -1 for an entry that subtracts one stream from the total. */
   streams: number;
 }
 
