@@ -7,7 +7,8 @@ import type { Reset } from './streamHistory';
 import { encodeSample } from './streamSample';
 
 /**
- * Accepts the open resets of streams, so that they are no longer reported and the retention rule applies across them.
+ * Accepts all unaccepted resets (unexpected message losses or recreations) of the given streams, so that they are no
+ * longer reported and no longer protect older backups from pruning.
  *
  * @param streams Live state of each stream by name, if known. It is recorded so that a loss that happened after the
  * last backup is accepted too.
@@ -33,7 +34,10 @@ export async function acceptResets(
   }
 }
 
-/** Stores each acceptance next to the restore points that it concerns, because each location is pruned separately. */
+/**
+ * Records that stream resets were accepted. Each record is stored next to the affected restore points, because each
+ * backup location is pruned separately.
+ */
 export async function recordAcceptances(context: string, resets: readonly Reset[]): Promise<void> {
   const entries = resets.flatMap(({ lost }) => {
     const [first, last] = [lost[0], lost.at(-1)];

@@ -43,8 +43,8 @@ export class ConfigurationFiles {
   }
 
   /**
-   * Yields the files one at a time so that the caller can yield to the event loop. A stream can have thousands of
-   * consumers.
+   * Yields the stream's configuration file, then one file per consumer. Files are generated lazily so that the caller
+   * can yield to the event loop, because a stream can have thousands of consumers.
    */
   *generateFiles(config: StreamConfig, consumers: readonly ConsumerConfig[]): Generator<ConfigurationFile, void> {
     const part = this.fileNameParts.get(config.name);

@@ -30,7 +30,7 @@ export interface ConfigurationProblem {
 }
 
 /**
- * An archive containing configuration that is not available in any file. Archives are large, so a worker reads them.
+ * An archive that may contain configurations that no other file provides. Archives are large, so a worker reads them.
  */
 export interface ConfigurationArchive {
   /** Absolute path of the archive. */

@@ -16,7 +16,7 @@ const maxConcurrentReads = 16;
 /** Names of the streams and consumers on the server, used to find files of deleted ones. */
 export interface LiveNames {
   streams: ReadonlySet<string>;
-  /** Durable consumer names by stream. The consumers of a stream that is not in this map are unknown. */
+  /** Durable consumer names, keyed by stream name. If a stream is missing from this map, its consumers are unknown. */
   consumers: ReadonlyMap<string, ReadonlySet<string>>;
 }
 

@@ -42,8 +42,9 @@ export async function readConfigurationFile(file: string, rootFolder?: string): 
 }
 
 /**
- * Throws if the file may be unrelated JSON. Many JSON files have a name and a description, which is enough to create a
- * stream, so in that case the file name must identify it as a configuration.
+ * Throws if a file that parsed as a stream configuration may be unrelated JSON. Many JSON files have a name and a
+ * description, which is enough to create a stream, so a file without stream-specific fields must be named
+ * `stream_*.json`.
  */
 function assertIntendedAsStream(file: string, parsed: ParsedConfiguration): void {
   if (parsed.kind !== 'stream' || parsed.uncertain !== true || isConfigurationFileName(basename(file))) return;

@@ -71,9 +71,9 @@ function resolveStream(
 }
 
 /**
- * Returns the stream specified by the name of a consumer file in an undo folder, which may hold overwritten consumer
- * files without their stream file (as written by commit 066f190). In other folders, the file name is not reliable
- * enough for this.
+ * Infers a consumer's stream from the file name if the file is in an undo folder, which may hold overwritten consumer
+ * files without their stream file (as written by commit 066f190). Returns undefined in other folders, because file
+ * names there are not reliable enough.
  */
 function inferStreamOfUndoFile(file: string, consumer: string): string | undefined {
   const folder = dirname(file);

@@ -10,7 +10,10 @@ export const configFolder = 'config';
 /** Subfolder of a context's folder that stores configurations from before a change. */
 export const undoFolderName = 'undo';
 
-/** Folder next to the sets of a context that holds verification results, accepted resets and the prune lock. */
+/**
+ * Name of the folder next to a context's backup sets that holds verification results, the stream resets that the user
+ * accepted, and the prune lock.
+ */
 export const catalogFolderName = '.catalog';
 
 /** Archive file names used by the NATS CLI since 0.5.0. Older versions use `stream.tar.s2` for both formats. */

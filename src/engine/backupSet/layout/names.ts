@@ -45,12 +45,15 @@ export function isStreamFileName(file: string, stream: string): boolean {
   return streamFileName(part) === file && matchesName(part, stream, escapeStreamName);
 }
 
-/** Returns whether `part`, which follows `_consumer_` in a file name, represents the consumer. */
+/** Returns whether `part`, the text after `_consumer_` in a file name, represents the name `consumer`. */
 export function isConsumerPart(part: string, consumer: string): boolean {
   return matchesName(part, consumer, escapeName);
 }
 
-/** Returns whether a part represents a name in any form: escaped, hashed, or verbatim as other tools write it. */
+/**
+ * Returns whether the file name component `part` represents `name` in any form: escaped, hashed, or verbatim as other
+ * tools write it.
+ */
 function matchesName(part: string, name: string, escape: (name: string) => string): boolean {
   if (part === name) return true;
   const escaped = escape(name);
@@ -75,7 +78,7 @@ export function isPlainName(name: string): boolean {
   return escapeName(name) === name && Buffer.byteLength(name) <= maxPartBytes;
 }
 
-/** Returns the file name of a stream's configuration, given the stream's part. */
+/** Returns the name of a stream's configuration file, given the stream's escaped file name component. */
 export function streamFileName(stream: string): string {
   return `stream_${stream}.json`;
 }
@@ -85,7 +88,10 @@ export function archiveFileName(stream: string): string {
   return `stream_${assignedPartOf(assignStreamNames([stream]), stream)}.tgz`;
 }
 
-/** Returns the file name of a consumer's configuration, given the stream's part and the consumer's part. */
+/**
+ * Returns the name of a consumer's configuration file, given the escaped file name components of the stream and the
+ * consumer.
+ */
 export function consumerFileName(stream: string, consumer: string): string {
   return `stream_${stream}_consumer_${consumer}.json`;
 }

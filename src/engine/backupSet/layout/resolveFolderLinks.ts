@@ -8,7 +8,10 @@ export interface FolderLink {
   target: string;
 }
 
-/** Resolves the linked folders of a folder. Omits dangling links, and links to the folder itself or to one of its parents. */
+/**
+ * Resolves the targets of a folder's symbolic links to folders. Omits dangling links, and links to the folder itself or
+ * to one of its parents.
+ */
 export async function resolveFolderLinks({ path: folder, linkedFolders }: FolderListing): Promise<FolderLink[]> {
   if (linkedFolders.length === 0) return [];
   const parent = await realPathOf(folder);

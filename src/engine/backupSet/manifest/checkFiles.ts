@@ -10,7 +10,8 @@ import type { ManifestFileEntry } from './manifest';
 
 export interface CheckFilesOptions {
   /**
-   * Selects the files to check. Default: all. Archives are better left to a worker, which verifies them while hashing.
+   * Filter that selects the files to check. Default: all files. Prefer checking archives in a worker, which verifies
+   * their contents while hashing them.
    */
   only?: (file: ManifestFileEntry) => boolean;
   signal?: AbortSignal;

@@ -11,8 +11,8 @@ import { ifExists } from '../../disk/readJson';
 
 /**
  * Returns an error for each required file that the manifest does not list, because changes to such a file would go
- * undetected. Required are the configurations of each stream and its consumers, and `backup.json` for streams with
- * data. The archive's name follows from its format.
+ * undetected. The required files are the configurations of each stream and its consumers, and `backup.json` for streams
+ * with data. The archive's name is derived from its format.
  */
 export async function findUnlistedFiles({ streams, files }: Manifest): Promise<BackupError[]> {
   const parts = assignStreamNames(streams.map(({ name }) => name));
@@ -30,7 +30,7 @@ export async function findUnlistedFiles({ streams, files }: Manifest): Promise<B
 /**
  * Describes the files of one stream that the manifest fails to list.
  *
- * @param part The stream's part of file names.
+ * @param part The stream's escaped name, as used in file names.
  */
 function describeUnlistedFiles(
   { name, outcome, folder, configurations }: ManifestStream,
@@ -74,7 +74,10 @@ function countConfigurations(files: Manifest['files']): Map<string, number> {
 export interface StrayEntries {
   /** Nonempty folders that contain no stream backup. Each `path` is absolute. */
   folders: FileProblem[];
-  /** Absolute paths of stray files. They are harmless here but prevent the NATS CLI from restoring the account. */
+  /**
+   * Absolute paths of stray files. This extension ignores them, but they prevent the NATS CLI from restoring the
+   * account.
+   */
   files: string[];
 }
 

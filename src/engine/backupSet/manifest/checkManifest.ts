@@ -39,7 +39,8 @@ export async function checkManifest(value: JsonObject, path: string): Promise<Ma
     options: root.get('options').object(),
     streams: await root.get('streams').readLongList(parseManifestStream),
     ...optionalProperty('mayLackStreams', root.find('mayLackStreams')?.text()),
-    // A reason that a later release adds must not make the set unreadable.
+    // Accept any string as the safety backup reason, so that a value added by a later release does not make the set
+    // unreadable.
     ...optionalProperty('safety', root.find('safety')?.text() as Manifest['safety']),
     files: await root.get('files').readLongList(parseManifestFile),
   };

@@ -17,7 +17,7 @@ import { groupBy } from '../../util/groupBy';
 const maxConcurrentFiles = 16;
 /** Maximum size of a modified file that is hashed to check its content. Most archives are larger. */
 const maxHashedFileBytes = 1024 * 1024;
-/** Timestamp tolerance. Some file systems have a resolution of two seconds. */
+/** Tolerance in milliseconds for comparing modification times. Some file systems have a resolution of two seconds. */
 const timestampToleranceMs = 2000;
 /** Files that file managers and users leave in any folder: dotfiles, `Thumbs.db` and `desktop.ini`. */
 const ignoredFileName = /^(\..*|Thumbs\.db|desktop\.ini)$/i;
@@ -149,7 +149,7 @@ async function attachStreamNames(
   });
 }
 
-/** Returns the stream part of a file's path. */
+/** Extracts the escaped stream name from the path of a file in a set's `config` or `data` folder. */
 function streamPartOfPath(path: string): string | undefined {
   const [folder, name = ''] = path.split('/');
   if (folder === configFolder) return parseConfigurationFileName(name)?.stream;

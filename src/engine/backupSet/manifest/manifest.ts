@@ -15,7 +15,7 @@ export type StreamOutcome = 'backedUp' | 'configurationOnly' | 'failed' | 'cance
 export interface ManifestStream extends Partial<ComparedArchive> {
   name: string;
   outcome: StreamOutcome;
-  /** Reason why the stream failed, or what its backup lacks if it was saved only in part. */
+  /** Error that made the stream's backup fail or, for a partial backup, a description of what is missing. */
   error?: { code: ErrorCode; message: string; serverCode?: number };
   /** Name of the stream's folder in `data/`. Present only if its data was backed up. */
   folder?: string;
@@ -37,7 +37,7 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   takenAt?: string;
   /** The fields of `backup.json` that the catalog needs, so that it reads one file per set. Undefined in older sets. */
   sample?: JsonObject;
-  /** Reason why no server restores the archive unchanged, although it is intact. */
+  /** Reason why no server can restore the archive without modification, even though the archive is intact. */
   notRestorable?: string;
   /** Consumers that the server left out of the snapshot (nats-server#7829). */
   missingConsumers: ConsumerSnapshot[];
@@ -65,7 +65,7 @@ export interface Manifest {
   streams: ManifestStream[];
   /** Reason why `streams` may omit a stream of the account. Absent if the listing was complete. */
   mayLackStreams?: string;
-  /** The operation before which the set was taken automatically. Undefined for an ordinary backup. */
+  /** For a safety backup, the operation that triggered it automatically. Undefined for an ordinary backup. */
   safety?: SafetyReason;
   /** Every file of the set except the manifest and `.gitignore`. */
   files: ManifestFileEntry[];

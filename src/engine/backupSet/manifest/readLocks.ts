@@ -10,8 +10,8 @@ import { isReadLockName, readLockPathOf } from '../layout/layout';
 import { findEnclosingSet } from './identifySource';
 
 /**
- * Timeouts for releasing the locks, normally and after cancellation. A hung disk must not block a finished run, but a
- * busy one is awaited because the set may be deleted next.
+ * Timeouts in milliseconds for releasing read locks, normally and after cancellation. A hung disk must not block a
+ * finished operation, but a slow disk gets time to finish because the set may be deleted next.
  */
 const [releaseTimeoutMs, canceledReleaseTimeoutMs] = [5000, 300];
 

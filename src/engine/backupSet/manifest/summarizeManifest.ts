@@ -8,7 +8,7 @@ export interface SetSummary {
   started: string;
   finished: string;
   serverVersion: string;
-  /** Undefined unless the set is a safety backup. */
+  /** Operation that triggered this safety backup. Undefined for an ordinary backup. */
   safety?: Manifest['safety'];
   /** Present if the backup was taken without consumers. */
   withoutConsumers?: true;

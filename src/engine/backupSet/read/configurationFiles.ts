@@ -37,7 +37,7 @@ function isConsumerFileName(name: string): boolean {
   return name.includes('_consumer_');
 }
 
-/** Compares numerically, so that `…Z-10` is newer than `…Z-9`. */
+/** Orders timestamped folder names newest first. Compares numerically, so that `…Z-10` is newer than `…Z-9`. */
 function compareNewestFirst(a: string, b: string): number {
   return b.localeCompare(a, 'en', { numeric: true });
 }

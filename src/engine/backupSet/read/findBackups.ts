@@ -31,7 +31,10 @@ import { SetSummaryCache } from './setSummaryCache';
  * A result of a search for backups. `inspectSource` returns the details of a set or a stream, account or flat folder.
  */
 export type FoundBackup =
-  /** `isLink` is true if the set's own folder is a symbolic link. Such a set can be read, but not deleted or renamed. */
+  /**
+   * A backup set. `isLink` is true if the set's own folder is a symbolic link. Such a set can be read, but not deleted
+   * or renamed.
+   */
   | { kind: 'set'; path: string; summary: SetSummary; isLink?: true }
   | { kind: 'streamFolder'; path: string }
   | { kind: 'accountFolder'; path: string; streamFolders: number }
@@ -42,7 +45,10 @@ export type FoundBackup =
   | { kind: 'flatFolder'; path: string; archives: number; configurations: number }
   /** Configuration files outside a set, such as those kept in Git. The counts are based on file names. */
   | { kind: 'configurationFolder'; path: string; streams: number; consumers: number }
-  /** Configurations from before changes. `saved` lists the subfolder names, newest first. */
+  /**
+   * A folder of configurations that were saved before changes so that they can be undone. `saved` lists the subfolder
+   * names, newest first.
+   */
   | { kind: 'undoFolder'; path: string; saved: string[] }
   /** A set whose manifest cannot be read, or a folder that cannot be listed. */
   | { kind: 'damaged'; path: string; problem: BackupError }
@@ -66,7 +72,10 @@ interface SearchState extends FindBackupsOptions {
   links: (FolderLink & { depth: number })[];
 }
 
-/** A link may be a context folder or a set. Searching deeper would mix the sets of another location into this one. */
+/**
+ * Maximum search depth below a symbolic link. A link may point to a context folder or a set. Searching deeper would mix
+ * the sets of another backup location into the results.
+ */
 const maxDepthBelowLink = 1;
 const maxConcurrentFolders = 16;
 /**

@@ -54,8 +54,8 @@ export async function listStreamFiles(
 }
 
 /**
- * Returns whether a file in a flat folder is named for the stream. Only `backup.json` identifies the stream of a
- * `stream.tar.s2`.
+ * Returns whether the name of a file in a legacy flat backup folder contains the stream's name. Returns false for
+ * `stream.tar.s2`, whose stream only `backup.json` identifies.
  */
 function isNamedForStream(name: string, stream: string): boolean {
   const own = [streamFileName(stream), consumerFileName(stream, '').replace(/\.json$/, '')];

@@ -31,7 +31,9 @@ export async function readAccountFolder(
   return markDuplicateStreams(await inParallel(streamListings, maxConcurrentFolders, read));
 }
 
-/** Marks folders or archives that contain the same stream with a problem, because it is ambiguous which one to use. */
+/**
+ * Sets `problem` on streams that appear in more than one folder or archive, because it is ambiguous which copy to use.
+ */
 export function markDuplicateStreams(streams: SourceStream[]): SourceStream[] {
   const firstLocations = new Map<string, string>();
   const lastLocations = new Map<string, string>();

@@ -35,6 +35,8 @@ export class ConfigurationReader {
   constructor(readonly folder: string) {}
 
   /**
+   * Reads the folder's configuration files, reusing cached results for unchanged files.
+   *
    * @returns Undefined if the folder does not exist.
    * @throws BackupError `fileAccess` if the folder cannot be listed.
    */
@@ -56,7 +58,7 @@ export class ConfigurationReader {
   }
 
   private async readFileCached(file: string, previousCache: typeof this.known): Promise<ConfigurationReadResult> {
-    // Get the stamp before reading, so that a concurrent write is detected on the next read.
+    // Get the file's fingerprint before reading it, so that a concurrent write is detected on the next read.
     const stamp = await readFileFingerprint(file);
     const known = previousCache.get(file);
     const read = known?.stamp === stamp ? known.read : await readConfigurationFile(file);

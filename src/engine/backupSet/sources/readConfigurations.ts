@@ -70,7 +70,8 @@ async function buildSource(
   collected: SetConfigurations | CollectedConfigurations,
 ): Promise<ConfigurationSource> {
   const { configurations, problems } = await deduplicateConfigurations(collected.found);
-  // A tool that wrote a stream's file also wrote files for all its durable consumers.
+  // Skip the archives of streams that have a configuration file. A tool that wrote a stream's file also wrote files for
+  // all its durable consumers.
   const streamsWithFiles = new Set(
     collected.found.flatMap(({ form, kind, stream }) => (isStandaloneFile(form) && kind === 'stream' ? [stream] : [])),
   );

@@ -4,7 +4,7 @@ import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
 import { ifExists } from '../../disk/readJson';
 import { renameWithRetry } from '../../disk/renameWithRetry';
 
-/** Error codes of a rename whose target exists: a nonempty folder or, on Windows, anything. */
+/** Error codes with which a rename fails if its target is a nonempty folder or, on Windows, any existing entry. */
 const targetExistsCodes = ['ENOTEMPTY', 'EEXIST'];
 
 /** Maximum rename attempts. A virus scanner reads every file of a new set and can block the rename. */

@@ -98,7 +98,7 @@ class FileSink implements ArchiveSink {
       this.close();
       rmSync(this.path, { force: true });
     } catch {
-      // The set is removed later, or detected as abandoned.
+      // Ignore cleanup errors. The whole partial set is removed later, or detected as abandoned.
     }
   }
 

@@ -49,7 +49,7 @@ export type ManifestContent = Omit<Manifest, 'files' | 'streams'> & {
 export interface BackupSetWriter {
   /** The temporary folder. */
   readonly path: string;
-  /** Returns the name of the stream's folder in `data/`, which is also its part of file names. */
+  /** Returns the name of the stream's folder in `data/`, which is also used in the names of its configuration files. */
   folderOf(stream: string): string;
   /** Writes the stream's configuration file and one for each given consumer, replacing any written before. */
   writeConfiguration(stream: string, config: StreamConfig, consumers: ConsumerConfig[]): Promise<void>;
@@ -195,7 +195,7 @@ class SetWriter implements BackupSetWriter {
     await withFileErrors('finish the backup set', this.path, () => rm(join(this.path, ownerFile), { force: true }));
     await flush(this.path, 'folder');
     const path = await moveIntoPlace(this.path, this.finalPath);
-    // The set and all its files are already on disk. If this flush fails, only the rename may be persisted later.
+    // Ignore a failed flush, because the set's files are already on disk. At worst, the rename is persisted later.
     await flush(dirname(path), 'folder').catch(() => undefined);
     return path;
   }
