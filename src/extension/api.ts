@@ -195,14 +195,16 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
    */
   existing?: 'fail' | 'skip' | 'update' | 'replace';
   /**
-   * Names of streams that `replace` may delete without a safety backup although the cluster does not report them as lost:
-   * they do not reply, or have no quorum. Requires `confirm` too. A stream that its server keeps offline is never replaced.
+   * Names of streams that `replace` may delete without a safety backup, even though the cluster does not report them as
+   * lost. This applies to streams that do not reply or have no quorum. Requires `confirm` too. A stream that its server
+   * keeps offline is never replaced.
    */
   assumeLost?: string | string[];
   /**
-   * Whether to disable the outputs of the restored streams: push consumers deliver to `_INACTIVE.<stream>.<subject>`, and
-   * `republish` and `allow_msg_schedules` are removed, as is a mirror or source that reads a work queue or uses a named
-   * consumer. Default: false. The result's `warnings` then list each output of a stream that gets a new name.
+   * Whether to disable the outputs of the restored streams. If true, push consumers deliver to
+   * `_INACTIVE.<stream>.<subject>`, and `republish` and `allow_msg_schedules` are removed, as is a mirror or source
+   * that reads a work queue or uses a named consumer. If false, the result's `warnings` list each active output of a
+   * stream that is restored under a new name. Default: false.
    */
   inactive?: boolean;
   /** Number of replicas, from 1 to 5. Default: the number in the backup. */
@@ -241,11 +243,13 @@ export interface CopyStreamOptions extends Cancellable, Writing {
    * {@link RestoreStreamOptions.existing}.
    */
   existing?: 'fail' | 'replace';
-  /** See {@link RestoreStreamOptions.assumeLost}. */
+  /**
+   * Names of target streams that may be replaced without a safety backup. See {@link RestoreStreamOptions.assumeLost}.
+   */
   assumeLost?: string | string[];
-  /** See {@link RestoreStreamOptions.inactive}. */
+  /** Whether to disable the outputs of the copied streams. See {@link RestoreStreamOptions.inactive}. */
   inactive?: boolean;
-  /** See {@link RestoreStreamOptions.renameTo}. */
+  /** New name for the copy, or a map from source names to new names. See {@link RestoreStreamOptions.renameTo}. */
   renameTo?: string | Record<string, string>;
   /** Number of replicas, from 1 to 5. Default: that of the source stream. */
   replicas?: number;
@@ -253,7 +257,8 @@ export interface CopyStreamOptions extends Cancellable, Writing {
   cluster?: string;
   tags?: string | string[];
   /**
-   * See {@link RestoreStreamOptions.config}. A copy in the same account as the source stream needs different subjects.
+   * Stream configuration fields that override those of the source stream. A copy in the same account as the source
+   * stream needs different subjects. See {@link RestoreStreamOptions.config}.
    */
   config?: JsonObject;
   /** Names of the streams that may be replaced, and whose leftovers in `to` are deleted if the copy fails. */
@@ -266,9 +271,9 @@ export interface PromoteMirrorOptions extends Cancellable, Writing {
   /** Name of the mirror. */
   stream: string;
   /**
-   * Name of the promoted stream. Default: the name of the lost origin, which a copy of the mirror replaces. If this is
-   * the mirror's own name, the mirror itself becomes a regular stream: directly on nats-server 2.12 and later, and by a
-   * backup and a replacing restore on earlier versions.
+   * Name of the promoted stream. By default, a copy of the mirror replaces the lost origin under the origin's name. If
+   * this option is the mirror's own name, the mirror itself becomes a regular stream: nats-server 2.12 and later update
+   * it in place, and on earlier versions it is backed up and replaced by a restore.
    */
   as?: string;
   /**
@@ -281,7 +286,10 @@ export interface PromoteMirrorOptions extends Cancellable, Writing {
    * servers is then discarded. Include the mirror if it is promoted under its own name.
    */
   confirm?: string | string[];
-  /** The name of the origin, to delete it although the cluster does not report it as lost; see {@link RestoreStreamOptions.assumeLost}. */
+  /**
+   * Name of the origin stream, which allows deleting the origin even though the cluster does not report it as lost. See
+   * {@link RestoreStreamOptions.assumeLost}.
+   */
   assumeLost?: string | string[];
 }
 
@@ -296,9 +304,10 @@ export interface BackupConfigurationOptions extends Cancellable {
   /** Streams to back up, with their consumers. Default: all streams. */
   streams?: string | string[];
   /**
-   * Removes files whose stream or consumer no longer exists. `true` removes all of them, limited to `streams` if given. A
-   * list from `gone` of an earlier result removes only those files, unless they have changed since. Copies of the removed
-   * files are kept in the folder that the result returns as `replaced`. Default: false.
+   * Whether to remove files whose stream or consumer no longer exists. `true` removes all such files, limited to
+   * `streams` if given. A list from the `gone` field of an earlier result removes only those files, unless they have
+   * changed since. Copies of the removed files are kept in the folder that the result returns as `replaced`. Default:
+   * false.
    */
   removeGone?: boolean | GoneFile[];
 }
@@ -343,7 +352,7 @@ export interface ChangeStreamsOptions extends Cancellable, Writing {
 
 /** Options of `jetstream.refresh`. */
 export interface RefreshOptions {
-  /** Context whose server is queried again. Default: all contexts, and everything on disk. */
+  /** Context whose server is queried again. By default, all contexts are refreshed and all data on disk is reloaded. */
   context?: string;
   /** Stream to which the refresh is limited. Requires `context`. */
   stream?: string;
@@ -411,7 +420,7 @@ export interface RenameBackupOptions {
 
 /** Options of `jetstream.copyBackup`, which copies a backup set to another folder or drive. */
 export interface CopyBackupOptions extends Cancellable {
-  /** See {@link RenameBackupOptions.source}. */
+  /** Path of the backup set to copy, absolute or relative to the first workspace folder. */
   source: string;
   /**
    * Target backup folder, which is created if it does not exist. The copy is written to `<target>/<context>/<name of
@@ -445,10 +454,10 @@ export interface PruneBackupsOptions extends Cancellable {
   dryRun?: boolean;
   /**
    * The sets that may be removed, each given as its `directory` or its folder name. If omitted, nothing is removed and
-   * the result reports what would be.
+   * the result lists the sets that would be removed.
    */
   confirm?: string | string[];
-  /** See {@link DeleteBackupOptions.forGood}. */
+  /** Whether to delete a set permanently if no trash is available. See {@link DeleteBackupOptions.forGood}. */
   forGood?: boolean;
 }
 
@@ -470,7 +479,7 @@ export interface ExportTgzOptions extends Cancellable {
  * server.
  */
 export interface ExtractToStoreOptions extends Cancellable {
-  /** See {@link ExportTgzOptions.source}. */
+  /** Path of the backup to extract. See {@link ExportTgzOptions.source}. */
   source: string;
   /** The server's `store_dir`, or the `jetstream` folder inside it. */
   storeDirectory: string;
@@ -486,8 +495,8 @@ export interface ExtractToStoreOptions extends Cancellable {
   /** Version of the server that will load the data, such as `2.12.0`. Default: inferred from the data directory. */
   serverVersion?: string;
   /**
-   * Pass `stopped` to confirm that no server is running on the directory. Required if the operating system cannot
-   * establish this: a server creates no lock file, and keeps no file open while it has no streams.
+   * Confirmation that no server is using the data directory: the value `stopped`. Required if the operating system
+   * cannot determine this, because a server creates no lock file and keeps no file open while it has no streams.
    */
   confirm?: string;
 }
@@ -513,7 +522,7 @@ export interface CompareWithLiveOptions extends Cancellable {
 
 /** Options of `jetstream.compareBackups`, which opens a diff for each configuration difference between two backups. */
 export interface CompareBackupsOptions extends Cancellable {
-  /** See {@link CompareWithLiveOptions.source}. */
+  /** Path of the backup that is shown on the left side of each diff. See {@link CompareWithLiveOptions.source}. */
   left: string;
   right: string;
   /** Whether to open the diffs. If false, only the result is returned. Default: true. */
@@ -605,8 +614,8 @@ export interface ShowMessagesOptions extends Cancellable {
   /** Subject filter, which can contain the wildcards `*` and `>`. Default: all subjects. */
   subject?: string;
   /**
-   * Start sequence. If that message does not exist, the page starts at the next one. A string, because the value can
-   * exceed 2^53.
+   * Sequence number of the first message to show. If that message does not exist, the page starts at the next one.
+   * Given as a string, because the value can exceed 2^53.
    */
   from?: string;
   /** Start time in RFC 3339 format. Cannot be combined with `from`. */
@@ -621,7 +630,7 @@ export interface ShowMessagesOptions extends Cancellable {
  */
 export interface AcceptResetOptions extends Cancellable {
   context: string;
-  /** Streams without an open reset are ignored. */
+  /** Names of the streams whose message loss is accepted. Streams that have no unresolved reset are ignored. */
   streams: string | string[];
 }
 
@@ -657,18 +666,18 @@ export interface RemovePeerOptions extends Cancellable, Writing, UsingSystemAcco
   confirm: string;
   stream?: string | string[];
   /**
-   * For removal from the cluster: the number of streams that may lose messages, as confirmation. Required if there are
-   * any. The error for a missing or wrong number names those streams.
+   * Number of streams that may lose messages when the server is removed from the cluster, given as confirmation.
+   * Required if there are any such streams. The error for a missing or wrong number names them.
    */
   atStake?: number;
   /**
-   * For removal from the cluster: contexts of other accounts with streams on these servers, which are checked too. A
-   * context that may lose messages also counts as one that the command writes to.
+   * Contexts of other accounts on the same servers, whose streams are also checked before the server is removed from
+   * the cluster. A context that may lose messages counts as a context that the command writes to.
    */
   contexts?: string | string[];
   /**
-   * For removal from the cluster: whether to proceed even if some accounts are not covered by any of the contexts, so
-   * that their streams cannot be checked. Default: false.
+   * Whether to remove the server from the cluster even if the streams of some accounts cannot be checked, because none
+   * of the given contexts covers those accounts. Default: false.
    */
   unseen?: boolean;
   /**
@@ -688,7 +697,7 @@ export interface StepDownOptions extends Cancellable, Writing, UsingSystemAccoun
   consumer?: string;
   /** Name of the preferred new leader (nats-server 2.11 and later). Default: any elected peer. */
   peer?: string;
-  /** Accepted but not required, because a step-down loses no data. */
+  /** Optional confirmation. It is accepted but not required, because a step-down loses no data. */
   confirm?: string;
 }
 
@@ -755,7 +764,7 @@ export interface JetStreamVerbs {
    * to distinguish a leftover from a restore in progress.
    */
   cleanUpRestore(options: CleanUpRestoreOptions): Promise<CleanUpRestoreResult>;
-  /** Resolves with the streams whose resets were accepted. */
+  /** Accepts that streams lost their messages, and resolves with the streams whose resets were accepted. */
   acceptReset(options: AcceptResetOptions): Promise<AcceptResetResult>;
   /** Resolves with the report that the Recovery view shows. */
   assessRecovery(options: AssessRecoveryOptions): Promise<RecoveryReport>;
@@ -816,7 +825,7 @@ export interface JetStreamVerbs {
   purgeStream(options: PurgeStreamOptions): Promise<RemoveResult>;
   deleteConsumer(options: DeleteConsumerOptions): Promise<RemoveResult>;
   deleteMessage(options: DeleteMessageOptions): Promise<RemoveResult>;
-  /** Opens the messages. Rejects if they cannot be read. */
+  /** Opens a stream's messages in a read-only document. Rejects if the messages cannot be read. */
   showMessages(options: ShowMessagesOptions): Promise<void>;
   /** Shows the log channel. */
   showLog(options: object): Promise<void>;

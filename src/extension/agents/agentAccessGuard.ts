@@ -11,9 +11,9 @@ import type { Contexts } from '../services/contexts/contexts';
 import { t } from '../ui/l10n';
 
 /**
- * Restricts an agent to the contexts and folders that the user has opened. Any text that the agent has read can dictate
- * its input, and the user can approve VS Code's tool confirmation permanently, so these checks reject instead of
- * prompting.
+ * Restricts an AI agent to the contexts and folders that the user has opened. The checks reject a call instead of
+ * prompting, because any text that the agent has read can dictate the tool input, and the user can approve VS Code's
+ * tool confirmation permanently.
  */
 export class AgentAccessGuard {
   constructor(
@@ -35,7 +35,7 @@ export class AgentAccessGuard {
   }
 
   /**
-   * Returns the context that the input names.
+   * Reads the `context` option of a tool's input and checks that an agent may use that context.
    *
    * @throws BackupError `invalidOption`, or the error of {@link assertContextAllowed}.
    */
@@ -46,9 +46,9 @@ export class AgentAccessGuard {
   }
 
   /**
-   * Returns the absolute path that an option names.
+   * Reads a path option of a tool's input and returns it as an absolute path.
    *
-   * @throws BackupError `invalidOption` if the path is not inside an open folder.
+   * @throws BackupError `invalidOption` if the path is outside the workspace and the folders of the Backups view.
    */
   async readAllowedPath(input: RawOptions, option: string): Promise<string> {
     const path = resolve(resolveWorkspacePath(readRequiredString(input, option), option));

@@ -18,7 +18,10 @@ export interface BackupRecommendation {
   notes: ReadonlyMap<string, string>;
   /** Directory of the default choice. */
   preselected?: string;
-  /** The reason why there is no default. It becomes the first item, which selects nothing. */
+  /**
+   * Explanation of why no backup is preselected. It is shown as the first quick pick item, and picking it selects no
+   * backup.
+   */
   warning?: string;
 }
 

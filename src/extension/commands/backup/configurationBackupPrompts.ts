@@ -11,7 +11,10 @@ import type { NotificationAction, Notifier } from '../../ui/notify';
 import type { BackupPrompts } from './backupPrompts';
 import type { Selection } from '../options/selection';
 
-/** Maximum number of editors that one click opens. More would crowd out the editors that are already open. */
+/**
+ * Maximum number of editors that the "Open Changed Files" action opens, so that it does not crowd out the editors that
+ * are already open.
+ */
 const maxEditors = 20;
 
 type FolderBackupRequest = Omit<Parameters<Configurations['backUp']>[0], 'removeGone'>;

@@ -7,7 +7,7 @@ import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import type { SelectedStream, Selection } from '../options/selection';
 
-/** Creates the commands for rows of the Backups view that have no options form. */
+/** Creates the commands that act only on rows of the Backups view and do not accept an options object. */
 export function createBackupRowCommands(sets: BackupSets): Readonly<Record<BackupRowCommandName, RowCommand>> {
   return {
     closeBackupFolder: async ({ paths }) => {
@@ -60,7 +60,7 @@ async function openConfiguration(
 /**
  * Removes the abandoned partial backups among the selected paths after confirmation, and ignores the other paths.
  *
- * @returns Whether the selection contained any, even if the user declined.
+ * @returns Whether the selection contained an abandoned backup, even if the user declined to remove it.
  */
 export async function removePartialBackups(sets: BackupSets, selected: readonly string[]): Promise<boolean> {
   const abandoned = (await sets.listAll()).filter((each) => each.kind === 'partial' && each.abandoned);

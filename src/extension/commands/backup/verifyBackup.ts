@@ -40,8 +40,8 @@ function pathsOf({ source, streams }: SelectedSource): string[] {
 }
 
 /**
- * Returns the display name of the verified backup. A single stream in a set is named like its row instead of by its
- * folder.
+ * Returns the display name of the verified backup. If a single stream of a backup set was verified, the name consists
+ * of the stream name and the set name instead of the folder name.
  */
 async function describeVerifiedBackup({ source, archives }: VerifyResult): Promise<string> {
   const [firstArchive] = archives;

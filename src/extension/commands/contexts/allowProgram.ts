@@ -1,7 +1,10 @@
 import type { RowCommand } from '../options/command';
 import type { ContextConnection } from './contextConnection';
 
-/** Creates the command that asks for consent to run the credential programs of the selected contexts, then retries. */
+/**
+ * Creates the command that asks for consent to run the credential programs of the selected contexts, then retries the
+ * connection.
+ */
 export function allowProgram(connection: ContextConnection, retry: RowCommand): RowCommand {
   return async (selection) => {
     for (const { context } of selection.contexts) if (!(await connection.allowPrograms(context))) return;

@@ -91,7 +91,7 @@ export class ContextConnection {
         .finally(() => connection.close());
       this.notifier.info(t('Context "{0}" works with these settings: {1}.', context, serverDescription));
     } catch (error) {
-      // The form is still open, so the user cannot edit anything else at this point.
+      // Show a plain warning without an action to edit the context, because the context form is still open.
       if (!isCancelled(error)) this.notifier.warn(messageOf(error), this.notifier.showLogAction());
     }
   }

@@ -36,7 +36,11 @@ export class ContextDraft {
   /** Whether secrets are stored in the context file instead of VS Code's secret storage. */
   shouldKeepSecretsInFile: boolean;
 
-  /** @param storedSecrets Secrets from VS Code's secret storage. The form shows them as if they were in the file. */
+  /**
+   * Creates a draft from the fields of a context file.
+   *
+   * @param storedSecrets Secrets from VS Code's secret storage. The form shows them as if they were in the file.
+   */
   constructor(
     public name: string,
     file: ContextFile = {},

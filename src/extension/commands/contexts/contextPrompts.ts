@@ -27,8 +27,8 @@ export class ContextPrompts {
   /**
    * Returns the context of the selected tree items, or prompts the user for one.
    *
-   * @param preselected Name of the context to preselect. If there is no such context, the first item, which is the selected
-   * context, is preselected.
+   * @param preselected Name of the context to preselect in the quick pick. If there is no such context, the first item
+   * (the default context) is preselected.
    */
   async context(
     selectedContext: string | undefined,
@@ -41,7 +41,7 @@ export class ContextPrompts {
     return choices.length === 1 ? choices[0]?.value : await pickOne(title, prompt, choices, preselected);
   }
 
-  /** Returns a different context that appears usable, preferring the selected context. */
+  /** Returns a context other than `context` that appears usable, preferring the default context. */
   async findOtherContext(context: string): Promise<string | undefined> {
     const others = (await this.access.listKnownContexts()).filter((each) => each.name !== context && isUsable(each));
     return (others.find(({ isSelected }) => isSelected) ?? others[0])?.name;
@@ -68,7 +68,7 @@ export class ContextPrompts {
 
   /** Lists all streams of a context, including the names of streams for which no server responds. */
   async listAll(context: string): Promise<StreamListing> {
-    // A cluster with a lost stream takes several seconds to respond.
+    // Show a waiting indicator, because a cluster with a lost stream takes several seconds to respond.
     return await withWaitingIndicator(t('Reading the streams of {0}', context), this.access.readStreamListing(context));
   }
 

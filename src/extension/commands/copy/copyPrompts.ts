@@ -64,7 +64,10 @@ export class CopyPrompts {
   }
 }
 
-/** Splits the selection into the source context with its streams and the context that they were dropped on. */
+/**
+ * Splits the selection into the source context with its streams and, after a drag and drop, the target context that the
+ * streams were dropped on.
+ */
 function splitSourceAndTarget([from, to, ...others]: readonly SelectedContext[]): {
   from?: SelectedContext;
   to?: string;

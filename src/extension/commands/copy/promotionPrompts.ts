@@ -235,7 +235,10 @@ function isApplied(result: RestoreConfigurationResult | undefined): boolean {
   return result !== undefined && result.failed.length === 0;
 }
 
-/** Returns the prompt for the subjects. It is possible that no reachable server knows the subjects of a lost stream. */
+/**
+ * Returns the prompt text for the subjects of the promoted stream. If the origin's configured subjects are unknown, the
+ * text warns that they were inferred from its messages.
+ */
 function formatSubjectsPrompt({ origin, subjectsAreKnown }: SeenMirror): string {
   return subjectsAreKnown
     ? t('The configured subjects of {0}, separated by commas.', origin)

@@ -6,9 +6,9 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 
 /**
- * Lists all steps in order, runs the chosen step and offers the next one. A step with a command can take a long time,
- * so a notification offers the next step. Reopening the list automatically could steal keyboard focus from whatever the
- * user is doing by then.
+ * Lists the guided steps in a quick pick, runs the chosen step and offers the next one. After a step that runs a
+ * command, which can take a long time, a notification offers the next step, because reopening the quick pick could
+ * steal keyboard focus.
  */
 export async function runGuidedSteps(
   title: string,

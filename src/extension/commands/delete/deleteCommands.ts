@@ -111,7 +111,11 @@ async function promptForMessage({ messages }: Selection, pages: MessagePages, ui
   if (await ui.deletes.remove({ context, streams: [stream], removal })) await pages.reload(shown);
 }
 
-/** @throws BackupError `confirmationRequired` unless `confirm` names everything that will be deleted. */
+/**
+ * Checks that the `confirm` option names every stream or consumer that the deletion affects.
+ *
+ * @throws BackupError `confirmationRequired` if a name is missing.
+ */
 function assertConfirmed(raw: RawOptions, { streams, removal }: Omit<RequestedDeletion, 'context'>): void {
   const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
   const names = removal.kind === 'consumer' ? [removal.consumer] : streams;

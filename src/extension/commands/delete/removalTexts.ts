@@ -50,8 +50,8 @@ export function listPlanWarnings({ warnings }: RemovalPlan, streams: readonly st
 }
 
 /**
- * Summarizes what was deleted, why the rest was not, and where to find the backups of everything that was or may have
- * been deleted.
+ * Summarizes a deletion: what was deleted, why any other items were not, and where to find the backups of the data that
+ * was or may have been deleted.
  */
 export function summarizeRemoval(removal: Removal, { streams }: RemoveResult): string {
   const removed = streams.filter(({ outcome }) => outcome === 'removed');

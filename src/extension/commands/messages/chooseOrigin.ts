@@ -51,7 +51,11 @@ async function chooseBackupStream(source: string, stream?: string): Promise<Mess
   return stream === undefined ? undefined : { source, stream };
 }
 
-/** @param emptyMessage Error message to use if there are no streams to pick from. */
+/**
+ * Prompts for one of the given streams, or returns the only one without prompting.
+ *
+ * @param emptyMessage Error message to use if there are no streams to pick from.
+ */
 async function pickStream(names: readonly string[], emptyMessage: string): Promise<string | undefined> {
   if (names.length === 0) throw new BackupError('streamNotFound', emptyMessage);
   const choices = names.map((name) => ({ label: escapeInvisible(name), value: name }));

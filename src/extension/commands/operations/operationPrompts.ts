@@ -21,7 +21,7 @@ import type { Selection } from '../options/selection';
 import { summarizeRestore } from '../restore/summarizeRestore';
 import { buildResolutionChoice, buildResolutionDialog } from './resolutionTexts';
 
-/** Reports interrupted replaces and deletions, and lets the user finish them or roll them back. */
+/** Reports interrupted stream replacements and deletions, and lets the user finish them or roll them back. */
 export class OperationPrompts {
   private readonly operations: Operations;
   private readonly writes: WritePrompts;
@@ -37,7 +37,7 @@ export class OperationPrompts {
   announce(): Disposable {
     const announced = new Set<string>();
     const subscription = this.operations.onDidChange(() => {
-      // The records of an untrusted workspace may have been written by anyone.
+      // Ignore the operation records of an untrusted workspace, because they could be forged.
       if (!workspace.isTrusted) return;
       for (const operation of this.operations.interrupted.filter(({ folder }) => !announced.has(folder))) {
         announced.add(operation.folder);

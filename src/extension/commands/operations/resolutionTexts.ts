@@ -13,7 +13,10 @@ export function buildResolutionChoice({ kind }: UnfinishedOperation, resolution:
   return { label: t('Finish…'), detail };
 }
 
-/** Returns the dialog that shows a plan. Its button names the deletion if there is one. */
+/**
+ * Builds the texts of the dialog that confirms how an unfinished operation will be resolved. If the plan deletes the
+ * stream, the button label says so.
+ */
 export function buildResolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
   const { operation, restore, deletesStream, warnings } = plan;
   const { stream, context } = operation;

@@ -15,7 +15,7 @@ import type { ContextRequest } from '../../services/runs/contextRequest';
 
 const byteBounds = { min: 1, max: 1024 * 1024 * 1024 };
 
-/** Reads the options of both backup commands. Options that only the other command supports are rejected first. */
+/** Reads the options of `backupStream` or `backupAccount`. Rejects any option that is not in `knownOptions`. */
 export function readBackupOptions(
   options: object,
   knownOptions: readonly string[],

@@ -13,7 +13,8 @@ const contextFields = Object.keys(emptyContextFile);
  */
 export function readContextOptions(options: object): { name: string; given: ContextFile } {
   const raw = asRawOptions(options);
-  // Here, "token" is a context field. A cancellation token is not needed and fails the type check.
+  // In these options, `token` is the context's authentication token. A cancellation token is not needed, and field
+  // validation rejects one because it is not a string.
   rejectUnknownOptions(options, ['name', ...contextFields]);
   const name = readRequiredString(raw, 'name');
   const given: ContextFile = {};
