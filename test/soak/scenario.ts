@@ -1,7 +1,7 @@
 import { natsServerVersions } from '../support/servers/tools';
 import { Random } from './random';
 
-/** Faults that apply to every scenario. The lists below add faults for backups, restores and clusters. */
+/** Fault kinds that can be injected into any soak scenario, including `nothing` for a run without a fault. */
 const commonFaults = [
   'nothing',
   'cancel',
@@ -85,7 +85,7 @@ export interface Scenario {
   cleanUp: boolean;
   /** Whether a canceled backup keeps the streams that it completed. */
   keepPartial: boolean;
-  /** Network bandwidth limit. It makes the operation last long enough for a fault to interrupt it. */
+  /** Network bandwidth limit in bytes per second, low enough for a fault to interrupt the operation. */
   bytesPerSecond: number;
   /** Timeout in milliseconds for an unresponsive server. Undefined selects the engine's defaults. */
   idleTimeoutMs: number | undefined;
@@ -95,7 +95,7 @@ const bytesPerMiB = 1024 * 1024;
 /** Minimum bandwidth in bytes per second. API requests and replies must get through in addition to the stream data. */
 const minBytesPerSecond = 64 * 1024;
 
-/** Validates the value of `--hazard`. */
+/** Parses the value of `--hazard`. Returns undefined if the option is absent, and throws if the name is unknown. */
 export function parseHazard(value: string | undefined): HazardKind | undefined {
   const kind = hazardKinds.find((each) => each === value);
   if (value !== undefined && kind === undefined)

@@ -73,7 +73,10 @@ export async function checkAbandonedSetsOffered(backupFolder: string, contextFol
     : [{ broken: 'left-over', text: `not offered for removal: ${notOffered.join(', ')}` }];
 }
 
-/** Lists the entries of a context folder, except for the catalog. */
+/**
+ * Lists the entries of a context's backup folder, except for the catalog. Returns an empty list if the folder is
+ * missing.
+ */
 export function listContextEntries(folder: string): string[] {
   return existsSync(folder) ? readdirSync(folder).filter((name) => name !== catalogFolderName) : [];
 }

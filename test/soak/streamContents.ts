@@ -42,7 +42,8 @@ async function readStream(nc: NatsConnection, jsm: JetStreamManager, name: strin
     const hash = createHash('sha256').update(JSON.stringify([found.subject, found.timestamp, headers]));
     messages.set(seq, hash.update(found.data).digest('hex').slice(0, 16));
   });
-  // The client library drops the consumers that have no leader yet, which would make them look deleted.
+  // Use a raw request, because the client library omits consumers that have no leader yet, which makes them look
+  // deleted.
   const reply = await nc.request(`$JS.API.CONSUMER.LIST.${name}`, '', { timeout: 10_000 });
   const { consumers, missing = [] } = reply.json<{ consumers?: ConsumerInfo[]; missing?: string[] }>();
   if (consumers === undefined || missing.length > 0)

@@ -60,7 +60,7 @@ export async function writeUnflushedSet(set: string, names: string[]): Promise<v
  */
 export async function createAbandonedSet(backupFolder: string, stagingFolder: string): Promise<string> {
   const { path } = await startSampleSet(stagingFolder, ['A']);
-  // In desktop VS Code, execPath is Electron.
+  // In desktop VS Code, execPath is Electron, so it must be switched to Node mode.
   const env = { ...process.env, ELECTRON_RUN_AS_NODE: '1' };
   const exited = spawn(process.execPath, ['-e', ''], { stdio: 'ignore', env });
   await once(exited, 'exit');

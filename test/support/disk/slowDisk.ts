@@ -11,11 +11,14 @@ export interface SlowDisk {
   /** Flushes pending writes, then blocks all further writes until {@link thaw}. */
   freeze(): Promise<void>;
   thaw(): Promise<void>;
-  /** Freezes and thaws the disk repeatedly until the signal aborts. It is frozen for longer than it is writable. */
+  /** Freezes and thaws the disk repeatedly until the signal aborts. The disk spends more time frozen than writable. */
   stutter(signal: AbortSignal): Promise<void>;
 }
 
-/** Phase durations of {@link SlowDisk.stutter}. A server aborts a snapshot after 5 s without an acknowledgment. */
+/**
+ * Time in milliseconds that the disk is frozen and writable in each cycle of {@link SlowDisk.stutter}. A server aborts
+ * a snapshot after 5 s without an acknowledgment.
+ */
 const [frozenMs, thawedMs] = [120, 60];
 
 /**

@@ -5,11 +5,17 @@ import { runBackup, type CompletedRun } from './engineRun';
 
 /** Strings in a backup's network traffic that identify points at which it can be paused. */
 export const pausePoints = {
-  /** The stream has been listed, and the server has not seen the snapshot request. */
+  /** Pause point after the stream is listed and before the server receives the snapshot request. */
   beforeSnapshot: 'STREAM.SNAPSHOT.',
-  /** The server has fixed the snapshot's last sequence, and can read no more than its window ahead. */
+  /**
+   * Pause point after the server has fixed the snapshot's last sequence. The server can read ahead by at most one flow
+   * control window.
+   */
   duringSnapshot: 'stream_snapshot_response',
-  /** The snapshot is on disk, and the server has not seen the first request for the messages that follow it. */
+  /**
+   * Pause point after the snapshot is written to disk and before the server receives the first request for newer
+   * messages.
+   */
   beforeTail: 'STREAM.MSG.GET.',
 } as const;
 

@@ -21,7 +21,7 @@ export type EngineReport =
   | { kind: 'result'; result: unknown }
   | { kind: 'failed'; error: string; code: ErrorCode };
 
-/** Error for an operation that rejected or whose process exited. It has no code if the process exited. */
+/** Error thrown if an engine operation fails or its child process exits. `code` is undefined if the process exited. */
 export class EngineError extends Error {
   constructor(
     message: string,

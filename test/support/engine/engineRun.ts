@@ -56,7 +56,10 @@ export function backupRequest(
   };
 }
 
-/** Returns a request to restore every stream of a source onto a server that has none of them. */
+/**
+ * Returns a request to restore every stream in the backup at `source`. The restore fails for streams that already
+ * exist.
+ */
 export function restoreRequest(
   settings: ConnectionSettings,
   source: string,

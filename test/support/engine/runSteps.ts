@@ -17,7 +17,7 @@ import { backupRequest, finishRun, restoreRequest, runBackup, workerFile } from 
 
 const neverAborted = new AbortController().signal;
 
-/** Accounts and folders that the commands of guided steps use. */
+/** Connections and folders that {@link runSteps} uses to execute the steps of a recovery guide. */
 export interface StepTargets {
   /** Connection to the mirror's account. */
   here: ConnectionSettings;

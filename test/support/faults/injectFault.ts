@@ -8,7 +8,10 @@ export const hookChannelName = 'jetstream-backup-fault-hook';
 
 let hook: () => Promise<void> = () => Promise.resolve();
 
-/** Sets the hook to run for calls that the test thread itself makes. */
+/**
+ * Sets the callback that runs before the targeted call if the fault's effect is `hook` and the call is on the test
+ * thread.
+ */
 export function setHook(body: () => Promise<void>): void {
   hook = body;
 }

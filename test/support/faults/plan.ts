@@ -24,8 +24,8 @@ const environmentDataKey = 'jetstream-backup-faults';
 const maxCallNameBytes = 1000;
 
 /**
- * Fault state in shared memory: the call count, a flag for whether the hook has run, and the name of the call that was
- * hit.
+ * Fault state that all threads share: the call count, whether the hook has run, and the name of the call that received
+ * the fault.
  */
 export class SharedFaultState {
   static readonly size = 8 + maxCallNameBytes;

@@ -49,7 +49,7 @@ export interface CampaignResult {
   archives: number;
   /** Number of archives that passed verification as intact. */
   whole: number;
-  /** Duration of the slowest verification in milliseconds. */
+  /** Duration of the slowest archive verification in milliseconds. */
   longest: number;
   /** Problems found, each with the seed that reproduces it. */
   faults: string[];

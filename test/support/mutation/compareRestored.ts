@@ -53,8 +53,8 @@ function formatConsumerPosition(
 }
 
 /**
- * Formats the pending ack count. It is not comparable with a delivery limit, because the server omits messages that
- * reached the limit.
+ * Formats the pending ack count for comparison. Returns `some` if the consumer has a delivery limit, because the server
+ * does not count messages that reached the limit.
  */
 function formatAckPending(maxDeliver: unknown, ackPending: number): string {
   return Number(maxDeliver ?? -1) > 0 ? 'some' : String(ackPending);

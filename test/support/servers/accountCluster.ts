@@ -61,7 +61,8 @@ export class AccountCluster {
       const noPlacement: object = { placement: undefined };
       await jsm.streams.update(name, { ...config, num_replicas: 1, ...noPlacement });
       for (let id = 1; id <= messagesPerStream; id += 1) {
-        // If the stream is on another server, its subject interest takes a moment to reach this one.
+        // Retry, because the subject interest of a stream on another server takes a moment to reach the connected
+        // server.
         await eventually(() => nc.jetstream().publish(name, `message ${id}`, { msgID: String(id) }));
       }
       if (servers.length === 1) return;

@@ -47,7 +47,9 @@ export function createCertificate(commonName: string, request: CertificateReques
   return { cert: encodePem('CERTIFICATE', certificate), key };
 }
 
-/** Common names by private key, which avoids parsing the issuer's name from its certificate. */
+/**
+ * Common name of each generated certificate, keyed by private key, so that an issuer's certificate need not be parsed.
+ */
 const names = new Map<string, string>();
 
 function commonNameOf({ key }: Certificate): string {

@@ -30,9 +30,9 @@ export interface ClusterOptions {
   /** JetStream domain of all servers. */
   domain?: string;
   /**
-   * Servers with little storage, which receive an R1 stream only through placement tags. Use this for servers that a
-   * test kills: 2.9.10 assigns new streams to the server that had the most free disk space at startup, even in the
-   * first minutes after that server goes down.
+   * Names of the servers to start with little storage, so that they receive an R1 stream only through placement tags.
+   * Use this for servers that a test kills: 2.9.10 assigns new streams to the server that had the most free disk space
+   * at startup, even in the first minutes after that server goes down.
    */
   small?: readonly string[];
   /**
@@ -102,7 +102,7 @@ async function checkClusterReady(servers: readonly NatsServer[]): Promise<void> 
     } finally {
       await nc.close();
     }
-    // Each server has its own folder for the stream.
+    // Wait until every server has removed its own folder for the probe stream.
     await Promise.all(servers.map(({ port }) => waitForStoreCleanup(port, name)));
   }
 }

@@ -21,8 +21,8 @@ export async function natsCli(args: string[], options: { configHome?: string } =
 }
 
 /**
- * Backs up an account into one folder with the last NATS CLI version that supported this. Only the last stream's data
- * is kept.
+ * Backs up an account into one folder with the last NATS CLI version that has `nats backup`. That command keeps only
+ * the last stream's data.
  */
 export async function backUpWithOldNatsCli(url: string, folder: string): Promise<void> {
   const home = mkdtempSync(join(tmpdir(), 'nats-cli-'));

@@ -43,7 +43,10 @@ export interface NatsServer {
   signal(signal: NodeJS.Signals): void;
   /** Shuts the server down gracefully, so that it notifies the rest of its cluster. */
   end(): Promise<void>;
-  /** Restarts an exited server with the same address and data. Stop the returned server before stopping this one. */
+  /**
+   * Starts a new process with the address and data of this exited server. Stop the new server before calling `stop` on
+   * the original.
+   */
   restart(): Promise<NatsServer>;
   /** Kills the process regardless of its state and deletes its folder. Safe to call twice. */
   stop(): Promise<void>;

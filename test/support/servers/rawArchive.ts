@@ -64,7 +64,8 @@ export async function startPartialRestore(
   for (let at = 0; at < bytesToSend; at += chunkSize) {
     const chunk = bytes.subarray(at, Math.min(bytesToSend, at + chunkSize));
     const send = () => nc.request(subject, chunk, { timeout: waitTimeoutMs });
-    // If another server handles the restore, its subscription takes a moment to reach this one.
+    // Retry the first chunk. If another server handles the restore, its subscription takes a moment to reach the
+    // connected server.
     await (at === 0 ? eventually(send) : send());
   }
   return subject;

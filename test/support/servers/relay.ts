@@ -13,7 +13,8 @@ export interface RelayOptions {
    */
   late?: (bytes: Buffer) => number;
   /**
-   * Optionally returns a promise that holds back a chunk, and later chunks on the same connection, until it resolves.
+   * Called for each chunk. If it returns a promise, that chunk and later chunks on the same connection wait until the
+   * promise resolves.
    */
   hold?: (bytes: Buffer) => Promise<unknown> | undefined;
 }

@@ -1,8 +1,8 @@
 import { randomInt } from 'node:crypto';
 
 /**
- * Port range below the ephemeral ports. From 32768 up, the operating system assigns ports to listeners on port 0 and to
- * outgoing connections.
+ * Bounds of the range from which test ports are picked. The range ends at 32768, where the operating system starts
+ * assigning ports to listeners on port 0 and to outgoing connections.
  */
 const [minPort, firstEphemeralPort] = [10_000, 32_768];
 

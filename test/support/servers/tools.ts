@@ -20,7 +20,8 @@ export const natsServerVersions: readonly string[] = versions.natsServer.filter(
 );
 
 /**
- * The last release of each minor version between the tested ones. Only extended runs such as `npm run prove` use them.
+ * Latest patch release of each minor server version between those in {@link natsServerVersions}. Only extended runs
+ * such as `npm run prove` use these versions.
  */
 export const intermediateServerVersions: readonly string[] = versions.natsServerBetween;
 

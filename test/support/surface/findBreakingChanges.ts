@@ -46,7 +46,10 @@ class SchemaComparer {
     return [...new Set(breaks)];
   }
 
-  /** Compares a union variant with its closest current match. It is not broken if any current variant is compatible. */
+  /**
+   * Returns the breaking changes between a released union variant and its closest current match. The list is empty if
+   * any current variant is compatible.
+   */
   private compareWithClosest(path: string, released: Schema, candidates: Schema[]): string[] {
     const isAccepted = (type: Schema['type']) =>
       this.direction === 'inputs' && (type === undefined || (type === 'number' && released.type === 'integer'));

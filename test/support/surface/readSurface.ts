@@ -14,7 +14,10 @@ interface Contributions {
   languageModelTools: { name: string; toolReferenceName: string; inputSchema: Schema }[];
 }
 
-/** Reads the public surface of a checkout from its `package.json` and its TypeScript source. */
+/**
+ * Reads the public interface (commands, settings, API types and CLI output) of a checkout from its `package.json` and
+ * TypeScript source.
+ */
 export function readSurface(root: string): Surface {
   const contributed = readContributions(root);
   const typed = readTypes(root);

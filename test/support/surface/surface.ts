@@ -14,10 +14,10 @@ export interface Surface {
   definitions: Definitions;
 }
 
-/** Folder that holds one `<release>.json` for each release. */
+/** Folder that holds the recorded public interface of each release, as `<release>.json`. */
 export const surfaceFolder = join(repositoryRoot, 'test', 'fixtures', 'surface');
 
-/** Returns the recorded surface of each release, by the name of the release. */
+/** Returns the recorded public interface of each release, paired with the release name. Throws if none is recorded. */
 export function readRecordedSurfaces(): [release: string, surface: Surface][] {
   const files = readdirSync(surfaceFolder).filter((file) => file.endsWith('.json'));
   if (files.length === 0) throw new Error(`${surfaceFolder} has no recorded release`);

@@ -28,7 +28,10 @@ export function createCaseBuilders(kind: VerdictCase['kind']) {
     ...overrides,
   });
 
-  /** Builds one case for each transition from a value to the next. */
+  /**
+   * Builds one test case for each pair of consecutive entries in `values`, changing the field from the first to the
+   * second.
+   */
   const walk = (
     field: string,
     values: OptionalFieldValue[],

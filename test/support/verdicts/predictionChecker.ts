@@ -28,7 +28,8 @@ export interface VerdictCase {
   kind: ConfigurationKind;
   field: string;
   /**
-   * Configuration to create. `to` is the update. Both are complete configurations, but may omit the name and subjects.
+   * Initial configuration, which the test then updates to `to`. Both are complete configurations, but may omit the name
+   * and subjects.
    */
   from: JsonObject;
   to: JsonObject;
@@ -62,7 +63,7 @@ export interface StoredConfig {
 /** Runs cases on a live server and compares the predicted outcomes with the actual ones. */
 export class PredictionChecker {
   readonly mismatches: Mismatch[] = [];
-  /** The configuration that the server stored for `from`, by case index. */
+  /** Configuration that the server stored for each case before the update under test, by case index. */
   readonly storedConfigs = new Map<number, StoredConfig>();
   /**
    * Counts of the requests sent, of the rejections predicted by server validation or by local rules, and of validation
@@ -263,7 +264,7 @@ export class PredictionChecker {
         (each) => changed === each || changed.startsWith(`${each}.`) || each.startsWith(`${changed}.`),
       );
       const isEquivalent = isSameValue(toPlainValue(from), toPlainValue(after));
-      // 2.9 omits the name of a durable consumer.
+      // nats-server 2.9 omits the name of a durable consumer, so ignore changes to that field.
       const isName = changed === 'name' && kind === 'consumer';
       if (!isPredicted && !isEquivalent && !isName)
         this.recordMismatch(
@@ -287,8 +288,8 @@ export class PredictionChecker {
   }
 
   /**
-   * Checks the predicted error code. A reason includes the server's err_code unless it is the generic one. If several
-   * rules are violated, the server reports only one.
+   * Records a mismatch if the server's error code differs from the predicted one. A predicted reason includes the
+   * err_code unless the code is generic. If several rules are violated, the server reports only one.
    */
   private checkErrorCode(
     kind: ConfigurationKind,

@@ -35,8 +35,8 @@ function readJsonNamesFromBinary(version: string): string[] {
 }
 
 /**
- * Probes one field. The stream name in the request differs from the one in the subject, so nothing is created if the
- * field is ignored.
+ * Returns whether the server recognizes a configuration field, by sending an invalid value for it. The stream name in
+ * the request differs from the one in the subject, so nothing is created if the field is ignored.
  */
 async function isFieldKnownToServer(
   connection: ServerConnection,

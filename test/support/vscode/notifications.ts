@@ -3,7 +3,8 @@ import type { Locator, Page } from 'playwright-core';
 import { waitTimeoutMs } from '../waitTimeout';
 
 /**
- * Shortcut that `openVscode` binds to opening the notification center. It has no effect if the center is already open.
+ * Keyboard shortcut that `openVscode` binds to opening the notification center. Pressing it has no effect if the center
+ * is already open.
  */
 export const notificationCenterShortcut = 'Control+Alt+Shift+N';
 

@@ -14,8 +14,8 @@ export class RowCommands {
   constructor(private readonly page: Page) {}
 
   /**
-   * Runs the command and resolves immediately afterward. The retry prompt is watched in the background while the test
-   * continues.
+   * Runs `action`, which invokes a command on a row, and resolves when it returns. In the background, repeats `action`
+   * once if the extension reports that VS Code lost the selection.
    */
   async invoke(action: () => Promise<void>): Promise<void> {
     const invocationId = ++this.invocationCount;

@@ -14,11 +14,12 @@ export interface ThreadLoad {
 const maxBlockMs = 50;
 
 /**
- * Maximum number of attempts. Code that blocks the thread does so every time, whereas noise from a busy machine varies.
+ * Maximum number of measurements before {@link assertNonBlocking} fails. Code that blocks the thread does so every
+ * time, whereas noise from a busy machine varies.
  */
 const maxAttempts = 5;
 
-/** Sampling interval in milliseconds. */
+/** Interval in milliseconds between readings of the thread's CPU time. */
 const sampleIntervalMs = 5;
 
 /** Measures the CPU usage of the calling thread while `body` runs. */

@@ -10,8 +10,8 @@ export class VscodePrompts extends VscodeWindow {
   /** Runs a command by its title in the palette, e.g. `JetStream: Add Context…`. */
   async runCommand(title: string): Promise<void> {
     const row = this.quickPickRow(title);
-    // Reopen the palette on each attempt. It does not pick up the commands of an extension that starts while it is
-    // open.
+    // Reopen the palette on each attempt, because an open palette does not list the commands of an extension that
+    // starts later.
     await retryInputUntil(
       async () => {
         await this.searchPalette(title);
@@ -113,7 +113,7 @@ export class VscodePrompts extends VscodeWindow {
     await input.waitFor();
     // Wait for the dialog's initial path, which overwrites anything that was typed earlier.
     await eventually(async () => assert.notEqual(await input.inputValue(), ''));
-    // The dialog accepts the folder that it loaded last. A subfolder in its list shows that it has loaded this one.
+    // The dialog accepts the folder that it loaded last. Once it lists a subfolder of `path`, it has loaded `path`.
     const [subfolder] = readdirSync(path, { withFileTypes: true }).filter((each) => each.isDirectory());
     if (subfolder === undefined) throw new Error(`${path} needs a subfolder to detect that the dialog has loaded it`);
     // A click while the dialog is still loading the folder only navigates into it.
