@@ -22,8 +22,8 @@ export interface AcceptSnapshotContext extends TailContext {
 }
 
 /**
- * Checks a verified snapshot against the server, adds what it omitted, and registers its files with the set. If something
- * cannot be added, the snapshot is kept and the result has an `error`.
+ * Checks a verified snapshot against the server, adds the messages and consumers that the snapshot omitted, and
+ * registers its files with the set. If some cannot be added, the snapshot is kept and the result has an `error`.
  *
  * @throws BackupError if the snapshot must be discarded
  */
@@ -34,7 +34,8 @@ export async function acceptSnapshot(
 ): Promise<StreamBackup> {
   const { set, server, api, withConsumers } = context;
   const { name } = backup.info.config;
-  // A V1 archive has its own copy of the configuration, which the server reads later than the announced one.
+  // A V1 archive has its own copy of the configuration, which the server reads after sending the snapshot response.
+  // Check both copies for the placeholder subject of a replace or deletion in progress.
   if (isPaused(snapshot.config) || isPaused(snapshot.summary.config ?? snapshot.config)) throw pausedStreamError(name);
   const comparison = await compareWithServer(server, api, backup, withConsumers, snapshot);
   const { compared, live, missingConsumers, offlineConsumers } = comparison;

@@ -158,8 +158,8 @@ async function writeStreamsToSet(set: BackupSetWriter, run: BackupRun): Promise<
 }
 
 /**
- * Reports what a snapshot blocks on this server version, and warns if the disk may be too small. Runs before any
- * transfer.
+ * Reports which operations a snapshot blocks on this server version, and warns if the disk may be too small. Runs
+ * before any transfer.
  */
 async function reportPreflight(
   api: JetStreamApi,
@@ -197,7 +197,10 @@ function reportSnapshotTimes(backups: StreamBackup[], emit: Emit): void {
   emit({ kind: 'message', level: 'info', text });
 }
 
-/** Keeps or discards the set as described in {@link backup}. */
+/**
+ * Completes the set and returns its folder. Discards the set and returns undefined if no stream was saved, or if the
+ * backup was canceled without `keepPartial`.
+ */
 async function finishOrDiscardSet(
   set: BackupSetWriter,
   { request, api, startedAt, unsure, signal }: BackupRun,

@@ -29,6 +29,6 @@ export interface BackupRequest {
    */
   serverAwayMs?: number;
   toolVersion: string;
-  /** Labels the set as a safety backup that was taken for this operation. */
+  /** The operation that this backup protects against. If present, the set is labeled as a safety backup. */
   safety?: SafetyReason;
 }

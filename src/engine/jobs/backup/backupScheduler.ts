@@ -60,7 +60,10 @@ export class BackupScheduler {
   /** Whether snapshot data from the exporting account is blocked. Once detected for one stream, this applies to all. */
   private lacksExports = false;
   private readonly largeStreamSemaphore: Semaphore;
-  /** Limit for small streams. It is twice the transfer limit, so that some are compared while others are received. */
+  /**
+   * Concurrency limit for small streams. It is twice the transfer limit, so that some streams are compared with the
+   * server while others are received.
+   */
   private readonly smallStreamSemaphore = new Semaphore(2 * maxSmallTransfersPerWorker);
   private readonly inFlightLimiter = new InFlightLimiter({
     streams: maxSmallTransfersPerWorker,
@@ -68,7 +71,9 @@ export class BackupScheduler {
   });
   /** Streams whose files are written but not yet flushed. */
   private readonly unflushedStreams = new Map<string, ListedStream>();
-  /** Yields to the event loop. After cancellation, thousands of streams can finish in a row without any I/O. */
+  /**
+   * Helper that yields to the event loop. After cancellation, thousands of streams can finish in a row without any I/O.
+   */
   private readonly yielder = new EventLoopYielder();
   private readonly context: AcceptSnapshotContext;
 
@@ -154,8 +159,8 @@ export class BackupScheduler {
   }
 
   /**
-   * Flushes a small stream. This is deferred until all streams are written, because flushing many files together costs
-   * little more than flushing one. After cancellation, flushes only if the streams are kept.
+   * Flushes a small stream's files to disk. This is deferred until all streams are written, because flushing many files
+   * together costs little more than flushing one. After cancellation, flushes only if the streams are kept.
    *
    * @returns The failed backup, or undefined if there was no error.
    */
@@ -192,7 +197,10 @@ export class BackupScheduler {
     return new BackupError('streamNotFound', text, { cause: error });
   }
 
-  /** Takes a snapshot and retries it, because the failure of a snapshot of an active stream is usually transient. */
+  /**
+   * Takes a snapshot and retries once after a transient failure, which is common for an active stream. If the retry
+   * fails because a consumer does not respond, takes a snapshot without consumers.
+   */
   private async snapshotWithRetry(backup: ListedStream): Promise<StreamBackup> {
     const name = backup.info.config.name;
     const { consumers } = this.request;

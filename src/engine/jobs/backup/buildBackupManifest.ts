@@ -9,7 +9,7 @@ export interface StreamBackup {
   result: StreamBackupResult;
   /** Stream information. Absent if the stream could not be read. */
   info?: StreamInfo;
-  /** Live consumers before the snapshot. */
+  /** The stream's consumers on the server, as listed before the snapshot. */
   consumers?: ConsumerInfo[];
   /** Names of the consumers that did not respond before the snapshot. */
   offlineConsumers?: string[];

@@ -23,7 +23,8 @@ export async function compareWithCatalog(
   const missingStreams = isAccountListed ? await findMissingStreams(catalog, result) : [];
   const time = Date.now();
   if (missingStreams.length > 0 && result.streams.every(({ name }) => !hasEarlierRestorePoint(catalog, name, result))) {
-    // Losing every stream is a reset. An empty account leaves no set that could show it.
+    // If every stream has disappeared, record them as reset. A backup of an empty account creates no set from which the
+    // catalog could detect this.
     const observations = missingStreams.map((stream) => ({ stream, time, isConfirmed: false }));
     await recordObservations([backupFolder], settings.context, observations);
     catalog = await readCatalog(backupFolder, settings.context, { signal });
@@ -38,7 +39,10 @@ export async function compareWithCatalog(
   return { ...(resets.length > 0 && { resets }), ...(missingStreams.length > 0 && { missingStreams }) };
 }
 
-/** Returns the streams that were backed up since the previous account backup and were not deleted with this product. */
+/**
+ * Returns the streams that are absent from this backup, although they were backed up in or after the previous account
+ * backup and were not deleted with this product.
+ */
 async function findMissingStreams(catalog: Catalog, { directory, streams }: BackupResult): Promise<string[]> {
   const presentStreams = new Set(streams.map(({ name }) => name));
   const earlierCatalog = directory === undefined ? catalog : await catalog.withoutSets(new Set([directory]));

@@ -60,8 +60,8 @@ export async function compareWithServer(
 }
 
 /**
- * Explains how an archive differs from the announced state. Returns undefined if it has the same message count and
- * continues from the same sequence.
+ * Explains how an archive differs from the stream state in the snapshot response. Returns undefined if both have the
+ * same message count and continue from the same sequence.
  */
 function explainDifference(config: StreamConfig, summary: ArchiveSummary, announced: StreamState): string | undefined {
   const extraCount = summary.messages + (summary.uncounted ?? 0) - announced.messages;

@@ -11,8 +11,8 @@ import { formatBytes } from '../../util/formatBytes';
 import { countSubjectsAtRisk, wereExpiredOrConsumed } from './omittedSubjects';
 
 /**
- * Minimum time limit for reading the tail. A longer snapshot leaves a longer tail, so the limit is twice the snapshot's
- * duration if that is greater.
+ * Minimum time limit for reading the tail, the messages published during a snapshot. A longer snapshot leaves a longer
+ * tail, so the limit is twice the snapshot's duration if that is greater.
  */
 const minTimeLimitMs = 60_000;
 /**
@@ -36,7 +36,10 @@ export interface TailContext {
   api: JetStreamApi;
   pool: WorkerPool;
   settings: ConnectionSettings;
-  /** Limit on concurrent tail reads, because each one queues many requests on the server. */
+  /**
+   * Limit on how many streams concurrently read the messages published during their snapshot, because each read queues
+   * many requests on the server.
+   */
   tailReadSemaphore: Semaphore;
   log: (level: 'info' | 'warning' | 'error', text: string) => void;
   signal: AbortSignal;

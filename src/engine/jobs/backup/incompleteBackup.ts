@@ -13,7 +13,10 @@ export function offlineConsumersError(stream: string, consumers: readonly string
   return { code: 'timeout', message };
 }
 
-/** Combines the reasons why a kept backup is incomplete into the `error` of its result, which has the first one's code. */
+/**
+ * Combines the errors that make a backup incomplete into one `error` field, which has the code of the first error.
+ * Returns an empty object if there are none.
+ */
 export function mergeIntoErrorField(errors: readonly (PlainError | undefined)[]): { error?: PlainError } {
   const found = errors.filter((error) => error !== undefined);
   const [first] = found;

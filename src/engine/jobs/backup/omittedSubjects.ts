@@ -25,7 +25,8 @@ export function countSubjectsAtRisk(
     Math.max(0, Math.min(omitted, numberOf(state['num_subjects']) || omitted));
   if (summary.format === 'v2')
     return hasRollups || hasOverwritingSubjectLimit(config) ? capAtSubjectCount(missingCount) : 0;
-  // A V1 archive keeps the records that a limit replaces, and it includes some newer messages, which hide omitted ones.
+  // A V1 archive keeps messages that a per-subject limit overwrites, so only rollups matter. It also includes some
+  // newer messages, which can mask omitted messages in the count.
   if (!hasRollups) return 0;
   if (snapshotSuspendsLimits) return capAtSubjectCount(missingCount + Number(summary.lastSeq - announced.lastSeq));
   return config['max_age'] || config['allow_msg_ttl'] === true ? 0 : capAtSubjectCount(missingCount);

@@ -4,9 +4,9 @@ import { mapYielding } from '../../util/eventLoopYielder';
 import { runInDependencyOrder } from '../run/runInDependencyOrder';
 
 /**
- * Calls `body` for every stream in order, but for an origin only after its mirrors and sourcing streams are done. This
- * keeps a reader's backup from being ahead of its origin's, which would make the reader skip new messages after a
- * restore. An origin that deletes consumed messages runs before its readers, because messages in transit would
+ * Calls `body` for every stream in order, but for an origin only after its mirrors and sourcing streams are done. If
+ * the backup of a mirror or sourcing stream were ahead of its origin's backup, that stream would skip new messages
+ * after a restore. An origin that deletes consumed messages runs first instead, because messages in transit would
  * otherwise be in neither backup. Errors are thrown after all calls have finished.
  */
 export async function runInReplicationOrder<T>(

@@ -22,7 +22,10 @@ export interface SafetyBackupRequest extends ServerTarget, Pick<RestoreRequest, 
   toolVersion: string;
 }
 
-/** Records the state of streams that an operation changed in the catalog of every known location. Never throws. */
+/**
+ * Records the new state of changed streams in the catalog of every known backup location, so that the change is not
+ * reported as a reset. Never throws.
+ */
 export async function recordStreamChanges(
   request: Omit<SafetyBackupRequest, 'server'>,
   observations: StreamObservation[],

@@ -16,18 +16,18 @@ import { withApi, type ServerTarget } from './withApi';
 type Emit = (event: RunEvent<never>) => void;
 
 /**
- * How long the last sequence must be stable after the subjects are swapped. The server still stores and acknowledges
- * the messages that were in its queue or its Raft log at that moment.
+ * Delay between replacing the stream's subjects with a placeholder subject and checking its last sequence. The server
+ * still stores and acknowledges the messages that were already in its queue or its Raft log.
  */
 const settleDelayMs = 250;
 
 /**
- * Pauses intake and deletes a stream if it still matches `before`. If the stream is not deleted, the caller must resume
- * intake.
+ * Blocks publishers by replacing the stream's subjects with a placeholder subject, then deletes the stream if it still
+ * matches `before`. If the stream is not deleted, the caller must restore its subjects.
  *
  * @returns False if the stream has changed.
- * @throws BackupError if the stream still exists, or {@link DeletionUnknownError} if that is unknown. Never throws once the
- * deletion is confirmed.
+ * @throws BackupError if the stream still exists, or {@link DeletionUnknownError} if that is unknown. Never throws once
+ * the deletion is confirmed.
  */
 export async function deleteStreamIfUnchanged(
   target: ServerTarget,
@@ -38,7 +38,7 @@ export async function deleteStreamIfUnchanged(
 ): Promise<boolean> {
   const { name } = before.info.config;
   return await withDeleteLock(target, name, emit, signal, async (api) => {
-    // Swapping the subjects sends the entire configuration, so it would undo any change made since the backup.
+    // Replacing the subjects sends the entire configuration, which would undo any change made since the backup.
     if (!isSameStream(before.info, await api.streamInfo(name))) return false;
     throwIfAborted(signal, `Deleting stream ${name}`);
     await pause.start(api);

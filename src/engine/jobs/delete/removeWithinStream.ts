@@ -13,9 +13,15 @@ import { withApi } from './withApi';
 
 /** The data to delete from a stream that is itself kept. */
 export type InStreamRemoval =
-  /** @param subject Restricts the purge to this subject, which may contain the wildcards `*` and `>`. */
+  /**
+   * A purge of the stream's messages.
+   *
+   * @param subject Restricts the purge to this subject, which may contain the wildcards `*` and `>`.
+   */
   | { kind: 'messages'; subject?: string }
   /**
+   * The deletion of a single message.
+   *
    * @param time Timestamp of the message that the user saw. A recreated stream has a different message at the same
    * sequence.
    */

@@ -23,7 +23,8 @@ const maxAttempts = 3;
 
 /**
  * Deletes one stream so that the deletion can be rolled back, even after the process is killed. If a delete method
- * succeeds, the caller must call {@link end} or {@link interrupt}. If it throws, it has already done so.
+ * succeeds, the caller must call {@link end} or {@link interrupt}. A delete method that throws has already called one
+ * of them.
  */
 export class SafeDeletion {
   readonly steps: ReplacementStep[] = [];
@@ -33,7 +34,11 @@ export class SafeDeletion {
   original: StreamInfo | undefined;
   private operation: RecordedOperation | undefined;
 
-  /** @param replacement The backup that is restored afterward, if any. */
+  /**
+   * Prepares the deletion of one stream. Sends no request.
+   *
+   * @param replacement The backup that is restored afterward, if any.
+   */
   constructor(
     private readonly request: SafetyBackupRequest & { server: KnownServer },
     private readonly stream: string,
@@ -42,7 +47,9 @@ export class SafeDeletion {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Creates a safety backup, pauses intake and deletes the stream. Retries if the stream changed after the backup. */
+  /**
+   * Creates a safety backup, blocks publishers and deletes the stream. Retries if the stream changed after the backup.
+   */
   async backUpAndDelete(): Promise<void> {
     const { request, stream, emit, signal } = this;
     for (let attempt = 1; ; attempt += 1) {
@@ -148,7 +155,8 @@ export class SafeDeletion {
   }
 
   /**
-   * Restores the subjects, even after cancellation.
+   * Restores the stream's original subjects after a deletion did not happen, even after cancellation. Then removes the
+   * operation's record, or keeps it if the outcome is uncertain.
    *
    * @param failure The error that prevented the deletion.
    */
@@ -161,8 +169,8 @@ export class SafeDeletion {
     const { server, ...uncheckedTarget } = target;
     const resume = () =>
       withApi(uncheckedTarget, neverAborted, async (api) => {
-        // The temporary subject of a paused stream identifies the server. Its absence is meaningful only on the planned
-        // server, so verify the server in that case.
+        // Finding the placeholder subject proves that this is the right server. Its absence is meaningful only on the
+        // planned server, so verify the server in that case.
         if (await resumeIntake(api, pause.original, pause.subject)) return true;
         await assertSameServer({ server }, api);
         return false;

@@ -10,7 +10,11 @@ export interface StreamFingerprint {
   consumers: string;
 }
 
-/** @throws BackupError `streamNotFound`, or the error of a request */
+/**
+ * Reads a stream's info and the configurations of its durable consumers.
+ *
+ * @throws BackupError `streamNotFound`, or the error of a request
+ */
 export async function readFingerprint(api: JetStreamApi, stream: string): Promise<StreamFingerprint> {
   const { consumers, missing } = await api.readConsumerListing(stream);
   const durable = consumers.flatMap(({ config }) => (config.durable_name === undefined ? [] : stringifyJson(config)));

@@ -31,7 +31,8 @@ export interface ExtractToStoreRequest extends ExtractRequest {
    */
   account: string;
   /**
-   * The value `stopped`, which confirms that no server is running. Required if the operating system cannot show this.
+   * The value `stopped`, which confirms that no server is running. Required if the operating system cannot report
+   * whether a server is using the data directory.
    */
   confirm?: string;
 }

@@ -99,7 +99,7 @@ class LiveMessageReader {
     const replies = await inParallel(leadingRanges, this.concurrency, (part) => this.readNextMessage(part.begin));
     const bySequence = new Map(replies.flatMap((message) => (message === undefined ? [] : [[message.seq, message]])));
     const found = [...bySequence.values()].slice(0, count);
-    // The messages found so far have no gaps between them, but more may follow the last one.
+    // No matching message was skipped so far, but more may follow the last one found.
     for (let last = found.at(-1); last !== undefined && found.length < count;) {
       last = await this.readNextMessage(last.seq + 1n);
       if (last !== undefined) found.push(last);

@@ -9,7 +9,8 @@ import { withApi } from '../delete/withApi';
  * unreachable, because the server may no longer exist.
  *
  * @param settings Undefined if the operation's context no longer exists.
- * @throws BackupError if the operation is still running, or if the stream's subjects are still swapped.
+ * @throws BackupError if the operation is still running, or if the stream still has the placeholder subject that blocks
+ * publishers.
  */
 export async function dismissOperation(folder: string, settings: ConnectionSettings | undefined): Promise<void> {
   const { stream, original } = await readInterruptedOperation(folder);

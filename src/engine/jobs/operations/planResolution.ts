@@ -27,7 +27,10 @@ export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'> {
 /** The steps needed to finish or roll back an operation, given the current state of its stream. */
 export interface ResolutionPlan {
   operation: UnfinishedOperation;
-  /** Present if the original stream still exists. Its subjects are restored first if they are swapped. */
+  /**
+   * State of the original stream, if it still exists. If `isPaused` is true, it has a placeholder subject and its own
+   * subjects are restored first.
+   */
   original?: { server: KnownServer; isPaused: boolean };
   /** The restore to run, if any. `plan` is undefined if a leftover of the interrupted upload must be deleted first. */
   restore?: { request: RestoreRequest; plan?: RestorePlan };
@@ -85,10 +88,10 @@ async function findOriginalStream(
 ) {
   const live = original === undefined || isDeleted ? undefined : await findStreamWithLeader(api, stream);
   const isPaused = original !== undefined && live?.config.subjects?.includes(original.pausedSubject) === true;
-  // A paused stream has a temporary subject that is unique to this operation. That subject identifies the server, even
-  // if all its other streams have been recreated.
+  // The placeholder subject that blocks publishers is unique to this operation. If the stream has it, that identifies
+  // the server, even if all other streams have been recreated.
   if (!isPaused) await assertSameServer({ server: omitStreamFromIdentity(server, stream) }, api);
-  // Another operation has swapped the subjects, and has to be resolved first.
+  // The stream has the placeholder subject of another operation, which must be resolved first.
   if (!isPaused && live !== undefined && hasPausedSubject(live.config)) throw pausedStreamError(stream);
   if (original === undefined || live === undefined || (!isPaused && live.created !== original.created))
     return undefined;

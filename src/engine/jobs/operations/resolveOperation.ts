@@ -15,7 +15,10 @@ import { deleteLeftover } from './uploadLeftover';
 import { withApi } from '../delete/withApi';
 
 export interface ResolutionResult {
-  /** False if the restore or the deletion failed. The record is then kept. */
+  /**
+   * Whether the operation was finished or rolled back. If false, the restore or deletion failed and the operation's
+   * record is kept.
+   */
   isResolved: boolean;
   restore?: RestoreResult;
   removal?: RemoveResult;

@@ -9,7 +9,9 @@ export interface ServerRemoval {
   peer: string;
   /** Whether the server may be removed even if it is online. Default: false. */
   force?: boolean;
-  /** All accounts that have JetStream on the cluster, spelled like the `account` of the reports. */
+  /**
+   * All accounts that have JetStream on the cluster, in the same format as the `account` field of a recovery report.
+   */
   accounts: readonly string[];
   /** Whether `accounts` may be incomplete. Default: false. */
   mayOmitAccounts?: boolean;
@@ -101,7 +103,10 @@ function requireMetaGroup({ quorumOfMeta: meta, clustered, notKnown, serverVersi
   return { size, peers };
 }
 
-/** Lists each stream once, with its newest backup, even if several contexts belong to its account. */
+/**
+ * Returns the streams that may lose messages if `peer` is removed. Lists each stream once, with its newest backup, even
+ * if several contexts belong to its account.
+ */
 function findStreamsAtRisk(reports: readonly RecoveryReport[], peer: string): StreamAtStake[] {
   const found = new Map<string, StreamAtStake>();
   const backupTime = (stream?: StreamAtStake) => Date.parse(stream?.lastVerifiedBackup?.takenAt ?? '') || 0;

@@ -51,8 +51,8 @@ export async function planServerRemoval(
 }
 
 /**
- * Rejects a context of another cluster, because an account of the same name on that cluster would hide the account that
- * is at risk.
+ * Returns the accounts seen through another context, after verifying that it reaches the same cluster. An account of
+ * the same name on a different cluster would otherwise hide the account that is at risk.
  */
 async function verifySameCluster(
   request: ServerRemovalRequest,

@@ -19,7 +19,7 @@ export interface StreamRemoval {
  * Determines for each stream whether a peer can be removed without data loss. Sends no requests.
  *
  * @param force Allows the removal even if the peer is online, or if it is unknown whether another server can replace
- * it.
+ * the peer.
  */
 export function planStreamRemoval(
   report: RecoveryReport,

@@ -20,7 +20,8 @@ export interface ServerAccounts {
 }
 
 /**
- * Verifies that a system context reaches the servers of a context, and lists their accounts.
+ * Verifies that a system account context reaches the same servers as its paired context, and lists the accounts on
+ * those servers.
  *
  * @throws BackupError if either context cannot connect; `invalidOption` if the pairing cannot be verified.
  */

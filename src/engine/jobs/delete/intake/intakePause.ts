@@ -9,17 +9,24 @@ import { leaderlessStreamError } from '../../run/streamAvailability';
 import { acceptsPublishes, buildCopiedMessageWarnings, describePauseRejection } from './intakeWarnings';
 
 /**
- * Stops a stream from accepting messages by swapping its subjects for an unused one. Unlike sealing, this can be
- * undone, and unlike lowering a limit, it removes nothing.
+ * Stops a stream from accepting messages by replacing its subjects with an unused placeholder subject. Unlike sealing,
+ * this can be undone, and unlike lowering a limit, it removes nothing.
  */
 export class IntakePause {
   readonly subject = createPausedSubject();
-  /** State of the pause. `unconfirmed` means that the update was sent but got no reply, so it may still take effect. */
+  /**
+   * Whether the stream has its own subjects (`open`) or the placeholder subject (`paused`). `unconfirmed` means that
+   * the update was sent but got no reply, so it may still take effect.
+   */
   state: 'open' | 'unconfirmed' | 'paused' = 'open';
   /** Reasons why the stream can still receive messages. */
   readonly warnings: string[];
 
-  /** @param original The stream's configuration on the server. */
+  /**
+   * Prepares to block publishing to a stream. Sends no request.
+   *
+   * @param original The stream's configuration on the server.
+   */
   constructor(readonly original: StreamConfig) {
     this.warnings = buildCopiedMessageWarnings(original);
   }
@@ -30,7 +37,8 @@ export class IntakePause {
   }
 
   /**
-   * Swaps the subjects. If the server rejects that, adds a warning instead.
+   * Replaces the stream's subjects with the placeholder subject. If the server rejects the update, adds a warning
+   * instead.
    *
    * @throws BackupError if the server is unavailable or does not reply
    */
@@ -57,9 +65,10 @@ export class IntakePause {
 const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, serverCodes.allPeersOffline]);
 
 /**
- * Restores a stream's original subjects if it still has `pausedSubject`. Other changes to its configuration are kept.
+ * Restores a stream's original subjects if it still has the placeholder subject `pausedSubject`. Other changes to its
+ * configuration are kept.
  *
- * @returns Whether the stream was paused.
+ * @returns Whether the stream had the placeholder subject.
  */
 export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pausedSubject: string): Promise<boolean> {
   const config = (await findStreamWithLeader(api, original.name))?.config;

@@ -32,7 +32,10 @@ export function acceptsPublishes({ subjects = [], sealed }: StreamConfig): boole
   return subjects.length > 0 && sealed !== true;
 }
 
-/** Returns the warning for a mirror or sourcing stream, which keeps copying messages after its subjects are swapped. */
+/**
+ * Returns a warning for a mirror or sourcing stream, which keeps copying messages even after publishers are blocked.
+ * Returns no warning for other streams.
+ */
 export function buildCopiedMessageWarnings({ name, mirror, sources = [], sealed }: StreamConfig): string[] {
   if (sealed === true || (mirror === undefined && sources.length === 0)) return [];
   return [
@@ -43,7 +46,9 @@ export function buildCopiedMessageWarnings({ name, mirror, sources = [], sealed 
   ];
 }
 
-/** Returns the warning for a stream whose subjects cannot be swapped. */
+/**
+ * Returns the warning that late messages may be lost because the server rejects the update that would block publishers.
+ */
 export function describePauseRejection(stream: string, rejection: { code: string | number }): string {
   const reason =
     rejection.code === 'permissionDenied'
@@ -57,8 +62,9 @@ function describeLateMessageRisk(stream: string, reason: string): string {
 }
 
 /**
- * Sends the update that would swap the subjects, but with another name in its body, so that it cannot take effect.
- * This tests both the user's permission and the configuration: 2.9 rejects the swap for most streams with `republish`.
+ * Tests whether the stream's subjects can be replaced with a placeholder subject, and returns the rejection if they
+ * cannot. The update has another stream name in its body, so that it cannot take effect. This tests both the user's
+ * permission and the configuration: 2.9 rejects the update for most streams with `republish`.
  */
 async function probePause(api: JetStreamApi, config: StreamConfig): Promise<{ code: string | number } | undefined> {
   const body = { ...config, name: generateUnusedName(), subjects: [createPausedSubject()] };

@@ -42,13 +42,16 @@ export interface Replacement {
   /** Name of the stream in the backup. */
   stream: string;
   overrides: RestoreOverrides;
-  /** True if the stream is restored as a copy without its outputs. */
+  /** True if the stream is restored as an inactive copy, without the settings that send its messages elsewhere. */
   inactive?: boolean;
 }
 
 const recordFormatVersion = 1;
 
-/** Maximum number of streams that identify the server. An account can have tens of thousands. */
+/**
+ * Maximum number of streams whose creation times are recorded to identify the server. An account can have tens of
+ * thousands.
+ */
 const maxKnownStreams = 100;
 
 /** Returns the text of a record's file. Paths inside `location` are relative, so that the location can be moved. */
@@ -58,7 +61,11 @@ export function serializeRecord(record: OperationRecord, location: string): stri
   return `${stringifyJson({ format: recordFormatVersion, ...stored, server: { ...record.server, created } }, 2)}\n`;
 }
 
-/** @throws BackupError `archiveDamaged` if the content of `file` is not a record */
+/**
+ * Validates and converts the JSON of an operation record, resolving its paths against `location`.
+ *
+ * @throws BackupError `archiveDamaged` if the content of `file` is not a record
+ */
 export function parseRecord(json: JsonObject, location: string, file: string): OperationRecord {
   if (!isOperationRecord(json)) throw new BackupError('archiveDamaged', `${file} is not a valid operation record.`);
   const stored = json as unknown as OperationRecord;
