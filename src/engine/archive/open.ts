@@ -46,8 +46,8 @@ export interface VerifierOptions {
    */
   stream?: string;
   /**
-   * For a restore: the known fields of the configuration that will be sent. For V1, missing fields come from the
-   * archive. If set, the summary includes the `spread` of the messages.
+   * Known fields of the stream configuration that a restore will send. For V1, missing fields come from the archive. If
+   * set, the summary includes the distribution of the messages in `spread`.
    */
   sent?: Partial<StreamConfig>;
   observer?: MessageObserver | undefined;

@@ -26,10 +26,11 @@ export async function* renameArchive(chunks: AsyncIterable<Uint8Array>, name: st
 }
 
 /**
- * Returns a verified archive for the stream `name`, with every push consumer redirected to its {@link inactiveDeliverSubjectOf}. A
- * consumer starts to deliver before the restore's reply arrives, so an update after the restore would be too late.
+ * Rewrites a verified archive for the stream `name`, redirecting every push consumer to its inactive deliver subject
+ * (see {@link inactiveDeliverSubjectOf}). A consumer starts to deliver before the restore's reply arrives, so an update
+ * after the restore would be too late.
  *
- * @throws as {@link renameArchive}
+ * @throws The same errors as {@link renameArchive}.
  */
 export async function* redirectArchiveConsumers(
   chunks: AsyncIterable<Uint8Array>,

@@ -26,21 +26,21 @@ export const limits = {
    */
   blockIndex: 64 * MiB,
   /**
-   * Maximum size in bytes of a file that is buffered until the data it depends on has been read. Fits an `index.db`
-   * with a million subjects.
+   * Maximum size in bytes of an archived file that must be buffered until the files it depends on have been read. Large
+   * enough for an `index.db` with a million subjects.
    */
   heldFile: 64 * MiB,
   /** Maximum size of a record in a message block, in bytes. Matches the server's limit. */
   record: 32 * MiB,
   /**
-   * Maximum number of sequences missing between the messages of one block. Servers skip up to 65,536 there; more are
-   * possible only after messages that were purged by sequence. At this limit, server 2.14.9 needs eight seconds and 0.5
-   * GiB.
+   * Maximum number of sequences missing between the messages of one block. Servers skip up to 65,536 sequences within a
+   * block; larger gaps occur only after a purge by sequence. At this limit, server 2.14.9 needs eight seconds and 0.5
+   * GiB of memory for the block.
    */
   missingInBlock: 64 * MiB,
   /**
-   * Maximum size of a V2 message in bytes. It may come from a memory stream, where the record limit does not apply. The
-   * message is not buffered.
+   * Maximum size of a message in a V2 archive, in bytes. It exceeds the record limit, which does not apply to messages
+   * from memory streams. The verifier does not buffer the message.
    */
   message: 1024 * MiB,
   /** Maximum length of a V2 entry name in bytes. Matches the server's limit. */
@@ -51,7 +51,7 @@ export const limits = {
   consumers: 1_000_000,
   /** Maximum total size of the serialized consumer configurations of a stream, in bytes. */
   configurations: 512 * MiB,
-  /** Maximum number of message blocks per stream, which is 16 TB of messages. */
+  /** Maximum number of message blocks per stream. That many blocks hold 16 TB of messages. */
   blocks: 2_000_000,
   /**
    * Maximum memory for a sequence set in bytes. Fits eight billion consecutive sequences, or four million widely spaced

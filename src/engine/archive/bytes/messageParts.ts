@@ -10,7 +10,7 @@ const maxParts = 1024;
 export class MessageParts {
   private readonly messageCounts = new Float64Array(maxParts);
   private readonly bytes = new Float64Array(maxParts);
-  /** Oldest timestamp of each part, in nanoseconds since the Unix epoch (approximate). */
+  /** Approximate timestamp of the oldest message in each part, in nanoseconds since the Unix epoch. */
   private readonly oldestTimestamps = new Float64Array(maxParts);
   private readonly lastSeqHigh = new Uint32Array(maxParts);
   private readonly lastSeqLow = new Uint32Array(maxParts);
@@ -45,9 +45,10 @@ export class MessageParts {
   }
 
   /**
-   * Returns the non-empty parts.
+   * Returns the message count, size and oldest timestamp of each part that still has live messages.
    *
-   * @param liveCounts Number of live messages in each part. Their size is unknown, so byte counts include deleted messages.
+   * @param liveCounts Number of live messages in each part. The size of only the live messages is unknown, so the
+   * returned byte counts include deleted messages.
    */
   parts(liveCounts: readonly number[]): MessagePart[] {
     return liveCounts.flatMap((messages, at) =>

@@ -22,8 +22,9 @@ export function readTtlHeader(bytes: Uint8Array, start: number, end: number): st
 }
 
 /**
- * Checks whether a server can parse the TTL: "never", a whole number of seconds, or a Go duration of at least one
- * second. A stream without `allow_msg_ttl` also accepts messages with any other value.
+ * Checks whether a server can parse a `Nats-TTL` header value. Valid values are an empty string, "never", a whole
+ * number of seconds, or a Go duration of at least one second. Only a stream without `allow_msg_ttl` accepts messages
+ * with other values.
  */
 export function isValidTtl(ttl: string): boolean {
   if (ttl === '' || ttl.toLowerCase() === 'never') return true;

@@ -27,14 +27,22 @@ export class MetaFile {
     private readonly caseSensitiveKeys: readonly string[] = [],
   ) {}
 
-  /** @throws BackupError `archiveDamaged` */
+  /**
+   * Parses the contents of `meta.inf`, and verifies its checksum if `meta.sum` has already been read.
+   *
+   * @throws BackupError `archiveDamaged`
+   */
   setMeta(bytes: Uint8Array): void {
     this.json = parseObject(bytes, 'the file', this.caseSensitiveKeys);
     this.computedChecksum = Buffer.from(hash64(this.hashKeyOf(this.json), bytes)).toString('hex');
     this.verifyChecksum();
   }
 
-  /** @throws BackupError `archiveDamaged` */
+  /**
+   * Stores the contents of `meta.sum`, and verifies the checksum if `meta.inf` has already been read.
+   *
+   * @throws BackupError `archiveDamaged`
+   */
   setSum(bytes: Uint8Array): void {
     this.storedChecksum = Buffer.from(bytes).toString('latin1');
     this.verifyChecksum();
@@ -65,7 +73,11 @@ export class MetaFile {
 /** Decoder that preserves a byte order mark, because the server rejects JSON that starts with one. */
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** @throws BackupError `archiveDamaged` if `bytes` is not a JSON object. */
+/**
+ * Parses UTF-8 bytes as a JSON object.
+ *
+ * @throws BackupError `archiveDamaged` if `bytes` is not a JSON object.
+ */
 export function parseObject(bytes: Uint8Array, description: string, caseSensitiveKeys?: readonly string[]): JsonObject {
   try {
     const value = parseJson(utf8.decode(bytes), caseSensitiveKeys);
@@ -104,7 +116,11 @@ export function checkConsumerName(name: string, { name: configured, durable_name
   );
 }
 
-/** @throws BackupError `archiveDamaged` if a server could not parse the timestamp. */
+/**
+ * Checks that a JSON value is either absent or a timestamp that a server can parse.
+ *
+ * @throws BackupError `archiveDamaged` for any other value.
+ */
 export function checkTime(value: JsonValue | undefined, description: string): void {
   if (value === undefined || value === null || (typeof value === 'string' && isServerTime(value))) return;
   throw archiveDamagedError(`${description} is not a valid timestamp`);
@@ -115,7 +131,7 @@ export function consumerFromMeta(meta: JsonObject): ConsumerConfig {
   const config = { ...meta };
   checkTime(config.Created, 'the creation time');
   delete config.Created;
-  // The store's own name for the consumer; the configuration has `name` and `durable_name`.
+  // `Name` is the file store's own copy of the consumer name. The configuration uses `name` and `durable_name` instead.
   delete config.Name;
   return config;
 }

@@ -8,7 +8,7 @@ interface Chunk {
 }
 
 const chunkSpan = 0x1_0000;
-/** Maximum list length. A longer list would use more memory than the bitmap. */
+/** Maximum length of a chunk's sorted list. A longer list would use more memory than a bitmap. */
 const maxListLength = 4096;
 /** Measured memory use of an empty chunk, in bytes. */
 const emptyChunkBytes = 250;
@@ -163,7 +163,7 @@ function addToList(chunk: Chunk, member: number): boolean {
   return true;
 }
 
-/** @returns The number of members removed. */
+/** Removes the members of `others` from a chunk's sorted list, and returns the number of members removed. */
 function deleteFromList({ list, size }: Chunk, others: Chunk): number {
   let kept = 0;
   for (let at = 0; at < size; at++) if (!chunkHas(others, list[at]!)) list[kept++] = list[at]!;

@@ -14,9 +14,10 @@ export class SourceTally {
   private remainingNameBytes = maxNameBytes;
 
   /**
-   * Inspects the message headers in `bytes[start..end)`.
+   * Records the source position from a message's `Nats-Stream-Source` header, if the headers in `bytes[start..end)`
+   * include one.
    *
-   * @param at The message's own sequence. It only needs to be precise enough to order messages.
+   * @param at The message's sequence in the sourcing stream. It only needs to be precise enough to order messages.
    */
   add(at: number, bytes: Uint8Array, start: number, end: number): void {
     const headers = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start);

@@ -18,6 +18,8 @@ export class SpreadTally {
   }
 
   /**
+   * Returns the distribution of the messages over time, and how many of them exceed the per-subject limit.
+   *
    * @param liveCounts Number of live messages in each part, if some messages were deleted after being added.
    * @param above Exact number of messages over the per-subject limit, if known. Overrides the count collected here.
    */

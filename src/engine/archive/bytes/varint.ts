@@ -51,17 +51,17 @@ export class VarintReader {
     return false;
   }
 
-  /** The last value as a number: exact below 2^53. */
+  /** The most recently read varint as a number. Exact only below 2^53. */
   get number(): number {
     return this.high * 0x1_0000_0000 + this.low;
   }
 
-  /** The last value as a bigint. */
+  /** The most recently read varint as a bigint. */
   get bigint(): bigint {
     return uint64FromHalves(this.high, this.low);
   }
 
-  /** The last value, decoded as a zigzag-encoded signed integer. */
+  /** The most recently read varint, decoded as a zigzag-encoded signed integer. */
   get signed(): bigint {
     const value = this.bigint;
     return (value & 1n) === 0n ? value >> 1n : -((value + 1n) >> 1n);

@@ -20,12 +20,12 @@ interface WasmExports {
 
 /** Message flags and negative error codes returned by `record` and `entry`. */
 export const messageFlags = {
-  /** The subject or the headers have a form that no client library sends. */
+  /** Flag: the message's subject or headers have a form that no client library sends. */
   hasOddForm: 1,
   hasTtl: 2,
-  /** V2 entries only: the five numbers of the entry header were read. */
+  /** Flag, for V2 entries only: the five numbers of the entry header were read. */
   found: 4,
-  /** V2 entries only: the subject and the headers were read too. */
+  /** Flag, for V2 entries only: the subject and the headers were read in addition to the entry header. */
   isSeen: 8,
   subjectTooLong: -1,
   headersTooLong: -2,
@@ -66,8 +66,8 @@ class Wasm {
    * copied in, and the copy is valid until the next call.
    */
   addressOf(bytes: Uint8Array, start: number, end: number): number {
-    // Cache the result: a slice holds thousands of records, and reading its `buffer` costs half as much as processing a
-    // record.
+    // Cache the address of the last view: a slice holds thousands of records, and reading the view's `buffer` property
+    // costs half as much as processing a record.
     if (bytes === this.cachedView) return this.cachedAddress + start;
     if (bytes.buffer === this.memory.buffer) {
       this.cachedView = bytes;

@@ -5,14 +5,16 @@ import type { ArchiveEntry } from '../v2/readEntries';
 import { filterEntries, forEachEntry, type MessageSource } from './messageSource';
 
 /**
- * Maximum number of subjects in the newer messages. The merge holds about 150 bytes for each, and nothing for the older
- * messages.
+ * Maximum number of distinct subjects among the newer messages of a merge. The merge uses about 150 bytes of memory for
+ * each of these subjects, and none for the subjects of older messages.
  */
 const maxNewerSubjects = 500_000;
 
-/** Messages that the newer messages supersede. */
+/** Sequence thresholds below which messages are superseded by the newer messages of a merge. */
 interface Removals {
-  /** Messages below this sequence were removed by a rollup of the whole stream. */
+  /**
+   * Sequence of the last rollup of the whole stream, which removed all earlier messages. 0 if there was no such rollup.
+   */
   allBelow: bigint;
   /**
    * For each subject that a newer message affects, the sequence below which its messages were removed, or 0 if only the

@@ -12,16 +12,17 @@ interface ObjectMetadata {
 
 export interface ReconciledObjects {
   messages: MessageSource;
-  /** Objects whose newer metadata does not match their chunks. */
+  /** Names of the objects whose chunk count differs from the count in their newly added metadata message. */
   inconsistent: string[];
 }
 
 /**
- * Makes the merged messages of an object store consistent. Clients purge an object's old chunks, and its old metadata after
- * a rename. A purge leaves no message behind, so the merge itself cannot see it.
+ * Removes purged chunks and outdated metadata from the merged messages of an object store. Clients purge an object's
+ * old chunks, and its old metadata after a rename. A purge leaves no message behind, so the merge alone cannot detect
+ * it.
  *
- * @param newer the messages that were added to the snapshot
- * @param isOnServer whether the stream still has messages on a subject
+ * @param newer The messages that were added to the snapshot.
+ * @param isOnServer Checks whether the stream still has messages on a subject.
  */
 export async function reconcileObjects(
   merged: MessageSource,
@@ -59,7 +60,7 @@ export async function reconcileObjects(
 const chunkSubject = /^\$O\.[\w-]+\.C\.[\w-]+$/;
 const metadataSubjectPattern = /^(\$O\.[\w-]+)\.M\./;
 
-/** Returns undefined for a message that is not the metadata of an object. */
+/** Parses the metadata message of an object. Returns undefined for any other message. */
 function readMetadata({ name, body }: ArchiveEntry): ObjectMetadata | undefined {
   const prefix = metadataSubjectPattern.exec(name)?.[1];
   if (prefix === undefined) return undefined;

@@ -11,7 +11,7 @@ export interface Section {
   /** Uncompressed offset of the first record. `end` is the offset after the last record. */
   begin: number;
   end: number;
-  /** Block number (V1 only). */
+  /** Number of the message block that contains the section (V1 only). */
   block: number;
   firstSeq: bigint;
   lastSeq: bigint;
@@ -31,17 +31,17 @@ export interface MessageIndex {
   format: ArchiveFormat;
   /** Sections in archive order, which is also sequence order. Each contains at least one message. */
   sections: Section[];
-  /** Seek points. The last one marks the end of the archive. */
+  /** Points at which decompression can start, in archive order. The last one marks the end of the archive. */
   seekPoints: SeekPoint[];
   /** V1 only: the sequences in the sections that are not deleted. Uses about one bit per sequence. */
   liveSequences: SequenceSet | undefined;
-  /** See {@link ArchiveSummary.exact}. */
+  /** Whether the set of live messages is known exactly. See {@link ArchiveSummary.exact}. */
   exact: boolean;
 }
 
 /**
- * Maximum number of sections with a Bloom filter, which caps the filters at 32 MiB. Later sections are read for every
- * subject.
+ * Maximum number of sections with a Bloom filter, which caps the filters at 32 MiB. Sections beyond this number have no
+ * filter, so every subject search must read them.
  */
 const maxBloomFilters = 16 * 1024;
 
@@ -95,7 +95,11 @@ export class MessageIndexer implements MessageObserver {
     this.records = records;
   }
 
-  /** @throws BackupError `archiveDamaged` if the indexed messages differ from the verified ones. */
+  /**
+   * Finishes indexing and returns the index.
+   *
+   * @throws BackupError `archiveDamaged` if the indexed messages differ from the verified ones.
+   */
   end(summary: ArchiveSummary): MessageIndex {
     this.closeSection();
     const { records } = this;

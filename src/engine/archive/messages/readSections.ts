@@ -6,7 +6,7 @@ import { createRecordReader, type MessageRecord } from './messageRecords';
 
 /** Range access to the S2 stream of an archive. */
 export interface ArchiveBytes {
-  /** False if every read must process all preceding bytes, as with gzip. */
+  /** Whether a read can start at any offset. False if every read must process all preceding bytes, as with gzip. */
   canSeek: boolean;
   read(begin: number, end: number): AsyncIterable<Uint8Array>;
 }

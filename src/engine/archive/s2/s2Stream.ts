@@ -56,7 +56,11 @@ export class S2Decoder {
    */
   constructor(private readonly onDecoded: (bytes: Uint8Array) => void) {}
 
-  /** @throws BackupError `archiveDamaged` */
+  /**
+   * Decodes the next bytes of the stream.
+   *
+   * @throws BackupError `archiveDamaged`
+   */
   write(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length;) at = this.writeChunk(bytes, at);
   }
@@ -84,7 +88,11 @@ export class S2Decoder {
     return position;
   }
 
-  /** @throws BackupError `archiveTruncated` unless the input ends at a chunk boundary. */
+  /**
+   * Checks that the stream is complete.
+   *
+   * @throws BackupError `archiveTruncated` unless the input ends at a chunk boundary.
+   */
   end(): void {
     if (!this.hasStreamIdentifier) throw archiveTruncatedError('it is shorter than the 10-byte S2 header');
     if (!this.inHeader || this.remainingBytes !== headerSize) {
@@ -127,8 +135,8 @@ export class S2Decoder {
       if (size < crcSize || size - crcSize > this.maxBlockBytes)
         throw archiveDamagedError(`an uncompressed block has an invalid size of ${size} bytes`);
     } else {
-      // S2 defines more skippable types (0x80 and up), but no server writes them, and one flipped bit would turn a data
-      // chunk into one.
+      // S2 defines more skippable chunk types (0x80 and up). Reject them, because no server writes them and a single
+      // flipped bit could turn a data chunk into a skippable chunk.
       throw archiveDamagedError(`chunk type 0x${type.toString(16)} is not used by any NATS server`);
     }
   }

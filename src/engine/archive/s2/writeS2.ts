@@ -42,7 +42,7 @@ export class S2Writer {
   /** @param toChunk {@link encodeUncompressedS2Chunk} or {@link encodeSmallestS2Chunk} */
   constructor(private readonly toChunk = encodeUncompressedS2Chunk) {}
 
-  /** @returns The chunks that this call completed. */
+  /** Buffers `bytes` and returns the encoded chunks that they complete. */
   write(bytes: Uint8Array): Uint8Array[] {
     const chunks: Uint8Array[] = [];
     for (let at = 0; at < bytes.length;) {
@@ -55,7 +55,7 @@ export class S2Writer {
     return chunks;
   }
 
-  /** @returns The final chunk, if any bytes are still buffered. */
+  /** Encodes any buffered bytes as a final chunk. Returns an empty array if nothing is buffered. */
   end(): Uint8Array[] {
     const rest = this.slice.subarray(0, this.bufferedBytes);
     this.bufferedBytes = 0;

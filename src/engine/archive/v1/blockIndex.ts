@@ -6,7 +6,7 @@ import { VarintReader } from '../bytes/varint';
 const magic = 22;
 const version = 1;
 const checksumSize = 8;
-/** Flag that the server clears from every number it reads. */
+/** Bit that marks an erased message. The server clears it from every number that it reads from a block index. */
 const erasedBit = 1n << 63n;
 
 /**
@@ -35,8 +35,8 @@ export class BlockIndex {
   }
 
   /**
-   * Checks whether the server treats a record with this sequence as deleted. This also applies if the block is newer
-   * than its index.
+   * Checks whether the server treats a record with this sequence as deleted. The server applies the index's deletes
+   * even if the block is newer than the index.
    */
   isDeleted(high: number, low: number): boolean {
     if (high < this.firstSeqHigh || (high === this.firstSeqHigh && low < this.firstSeqLow)) return true;

@@ -28,7 +28,10 @@ export class BlockRehasher {
     this.items.write(bytes);
   }
 
-  /** @returns The block's last eight bytes before and after the rewrite, or zeros if the block is empty. */
+  /**
+   * Ends the block, and returns its last eight bytes before and after the rewrite. Both are zeros if the block is
+   * empty.
+   */
   finish(): { oldChecksum: Uint8Array; newChecksum: Uint8Array } {
     if (this.items.hasPartialItem) throw archiveDamagedError('a record extends past the end of the block');
     return { oldChecksum: this.oldChecksum, newChecksum: this.newChecksum };

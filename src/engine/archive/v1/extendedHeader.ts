@@ -9,14 +9,14 @@ export interface ExtendedHeader {
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /**
- * Records that servers write, with their allowed values. Any other record either changes how a server reads the entry
- * or has no effect.
+ * Patterns for the allowed values of the PAX records that servers write, by record name. Any other record either
+ * changes how a server reads the entry or has no effect.
  */
 const allowedRecordPatterns: Readonly<Record<string, RegExp>> = { mtime: /^\d{1,12}(\.\d{1,9})?$/, path: /^[^\0]+$/ };
 
 /**
- * Parses an extended header. Tar parsers silently ignore what they do not understand, and they differ in what that is,
- * so this function rejects anything that no server writes.
+ * Parses an extended header, and rejects anything that no NATS server writes. Tar parsers silently ignore unsupported
+ * records, and different parsers support different ones.
  *
  * @throws BackupError `archiveDamaged`
  */

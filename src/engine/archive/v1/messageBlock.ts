@@ -20,7 +20,7 @@ const minRecordSize = recordHeaderSize + hashSize;
 
 /** Totals over the records of all blocks. */
 export interface RecordTally {
-  /** Sequences with a record that is not erased; tombstones are not applied to it. */
+  /** Sequences that have a non-erased record. Includes sequences that a tombstone marks as deleted. */
   live: SequenceSet;
   /** Sequences that a tombstone marks as deleted. The message may be in an earlier block. */
   tombstones: SequenceSet;
@@ -36,11 +36,14 @@ export interface RecordTally {
    */
   times?: { first: bigint; last: bigint };
   hasTombstones: boolean;
-  /** Set if a live record follows non-consecutive sequences within its block. */
+  /** Set if a block has a gap or a repeat in its sequences before one of its live records. */
   hasGaps?: true;
-  /** Distribution of the live records. Collected only for a restore. */
+  /** Distribution of the live records by age and subject. Collected only for a restore. */
   spread?: SpreadTally;
-  /** Source positions. Collected only for the restore of a sourcing stream. */
+  /**
+   * Last sequence that the stream received from each of its sources. Collected only for the restore of a sourcing
+   * stream.
+   */
   sources?: SourceTally;
   /** Observer that is notified of each live record. */
   observer?: MessageObserver | undefined;
@@ -51,7 +54,10 @@ export interface ScannedBlock {
   index: number;
   /** Size of the block in bytes. */
   size: number;
-  /** The block's last eight bytes, or zeros if it is empty. An index is trusted only if it contains this checksum. */
+  /**
+   * The block's last eight bytes, or zeros if the block is empty. A server trusts an index only if it contains this
+   * checksum.
+   */
   lastChecksum: Uint8Array;
   /** Number of live records in this block. */
   messages: number;
@@ -74,7 +80,8 @@ export class MessageBlockScanner {
   private messages = 0;
   private bytes = 0;
   /**
-   * Highest sequence so far, excluding tombstones, as two 32-bit halves. Later records at or below it are superseded.
+   * Highest sequence so far, excluding tombstones, as two 32-bit halves. A later record with this sequence or a lower
+   * one is not counted as live.
    */
   private lastSeqHigh = 0;
   private lastSeqLow = 0;
@@ -112,7 +119,11 @@ export class MessageBlockScanner {
     this.items.write(bytes);
   }
 
-  /** @throws BackupError `archiveDamaged` if the block ends inside a record. */
+  /**
+   * Ends the block and returns the result of the scan.
+   *
+   * @throws BackupError `archiveDamaged` if the block ends inside a record.
+   */
   end(): ScannedBlock {
     if (this.items.hasPartialItem)
       throw archiveDamagedError(`the record at byte ${this.offset} extends past the end of the block`);

@@ -1,6 +1,6 @@
 import type { SequencePair } from '../../model';
 
-/** Magic and version bytes. */
+/** Magic and version bytes at the start of a consumer's `o.dat`. */
 const stateHeader = Uint8Array.of(22, 2);
 /**
  * Number of leading values: the consumer and stream sequences of the ack floor and of the last delivery, and the
@@ -25,7 +25,10 @@ export class StateWriter {
   private readonly out: Uint8Array;
   private size = 0;
 
-  /** @param from State to copy from. The output, apart from its leading numbers, must not be larger than this. */
+  /**
+   * @param from Existing `o.dat` to copy from. The output, apart from its leading numbers, must not be larger than this
+   * file.
+   */
   constructor(private readonly from: Uint8Array) {
     this.out = new Uint8Array(from.length + leadingNumberCount * maxVarintBytes);
   }

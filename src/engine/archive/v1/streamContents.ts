@@ -46,7 +46,10 @@ export class StreamContents {
    * messages. Set by {@link summarize}.
    */
   removedOnlyByIndexCount = 0;
-  /** Sequence after which every server version continues once the archive is restored. Set by {@link summarize}. */
+  /**
+   * Last sequence of the restored stream, after which every server version assigns new sequences. Set by
+   * {@link summarize}.
+   */
   restoredLastSeq = 0n;
 
   /** Checks whether block `index` has been added. */
@@ -72,6 +75,8 @@ export class StreamContents {
   }
 
   /**
+   * Adds a scanned block and checks it against its block index, if it has one.
+   *
    * @throws BackupError `archiveDamaged` if the block's index is up to date but does not match its messages;
    * `limitExceeded`
    */
@@ -84,7 +89,11 @@ export class StreamContents {
     index.releaseDeletedSet();
   }
 
-  /** @throws BackupError `archiveDamaged` if `index.db` is up to date but does not match the messages in the blocks. */
+  /**
+   * Summarizes the messages that the restored stream will contain.
+   *
+   * @throws BackupError `archiveDamaged` if `index.db` is up to date but does not match the messages in the blocks.
+   */
   summarize(config: StreamConfig): MessageSummary {
     const { times, expiring, oddMessages, sources, hasGaps } = this.tally;
     const contents = {
@@ -132,7 +141,8 @@ export class StreamContents {
     if (!equalBytes(lastScanned.lastChecksum, index.lastChecksum)) return false;
     for (const block of this.blocks.keys()) if (block > index.lastBlock) return false;
     if (!kept.every((block) => this.blocks.has(block.index))) return false;
-    // A server would trust this size, and remove messages to stay within the stream's limit.
+    // Reject an overstated block size: a server would trust it and remove messages to stay within the stream's byte
+    // limit.
     const oversizedBlock = kept.find((block) => block.bytes > BigInt(this.blocks.get(block.index)?.size ?? 0));
     if (oversizedBlock !== undefined)
       throw archiveDamagedError(
@@ -148,7 +158,11 @@ export class StreamContents {
     return true;
   }
 
-  /** @throws BackupError `archiveDamaged` if the messages that the index claims differ from those in the blocks. */
+  /**
+   * Checks the message count in `index.db` against the live records in the blocks.
+   *
+   * @throws BackupError `archiveDamaged` if the counts differ.
+   */
   private checkIndexMessageCount(index: StreamIndex, kept: StreamIndex['blocks']): void {
     const { live } = this.tally;
     const indexedMessageCount = index.messages;
@@ -174,6 +188,8 @@ export class StreamContents {
   }
 
   /**
+   * Returns the distribution of the live messages as `spread`, or an empty object if it was not collected.
+   *
    * @param ranges Sequence ranges in which live messages are kept.
    * @param messagesAboveSubjectLimit See {@link SpreadTally.summarize}.
    */

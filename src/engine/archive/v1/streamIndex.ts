@@ -60,7 +60,7 @@ export interface StreamIndex {
 type ParseStep =
   'head' | 'subject' | 'subjectPlace' | 'blockCount' | 'block' | 'deletedHead' | 'deletedNode' | 'tail' | 'end';
 
-/** The leading numbers of the header, and of each block entry. */
+/** The first seven numbers of the `index.db` header or of a block entry. */
 type SevenNumbers = [bigint, bigint, bigint, bigint, bigint, bigint, bigint];
 
 /**
@@ -106,7 +106,11 @@ export class StreamIndexReader {
     this.hash = new RunningHash(key);
   }
 
-  /** @throws BackupError `archiveDamaged`, `limitExceeded` */
+  /**
+   * Parses the next bytes of the file.
+   *
+   * @throws BackupError `archiveDamaged`, `limitExceeded`
+   */
   write(bytes: Uint8Array): void {
     const content = Math.max(0, Math.min(bytes.length, this.size - hashSize - this.position));
     if (content > 0) {

@@ -59,11 +59,17 @@ export class TarArchiveReader {
   private indexLocation: Omit<ArchiveIndexLocation, 'hides'> | undefined;
   /** Whether an `index.db` has followed the blocks, after which no more blocks are allowed. */
   private hasIndexAfterBlocks = false;
-  /** Message totals. Computed at the first consumer, because consumers follow all messages. */
+  /**
+   * Cached summary of the stream's messages. Computed when the first consumer file is reached, because consumers follow
+   * all messages, or else at the end of the archive.
+   */
   private messageSummary: MessageSummary | undefined;
   private readonly consumerStateReplacements: ReplacedFile[] = [];
   private replacementStateBytes = 0;
-  /** Number of the block whose `N.idx` was the most recent file, ignoring `N.fss` files. */
+  /**
+   * Number of the block whose `N.idx` was just read, so that its `N.blk` must come next. `N.fss` files in between are
+   * ignored.
+   */
   private indexedBlock: number | undefined;
   private configurationBytes = 0;
 
@@ -86,7 +92,11 @@ export class TarArchiveReader {
     this.tar.write(bytes);
   }
 
-  /** @throws BackupError if part of the archive is missing. */
+  /**
+   * Finishes verification and returns the summary of the tar's contents.
+   *
+   * @throws BackupError if part of the archive is missing.
+   */
   end(): ContentSummary {
     this.tar.end();
     const { config, created } = this.requireStreamMeta();

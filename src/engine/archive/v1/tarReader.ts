@@ -45,7 +45,11 @@ export class TarReader {
     private readonly onBlock: (block: Uint8Array) => void = () => undefined,
   ) {}
 
-  /** @throws BackupError `archiveDamaged`, `limitExceeded` */
+  /**
+   * Consumes the next bytes of the tar.
+   *
+   * @throws BackupError `archiveDamaged`, `limitExceeded`
+   */
   write(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length;) {
       const consumedBytes = this.consume(bytes, at);
@@ -54,7 +58,11 @@ export class TarReader {
     }
   }
 
-  /** @throws BackupError `archiveTruncated` unless the input ended with the two zero blocks. */
+  /**
+   * Checks that the tar is complete.
+   *
+   * @throws BackupError `archiveTruncated` unless the input ended with the two zero blocks.
+   */
   end(): void {
     if (this.sink !== undefined) throw archiveTruncatedError(`it ends inside ${this.path}`);
     if (this.zeroBlocks < 2 || this.blockBytes > 0) {
