@@ -15,7 +15,7 @@ import { assertNonBlocking } from '../../support/vscode/threadLoad';
 
 const neverAborted = new AbortController().signal;
 const streamCount = 2000;
-/** Every tenth stream has a durable consumer. */
+/** Total number of durable consumers: one on every tenth stream. */
 const consumerCount = streamCount / 10;
 
 eachServer(`the configuration of ${streamCount} streams @full`, (server) => {

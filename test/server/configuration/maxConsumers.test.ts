@@ -35,7 +35,7 @@ eachServerTiered(
       const api = await JetStreamApi.open(await connectForRun(settingsOf('FEW'), neverAborted));
       try {
         await api.createStream({ name: 'S', storage: 'memory' });
-        // Before 2.10 this request can create only a durable consumer.
+        // Before nats-server 2.10, `createConsumer` can create only durable consumers.
         const clientConsumerConfig = isServerVersionAtLeast(version, 10)
           ? { name: 'OWN', inactive_threshold: 600e9 }
           : { durable_name: 'OWN' };

@@ -12,7 +12,8 @@ import { hasArchiveV2 } from '../../support/servers/tools';
 const deleteCommandSubject = '$JS.API.STREAM.DELETE.VICTIM';
 
 /**
- * A server executes an empty message on a JetStream API subject as a command, even if the server itself published it.
+ * Tests backups that would make the server publish to a JetStream API subject. A server executes an empty message on
+ * such a subject as a command, even if the server itself published the message.
  */
 eachServerTiered('backups that would make the server publish commands', (server, version) => {
   const folder = useTempDir();

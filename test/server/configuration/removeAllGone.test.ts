@@ -15,7 +15,9 @@ import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 const neverAborted = new AbortController().signal;
 const allFiles = ['stream_A.json', 'stream_A_consumer_C.json', 'stream_B.json'];
 
-/** Returns the reply that the engine receives, given the API subject without its prefix and the server's reply. */
+/**
+ * Callback that rewrites a server reply before the engine receives it. `subject` is the API subject without its prefix.
+ */
 type ReplyRewriter = (subject: string, reply: Record<string, unknown>) => object;
 
 const hideStreams: ReplyRewriter = (subject, reply) =>

@@ -199,7 +199,8 @@ describe('a lost connection', () => {
   for (const purpose of ['shared', 'transfer'] as const) {
     it(`is detected within a minute for a ${purpose} connection`, () => {
       const { pingInterval, maxPingOut } = pingOptionsOf({ purpose });
-      // The connection may die right after a ping. It is closed only after this many further pings go unanswered.
+      // The connection may fail right after a ping. The client closes it only after `maxPingOut` further pings go
+      // unanswered, which must take at most one minute.
       assert.ok(pingInterval * (maxPingOut + 2) <= 60_000);
     });
   }
@@ -272,7 +273,7 @@ describe('a lost connection', () => {
 
 type StatusEvent = Parameters<NonNullable<Parameters<typeof connectServer>[1]['onStatus']>>[0];
 
-/** Polls until a condition is true. The test's timeout applies if it never is. */
+/** Polls until `condition` returns true. Has no timeout of its own and relies on the test's timeout. */
 async function waitUntil(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
 }

@@ -34,8 +34,8 @@ interface CredentialCase {
   /** Expected error code for the invalid context. Default: `unauthorized`. */
   code?: string;
   /**
-   * Flags for `nats context add` that create the same context. They include `--server` if `url` is more than a plain
-   * address.
+   * Flags for `nats context add` that create the equivalent of `validContext`. The flags include `--server` if the
+   * context's `url` is more than a plain address.
    */
   flags: string[];
 }
@@ -162,7 +162,7 @@ const credentialCases: CredentialCase[] = [
   },
 ];
 
-/** TLS with `handshake_first`, which was introduced in 2.10. */
+/** Test case for a server with TLS `handshake_first`, which requires nats-server 2.10 or later. */
 const tlsFirstCase: CredentialCase = {
   title: 'TLS before the greeting',
   config: `tls { ${tls}, handshake_first: true, timeout: 0.5 }`,

@@ -39,7 +39,10 @@ const rows = rowLines.map((line) => {
   return { operation, includes: includes.split(', ').filter(Boolean), publish: extractQuotedSubjects(publish) };
 });
 
-/** Returns the subjects that the page lists for an operation, including those of the rows that it includes. */
+/**
+ * Returns the publish subjects that docs/permissions.md lists for an operation, including the subjects of other
+ * operations that its table row includes.
+ */
 function publishSubjectsOf(operation: string): string[] {
   const row = rows.find((each) => each.operation === operation);
   assert.ok(row, `docs/permissions.md has no row "${operation}"`);
@@ -52,7 +55,10 @@ const users = rows.map(({ operation }) => ({
   permissions: { publish: publishSubjectsOf(operation), subscribe: extractQuotedSubjects(introduction) },
 }));
 
-/** Server configuration with one user for each row. The test setup connects without credentials, as `admin`. */
+/**
+ * Server configuration with one user for each operation in docs/permissions.md. The test setup connects without
+ * credentials, as `admin`.
+ */
 const config = `
   authorization { users: ${JSON.stringify([{ user: 'admin', password: 'secret' }, ...users], null, 2)} }
   no_auth_user: admin`;
@@ -77,7 +83,10 @@ eachServerTiered(
       credentials: { user, password: 'secret' },
     });
 
-    /** Defines a test that also fails on a denied request that the engine tolerates. */
+    /**
+     * Defines a test that runs an operation with its documented permissions. The test fails if the server denies any
+     * request, even one whose failure the engine tolerates.
+     */
     function itPermitsOperation(
       operation: string,
       run: (settings: ReturnType<typeof settingsFor>) => Promise<void>,

@@ -14,7 +14,10 @@ const rules = serverRules('2.14.9');
 /** An API subject that deletes the stream "1". Its last token is also a valid number for the first chunk. */
 const deleteCommandSubject = '$JS.API.STREAM.DELETE.1';
 
-/** If the API is imported, the responder in the other account must not be able to act with this user's permissions. */
+/**
+ * Tests replies from a JetStream API that is imported from another account. The responder in that account must not be
+ * able to act with this user's permissions.
+ */
 eachServerTiered('a reply that names an API command as the data subject', (server) => {
   const settings = (): ConnectionSettings => ({ ...plainSettings(server().url), apiPrefix: 'theirs' });
 

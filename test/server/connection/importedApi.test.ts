@@ -70,7 +70,7 @@ eachServerTiered(
           for (const name of ['SMALL', 'BIG'])
             await jsm.streams.add({ name, subjects: [name], storage: StorageType.File });
           await nc.jetstream().publish('SMALL', 'one');
-          // More data than a server sends without an acknowledgment.
+          // Publish more data than a server sends during a snapshot without an acknowledgment.
           for (let id = 0; id < 12; id += 1) await nc.jetstream().publish('BIG', randomBytes(1_000_000));
         },
         { user: 'OWNER', pass: 'p' },
@@ -93,7 +93,7 @@ eachServerTiered(
       }
     });
 
-    // Servers before 2.10.12 keep sending without acknowledgments.
+    // Servers before 2.10.12 keep sending snapshot chunks even if the chunks are not acknowledged.
     if (!version.startsWith('2.9.')) {
       it('names the required exports if only the acknowledgment subjects are missing', async () => {
         const { streams } = await backUp('WITH_INBOX', 'BIG');

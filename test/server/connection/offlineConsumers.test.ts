@@ -13,7 +13,7 @@ describe('a consumer whose only server is offline @full', () => {
       const [onlineConsumers, offlineConsumers] = await withClient(cluster.url, async (_, jsm) => {
         await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 });
         const names: { there: string[]; gone: string[] } = { there: [], gone: [] };
-        // The servers choose the placement, so add consumers until both cases exist.
+        // The servers choose the placement, so add consumers until at least one is on n3 and one is on another server.
         for (let id = 0; names.gone.length === 0 || names.there.length === 0; id += 1) {
           const config = { durable_name: `C${id}`, ack_policy: AckPolicy.Explicit, num_replicas: 1 };
           const { name, cluster: group } = await jsm.consumers.add('ORDERS', config);

@@ -25,8 +25,8 @@ const neverAborted = new AbortController().signal;
 const streams = ['EVENTS', 'KV_settings', 'LIMITED', 'ORDERS'];
 
 /**
- * Confirmation that no server is running. It is needed because other tests run servers whose data directories cannot be
- * determined.
+ * Confirmation that no server is using the target data directory. Required because other tests run servers whose data
+ * directories cannot be determined.
  */
 const confirm = 'stopped';
 

@@ -38,7 +38,9 @@ eachServerTiered('removeFromStreams', (server, version) => {
     return stream;
   };
 
-  /** Runs a removal and applies `change` on the server after the safety snapshot, while it is being flushed. */
+  /**
+   * Runs a removal and calls `change` after the safety snapshot is taken, while its archive is being flushed to disk.
+   */
   const removeWithConcurrentChange = async (
     change: Parameters<typeof withClient>[1],
     ...args: Parameters<typeof remove>

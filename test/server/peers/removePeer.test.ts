@@ -85,7 +85,8 @@ for (const version of natsServerVersions) {
       let result = await remove();
       const [, stalledServer] = /If this persists, restart (n\d)/.exec(result.streams[1]?.why ?? '') ?? [];
       if (stalledServer !== undefined) {
-        // nats-server 2.9.10 occasionally stalls here. Follow the advice in the result, which must resolve it.
+        // On nats-server 2.9.10, the peer removal occasionally stalls. Restart the stalled server, as the result
+        // advises, and retry.
         await cluster.server(stalledServer).end();
         restarted.push(await cluster.server(stalledServer).restart());
         result = await remove();

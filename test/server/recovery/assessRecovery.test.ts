@@ -147,7 +147,8 @@ for (const version of natsServerVersions.slice(1)) {
           OTHER: healthyWithoutBackupStatus,
           THREE: healthyWithoutBackupStatus,
         });
-        // A replica that lost its store is reported as current before it has caught up.
+        // A replica that lost its store is reported as current before it has caught up, so wait for the message counts
+        // instead.
         await eventually(async () => {
           const replicaMessageCounts = findStreamRecovery(await assess(), 'THREE').peers.map(
             ({ holds }) => holds?.messages,

@@ -13,7 +13,8 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
 /**
- * Enough messages to fill more than one block of a V2 archive, so that a partial upload restores part of the stream.
+ * Number of messages per stream. Fills more than one block of a V2 archive, so that a partial upload restores part of
+ * the stream.
  */
 const messageCount = 60;
 const messageSize = 50_000;

@@ -115,7 +115,7 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
       await withClient(cluster.url, (_, jsm) => jsm.streams.delete('SAVED'));
       cluster.servers[1]?.signal('SIGTERM');
       await waitForSteps('startServers n2', 'regainMajority n2', '-removeServer n2');
-      // The request is rejected until the server no longer recognizes a leader.
+      // Retry, because the server rejects the rescue request while it still recognizes a meta leader.
       await eventually(() => sendSystemRequest('$JS.API.META.RESCUE', { quorum_needed: 1 }));
       await waitForSteps('startServers n2', '+regainMajority n2', 'removeServer n2');
       await sendSystemRequest('$JS.API.SERVER.REMOVE', { peer: 'n2' });

@@ -91,7 +91,7 @@ eachCluster('backup and restore', (cluster, version) => {
       }
       const consumer = await nc.jetstream().consumers.get('WIDE', 'DURABLE-07');
       for await (const message of await consumer.fetch({ max_messages: 30, expires: waitTimeoutMs })) {
-        // Creates an ack floor with gaps above it.
+        // Skip odd sequences above 20 to create an ack floor with gaps above it.
         if (message.seq <= 20 || message.seq % 2 === 0) await message.ackAck();
       }
     });
@@ -110,7 +110,8 @@ eachCluster('backup and restore', (cluster, version) => {
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
     assert.deepEqual(result.streams[0].differences, []);
     assert.deepEqual(result.streams[0].actual, result.streams[0].expected);
-    // In a cluster, 2.15.2 saves a consumer at its ack floor.
+    // In a cluster, a nats-server 2.15.2 snapshot saves each consumer as if it had delivered nothing beyond its ack
+    // floor.
     const countRemaining = (floor: number) => before.messages.filter(({ seq }) => seq > floor).length;
     const consumers = before.consumers.map((each) => ({
       ...each,

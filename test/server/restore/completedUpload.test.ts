@@ -27,7 +27,10 @@ const config = `authorization { users = [
 ] }`;
 const messageCount = 32;
 
-/** Once the server has received the complete stream, it is never deleted, even if its state cannot be verified. */
+/**
+ * Tests that a restore never deletes a stream that the server has received completely, even if the stream's state
+ * cannot be verified.
+ */
 eachServer(
   'a restore whose upload is complete',
   (server) => {

@@ -12,7 +12,10 @@ import { takeSnapshot, type RawArchive } from '../../support/servers/rawArchive'
 import { withClient } from '../../support/streams/sampleStreams';
 import { encodeS2 } from '../../unit/archive/makeArchive';
 
-/** Server versions: the first two save consumers after the messages, and all three are restore targets. */
+/**
+ * Server versions under test. Snapshots of the first two save consumers after the messages, so a consumer can be ahead
+ * of the stream. All three are restore targets.
+ */
 const [oldest, newestWithV1, newest] = ['2.9.10', '2.14.9', '2.15.2'];
 const versionPairs = [
   [oldest, oldest],

@@ -97,7 +97,7 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
   }
 
   // Restoring a V1 archive into memory storage yields an empty stream and a success reply. The plan normally rejects
-  // this.
+  // such a restore.
   if (!hasArchiveV2(version)) {
     it('fails with restoredDiffers if the limits do not explain the missing messages', async () => {
       const set = await backUpAndDelete('LOST', {});

@@ -22,8 +22,8 @@ import { useTempDir } from '../../support/disk/tempDir';
 const neverAborted = new AbortController().signal;
 
 /**
- * Each test has its own account, because a server can fail to create a stream right after the account's last one was
- * deleted.
+ * JetStream storage limits shared by several test accounts. Each test has its own account, because a server can fail to
+ * create a stream right after the account's last stream was deleted.
  */
 const storageLimits = 'max_file: 10000, max_mem: 5000';
 const consumers = 'max_consumers: 2, max_ack_pending: 100';

@@ -15,7 +15,7 @@ import { sendRawApiRequest, createRichStreams } from '../../support/streams/rich
 import { createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
-/** Error codes for a request that the server can parse but that does not match its subject. */
+/** Error codes that the server returns if it can parse a request but the body does not match the request's subject. */
 const subjectMismatchCodes = [10056, 10060, 10094, 10131];
 const invalidJsonCode = 10025;
 

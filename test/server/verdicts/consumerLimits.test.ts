@@ -42,7 +42,10 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         return item.change;
       }
 
-      /** Plans the change, then sends it regardless of the plan and checks that the server agrees. */
+      /**
+       * Plans a change of `consumer_limits`, then sends the update regardless of the plan and checks that the server's
+       * response matches the plan.
+       */
       async function planAndSend(limits: JsonObject): Promise<{ refused: string[]; failed: boolean }> {
         const { changes } = await planChange({ consumer_limits: limits });
         const rejected = changes.flatMap(({ verdict, reason }) => (verdict === 'refused' ? [reason ?? ''] : []));

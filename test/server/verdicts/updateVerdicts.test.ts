@@ -21,7 +21,7 @@ eachServerTiered('configuration validation results', (runningServer) => {
 
 /** Actual differences in how versions store the same request, as "tested field: differing field". */
 const knownVersionDifferences = [
-  // 2.9 has no stream-level consumer limits to inherit these from.
+  // nats-server 2.9 has no stream-level `consumer_limits` from which a consumer could inherit these two fields.
   'inactive_threshold: inactive_threshold',
   'inactive_threshold: max_ack_pending',
   'max_ack_pending: inactive_threshold',

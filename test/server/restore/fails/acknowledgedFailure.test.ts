@@ -14,7 +14,10 @@ import { hasArchiveV2 } from '../../../support/servers/tools';
 
 const chunkSize = 64 * 1024;
 
-/** The plan rejects a corrupt archive before the upload, but the file can still be corrupted on disk after planning. */
+/**
+ * Tests the upload of a corrupt archive. The plan rejects such an archive, but the file can still be corrupted on disk
+ * after planning.
+ */
 eachServer('an archive that a server cannot read', (server, version) => {
   const temp = useTempDir();
 

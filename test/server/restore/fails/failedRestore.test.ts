@@ -46,7 +46,9 @@ eachServerTiered(
   'a restore that fails',
   (server, version) => {
     const folder = useTempDir();
-    /** Expected leftover on the server after an interrupted upload. */
+    /**
+     * Expected `leftBehind` value after an interrupted upload: a partial stream with a V2 archive, otherwise nothing.
+     */
     const expectedLeftover = hasArchiveV2(version) ? 'partial' : 'nothing';
     /** Variant of `it` that runs only on the newest server, for tests that do not depend on the version. */
     const itOnNewestServer = version === natsServerVersions.at(-1) ? it : () => undefined;

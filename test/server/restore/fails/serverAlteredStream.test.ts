@@ -97,7 +97,10 @@ describe('a stream that the server does not restore identically', () => {
     assert.deepEqual([explained?.[0]?.what, explained?.[0]?.expected, explained?.[0]?.actual], ['lastSeq', '30', '1']);
   });
 
-  /** Cases in which the oldest server writes an index that lists fewer deletes than it counts, or is inconsistent. */
+  /**
+   * Cases in which the oldest server writes an archive index that is inconsistent or lists fewer deleted messages than
+   * it counts.
+   */
   const miscountCases = [
     { deleted: [3, 9, 11, 2], purged: [3], held: 7, archived: 7, reappearing: 1 },
     { deleted: [10, 8, 12, 2], purged: [6, 3], held: 4, archived: 6, reappearing: 2 },

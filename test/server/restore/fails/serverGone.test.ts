@@ -89,7 +89,10 @@ describe('an operation on 40 streams', () => {
   });
 });
 
-/** One check covers all streams of a run. Separate timeouts for each stream would add up to minutes. */
+/**
+ * Tests that all streams of a run share one check for an unreachable server. A separate timeout for each stream would
+ * add up to minutes.
+ */
 describe('ServerWatch with an unresponsive server', () => {
   let server: NatsServer;
   beforeEach(async () => {

@@ -30,7 +30,8 @@ eachServerTiered('a stream that another client creates during a restore of the s
   afterEach(() => relay.cut());
 
   /**
-   * Restores MID with cleanup confirmed while another client creates it first, and asserts that its messages survive.
+   * Restores stream MID with cleanup confirmed while another client creates a stream of that name first. Asserts that
+   * the other client's messages survive.
    */
   async function restoreWithRace(signal?: AbortSignal) {
     return await withClient(server().url, async (nc, jsm) => {

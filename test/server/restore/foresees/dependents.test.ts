@@ -21,7 +21,10 @@ const neverAborted = new AbortController().signal;
 eachServerTiered('the restore of a stream that is mirrored or sourced @full', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
-  /** Before 2.10, a stream can have only one source per name and no subject transforms. */
+  /**
+   * Whether the server is older than 2.10, in which case a stream can have only one source per name and no subject
+   * transforms.
+   */
   const isBefore210 = version.startsWith('2.9.');
   const transformConfig = { subject_transforms: [{ src: '*.0', dest: 'even.{{wildcard(1)}}' }] };
   const withServerClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);

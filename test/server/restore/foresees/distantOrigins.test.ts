@@ -22,7 +22,7 @@ async function publish(url: string, first: number, last: number): Promise<void> 
 }
 
 /**
- * Waits for message `last`, after which the origin has nothing more to send, and asserts that ALL has each message
+ * Waits until stream ALL has message `last`, the origin's final message, then asserts that ALL has each message exactly
  * once.
  */
 async function assertEachMessageOnce(url: string, last: number): Promise<void> {

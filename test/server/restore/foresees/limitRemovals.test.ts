@@ -40,7 +40,10 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     return result.directory ?? '';
   }
 
-  /** Restores with `config`, and returns the plan's warnings, the remaining message count and the reported reason. */
+  /**
+   * Restores with `config` as an override. Returns the plan's warnings, the remaining message count and the reported
+   * reason for removed messages.
+   */
   async function restoreWithConfig(set: string, config: JsonObject) {
     const { plan, result } = await runRestore(restoreRequest(settings(), set, { overrides: { config } }));
     const [stream] = result.streams;

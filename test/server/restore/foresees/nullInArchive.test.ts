@@ -6,7 +6,7 @@ import { hasArchiveV2 } from '../../../support/servers/tools';
 import { writeStreamFolder } from '../../../support/streams/streamFolder';
 import { useTempDir } from '../../../support/disk/tempDir';
 
-/** The server treats a null field like a missing field. */
+/** Tests archives that contain null fields, which the server treats as missing fields. */
 eachServer('an archive with null fields', (server, version) => {
   const folder = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';

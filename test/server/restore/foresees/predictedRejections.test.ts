@@ -18,7 +18,10 @@ const createArchivedConsumer = (name: string, overrides: object = {}) => ({
   config: { durable_name: name, ack_policy: 'explicit', deliver_policy: 'all', ...overrides },
 });
 
-/** Invalid streams, each with the server's error after the upload and the plan's error before it. */
+/**
+ * Invalid streams, each with the error that the server returns after an upload and the error that the plan reports
+ * without uploading.
+ */
 const rejectedStreamCases = {
   SHARED: {
     config: { retention: 'workqueue' },

@@ -23,7 +23,10 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   const withServerClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
-  /** Before 2.10, a stream can have only one source per name and no subject transforms. */
+  /**
+   * Whether the server is older than 2.10, in which case a stream can have only one source per name and no subject
+   * transforms.
+   */
   const isBefore210 = version.startsWith('2.9.');
 
   const addStream = (config: Partial<StreamConfig> & { name: string }) =>
@@ -38,8 +41,8 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
     return messages.map(({ subject, body }) => `${subject} ${Buffer.from(body, 'base64').toString()}`);
   };
   /**
-   * Waits for the last expected message, then compares all messages. They arrive in the origin's order, so none can
-   * follow it.
+   * Waits for the last expected message, then asserts that the stream has exactly the expected messages. Messages
+   * arrive in the origin's order, so none can arrive later.
    */
   const assertMessages = async (name: string, expected: string[]) => {
     const last = expected.at(-1) ?? '';

@@ -22,7 +22,10 @@ import { withClient } from '../../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
 
-/** A V2 archive is stored message by message, so a rejected message leaves the earlier ones in a live stream. */
+/**
+ * Tests archives with a message that the server rejects. The server restores a V2 archive message by message, so a
+ * rejection leaves the earlier messages in a live stream.
+ */
 describe(`a single message that nats-server ${version} does not restore @full`, () => {
   const folder = useTempDir();
   let server: NatsServer;
@@ -48,7 +51,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     });
   }
 
-  /** Backs up the stream and deletes it from the server. */
+  /** Backs up the stream and deletes it from the server. Returns the backup directory. */
   async function backUpAndDelete(url: string, name: string): Promise<string> {
     const options = { streams: [name] };
     const { result } = await runBackup(backupRequest(plainSettings(url), folder('backups'), options));
@@ -70,7 +73,10 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     assert.deepEqual([restored?.outcome, restored?.differences], ['restored', []], restored?.error?.message);
   }
 
-  /** Asserts that a replace keeps a stream that could not be rolled back. */
+  /**
+   * Asserts that a replace leaves the existing stream in place if that stream could not be restored from its safety
+   * backup.
+   */
   async function assertNotReplaced(name: string): Promise<void> {
     await createThreeMessageStream(server.url, 'OTHER', 10);
     const source = await backUpAndDelete(server.url, 'OTHER');

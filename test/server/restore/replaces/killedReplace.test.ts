@@ -48,7 +48,10 @@ eachServerTiered('an operation that is killed', (server, version) => {
   });
   afterEach(() => relay.cut());
 
-  /** Resolves once the server has carried out a request. The reply never reaches the operation. */
+  /**
+   * Drops the server's reply to a stream update or delete request, and resolves once the server has carried out that
+   * request.
+   */
   const dropReplyAndAwaitRequest = async (request: 'UPDATE' | 'DELETE') => {
     await relay.dropRepliesAfter(`STREAM.${request}.ORDERS`);
     await eventually(async () => {
@@ -127,7 +130,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     const planned = await plan();
     await killDuring(planned, relay.waitForBytes(relay.sent + relay.received + 3_000_000));
     assert.equal((await listOperations())[0]?.isDeleted, true);
-    // The server aborts the restore after five silent seconds. From 2.15, it then keeps the partial stream.
+    // The server aborts the restore after five seconds without a chunk. Since 2.15, it then keeps the partial stream.
     if (version.startsWith('2.15.')) await eventually(async () => assert.ok((await readOrderPayloads()).length > 0));
     await resolveFirstOperation('rollBack');
     assert.deepEqual(await readOrderPayloads(), ['only on the server']);
@@ -161,7 +164,8 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.ok(!record.includes(credentials.password));
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
     await backUpStream(server().url, 'ORDERS', temp('safe'));
-    // Every safety backup is kept for 30 days, so only a later prune shows the effect of the record.
+    // Every safety backup is kept for 30 days, so only a later prune shows that the record of the unfinished operation
+    // protects this one.
     const now = Date.now() + 31 * 24 * 60 * 60 * 1000;
     const getPruneAction = async () =>
       (await planPruning({ folders: [temp('safe')], rule: { keepLast: 1 }, now })).find(

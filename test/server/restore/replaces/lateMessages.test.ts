@@ -52,7 +52,9 @@ function useRelayedStream(url: () => string, replicas = 1) {
     );
   return {
     ...{ name, publish, during: runDuringRequest, safetyFolder: () => temp('safe'), relayUrl: () => relay?.url ?? '' },
-    /** Publishes while a request is in flight. Resolves to whether the message was acknowledged. */
+    /**
+     * Publishes a message while the relay delays `request`. Resolves to whether the server acknowledged the message.
+     */
     publishDuring: (request: string) => runDuringRequest(request, () => publish('late').then(Boolean, () => false)),
     subjects: () => withClient(url(), async (_, jsm) => (await jsm.streams.info(name())).config.subjects),
     create: async (overrides: Partial<StreamConfig> = {}) => {

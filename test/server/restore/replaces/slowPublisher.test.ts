@@ -33,7 +33,10 @@ const maxRetries = 2;
 const serversPerVersion = 3;
 
 class SlowPublisher {
-  /** One entry for each message: its payload if it was acknowledged. */
+  /**
+   * One promise per published message. Resolves to the payload if the server acknowledged the message, otherwise to
+   * undefined.
+   */
   readonly ackedPayloads: Promise<string | undefined>[] = [];
   private timer: NodeJS.Timeout | undefined;
 

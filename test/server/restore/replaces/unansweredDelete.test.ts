@@ -19,11 +19,14 @@ eachCluster('a delete without a reply @full', (cluster) => {
   const temp = useTempDir();
   afterEach(() => mock.restoreAll());
 
-  /** Fails deletes as the request timeout would, without its wait of 30 seconds. */
+  /** Mocks `deleteStream` to reject with a timeout error immediately instead of after 30 seconds. */
   const timeOutDeletes = () =>
     mock.method(JetStreamApi.prototype, 'deleteStream', () => Promise.reject(new BackupError('timeout', 'No reply.')));
 
-  /** The cluster may still apply the delete, so the record must keep pointing to the safety backup. */
+  /**
+   * Asserts that the record of an unfinished operation still points to the safety backup after a delete request gets no
+   * reply, because the cluster may still apply the delete.
+   */
   async function assertKeepsRecord(
     url: string,
     name: string,
