@@ -98,7 +98,7 @@ export interface ArchiveIndexLocation extends ArchiveFileLocation {
   hides: number;
 }
 
-/** A file in a V1 archive that a restore replaces with `bytes`, padded with zeros to the original size. */
+/** A file in a V1 archive whose content a restore replaces with `bytes`, padded with zeros to the original size. */
 export interface ReplacedFile extends ArchiveFileLocation {
   bytes: Uint8Array;
 }
@@ -116,7 +116,10 @@ export interface MessagePart {
 export interface MessageDistribution {
   /** Up to 1,024 parts, in archive order. Each part is a single message if the archive has few enough. */
   parts: MessagePart[];
-  /** Number of messages that exceed the `max_msgs_per_subject` to be sent. An upper bound unless `exact` is true. */
+  /**
+   * Number of messages that exceed the `max_msgs_per_subject` limit that the restore will request. An upper bound
+   * unless `exact` is true.
+   */
   abovePerSubject: { messages: number; exact: boolean };
 }
 
@@ -184,7 +187,10 @@ export interface ArchiveSummary {
   spread?: MessageDistribution;
   /** Positions in the sources from which the stream still holds a message. Collected for a restore. */
   sources?: SourcePosition[];
-  /** Index of a V1 archive from server 2.10 or later. An older server accepts the index only in its own format. */
+  /**
+   * Location of the `index.db` file in a V1 archive from server 2.10 or later. An older server accepts the index only
+   * in its own format.
+   */
   index?: ArchiveIndexLocation;
   /**
    * Consumer state files in a V1 archive that were ahead of the saved messages. A restore moves each consumer to the
@@ -287,8 +293,8 @@ export interface StreamListing {
   /** Names of streams that the meta leader knows but for which no server responded. */
   missing: string[];
   /**
-   * The `missing` streams whose servers all announced their shutdown, as assigned by the meta leader. Each has its
-   * configuration but appears empty, without messages or consumers.
+   * Details of the `missing` streams whose servers all announced their shutdown, taken from the meta leader's
+   * assignments. Each has its configuration but appears empty, without messages or consumers.
    */
   offline: StreamInfo[];
   /** Streams that are offline because their server is too old for them (2.12+). Maps each name to the reason. */

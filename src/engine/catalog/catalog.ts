@@ -19,7 +19,10 @@ export interface CatalogInput {
   now: number;
 }
 
-/** Decides which restore points of one context are good, which is the latest, and where a stream was reset. */
+/**
+ * Index of one context's backups. Determines which restore points are verified and undamaged ("good"), which is the
+ * latest for each stream, and when a stream unexpectedly lost its messages (a "reset").
+ */
 export class Catalog {
   /** History of each stream, keyed by stream name. */
   readonly histories = new Map<string, StreamHistory>();
@@ -74,7 +77,10 @@ export class Catalog {
       .find((set) => !this.isFuture(set) && set.points.every((point) => this.isGood(point)));
   }
 
-  /** Returns the restore point that recovers each stream, by stream name. */
+  /**
+   * Selects the backup from which each stream should be recovered, keyed by stream name. If a stream unexpectedly lost
+   * its messages, this is the last good backup before the loss.
+   */
   async selectRecoveryBackups(): Promise<Map<string, VerifiedBackup>> {
     const backups = new Map<string, VerifiedBackup>();
     await mapYielding(this.histories, ([stream, history]) => {

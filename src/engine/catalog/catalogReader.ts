@@ -44,7 +44,11 @@ export class CatalogReader {
 
   readonly verifications = new VerificationLog();
 
-  /** @param summaries A cache that a listing of the same folders has already filled. */
+  /**
+   * Creates a reader with an empty manifest cache.
+   *
+   * @param summaries Cache of set summaries that an earlier listing of the same folders has filled.
+   */
   constructor(private readonly summaries?: SetSummaryCache) {}
 
   /** Reads one catalog of a context from the sets in and below `folders`. @throws BackupError `cancelled` */
@@ -127,8 +131,8 @@ export class CatalogReader {
     if (changes === undefined) return points;
     if (cached !== undefined) cached.changes = changes;
     const { damage } = assessSet(directory, changes, await this.verifications.read(directory, 'failures'));
-    // Invalidate the cache entry, because a set whose manifest has no samples reads them from files that may be
-    // repaired later.
+    // Invalidate the cache entry of a damaged set. If its manifest has no stream states, they were read from
+    // `backup.json` files, which may be repaired later.
     if (damage.size > 0 && cached !== undefined) cached.stamp = '';
     return points.filter(({ stream }) => damage.has(stream));
   }
@@ -138,7 +142,7 @@ async function readHistoryLogs(sets: readonly CatalogSet[], context: string): Pr
   const folders = new Set(sets.map(({ directory }) => dirname(directory)));
   const logs = await Promise.all([...folders].map((folder) => readHistory(folder, context)));
   return {
-    // Deduplicate, because an operation records the same observations in every location.
+    // Deduplicate, because an operation records the same stream states in every backup location.
     observations: [
       ...new Map(logs.flatMap(({ observations }) => observations).map((each) => [stringifyJson(each), each])).values(),
     ],

@@ -10,9 +10,10 @@ const maxSurvivingShare = 0.1;
 const clockSkewMs = 60_000;
 
 /**
- * Returns a clause that explains why `newer` is not a continuation of `older`, or undefined if it is one.
+ * Detects a reset: an unexpected loss or rewind of a stream's messages between the states `older` and `newer`. Returns
+ * a clause that describes the reset, or undefined if there was none.
  *
- * @param time Time at which `newer` was sampled, in milliseconds since the Unix epoch.
+ * @param time Time at which `newer` was recorded, in milliseconds since the Unix epoch.
  */
 export function findReset(stream: string, older: StreamSample, newer: StreamSample, time: number): string | undefined {
   const rewind = findRewind(older, newer);
@@ -53,7 +54,8 @@ export function findRewind(older: MessageRange, newer: MessageRange): string | u
 }
 
 /**
- * Returns whether `newer` contains the messages of `lost` again. The absence of a reset alone does not prove that.
+ * Returns whether the stream state `newer` contains the messages of `lost` again, for example after a restore. The
+ * absence of a reset alone does not prove that the messages are back.
  *
  * @param previous The state before `newer`. A stream that was rewound and then grew has different messages.
  */

@@ -8,15 +8,18 @@ import { catalogPath, writeCatalogFile } from './catalogFolder';
 /** The state of a stream between two backups, recorded before or after an operation. */
 export interface StreamObservation {
   stream: string;
-  /** Time of the observation, in milliseconds since the Unix epoch. */
+  /** Time at which the stream's state was recorded, in milliseconds since the Unix epoch. */
   time: number;
   /** Stream state as encoded by `encodeSample`. Undefined if the stream did not exist. */
   sample?: JsonObject;
-  /** Whether the user confirmed the change that led to this state, so that it is not a reset. */
+  /** Whether the user confirmed the change that led to this state. If so, lost messages are not reported as a reset. */
   isConfirmed: boolean;
 }
 
-/** The acceptance of a reset, identified by the period in which the lost restore points were taken. */
+/**
+ * Record that the user accepted a stream's loss of messages (a reset). The reset is identified by the period in which
+ * the backups of the lost messages were taken.
+ */
 export interface ResetAcceptance {
   stream: string;
   /** Start of the period, in milliseconds since the Unix epoch. */
@@ -38,14 +41,15 @@ const folderName = 'history';
 const maxFileBytes = 64 * 1024 * 1024;
 
 /**
- * Adds a file to the log of a context's folder. Does nothing if that folder does not exist, since there is no history then.
+ * Writes entries to a new file in the history log of a context's folder. Does nothing if there are no entries, or if
+ * the folder does not exist and therefore has no backups.
  *
  * @throws BackupError `fileAccess` or `diskFull`
  */
 export async function appendToHistory(contextFolder: string, context: string, log: Partial<HistoryLog>): Promise<void> {
   const { observations = [], acceptances = [] } = log;
   if (observations.length + acceptances.length === 0 || (await ifExists(stat(contextFolder))) === undefined) return;
-  // Name the file in microseconds to preserve the order of observations made in the same millisecond.
+  // Name the file after the time in microseconds, to preserve the order of entries written in the same millisecond.
   const name = `${Math.round((performance.timeOrigin + performance.now()) * 1000)}-${randomBytes(4).toString('hex')}.json`;
   await writeCatalogFile(contextFolder, [folderName, name], { context, observations, acceptances });
 }
@@ -59,7 +63,7 @@ export async function readHistory(contextFolder: string, context: string): Promi
   };
 }
 
-/** Deletes the files that concern only the time before `oldest`, in milliseconds since 1970. Never throws. */
+/** Deletes history files whose entries all predate `oldest`, in milliseconds since the Unix epoch. Never throws. */
 export async function trimHistory(contextFolder: string, context: string, oldest: number): Promise<void> {
   for (const { path, observations, acceptances } of await readHistoryFiles(contextFolder, context)) {
     const isNeeded =

@@ -2,8 +2,9 @@ import type { MessageRange, RecoveryReport, SavedStream, VerifiedBackup } from '
 import { findRewind, areMessagesRestored } from './findReset';
 
 /**
- * Updates a stream's entry in the catalog with the stream's live state, which can be newer than any backup. The result has
- * a `reset` if the stream has lost what the backup holds, and is undefined if the entry is only a safety backup.
+ * Compares a stream's backup with its live state, which can be newer than any backup. Returns the backup with `reset`
+ * added if the stream has lost the backed-up messages, or removed if they were restored. Returns undefined if there is
+ * no backup or only a safety backup.
  */
 export function applyLiveState(backup: VerifiedBackup | undefined, live: MessageRange): VerifiedBackup | undefined {
   if (backup === undefined || backup.safety !== undefined) return undefined;
@@ -14,7 +15,8 @@ export function applyLiveState(backup: VerifiedBackup | undefined, live: Message
       ? point
       : backup;
   const reason = point.messages === 0 ? undefined : findRewind(baseline ?? point, live);
-  // A backup that is older than the baseline may have been restored with another tool.
+  // Do not report a reset if the backed-up messages are present. The backup may have been restored with another tool
+  // after the last known state was recorded.
   if (reason === undefined || areMessagesRestored(point, live, baseline)) return backup;
   return { ...backup, reset: { reason, count: 1 } };
 }
@@ -24,7 +26,10 @@ export function latestBackupOf(backup: VerifiedBackup | undefined): VerifiedBack
   return backup?.safety !== undefined ? undefined : (backup?.reset?.latest ?? backup);
 }
 
-/** Returns the streams of a report that have an open reset, including those that no longer exist. */
+/**
+ * Returns the streams of a report whose loss of messages (reset) was neither repaired nor accepted, including streams
+ * that no longer exist.
+ */
 export function findOpenResets({ streams, onlyInBackups = [] }: RecoveryReport): SavedStream[] {
   return [...streams, ...onlyInBackups].flatMap(({ name, lastVerifiedBackup }) =>
     lastVerifiedBackup?.reset === undefined ? [] : [{ name, lastVerifiedBackup }],

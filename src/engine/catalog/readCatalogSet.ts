@@ -14,7 +14,10 @@ const maxConcurrentReads = 16;
 /** Number of data files per stream: the archive and `backup.json`. */
 const filesPerStream = 2;
 
-/** Lists the restore points of a set. Reads no archive, and `backup.json` only if the manifest has no samples. */
+/**
+ * Builds the catalog entry of a backup set, with one restore point per saved stream. Reads no archive, and reads a
+ * stream's `backup.json` only if the manifest lacks that stream's state.
+ */
 export async function readCatalogSet(directory: string, manifest: Manifest): Promise<CatalogSet> {
   const { context, started, finished, safety, files, options } = manifest;
   const set: CatalogSet = {
@@ -45,7 +48,8 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
 
 async function readSample(directory: string, { sample, folder = '' }: ManifestStream): Promise<JsonObject> {
   if (sample !== undefined) return sample;
-  // If the file is damaged, the sequences in the manifest remain. The check of the set's files reports the damage.
+  // If `backup.json` is damaged, fall back to the sequences in the manifest. The check of the set's files reports the
+  // damage.
   return await readBackupJson(join(directory, dataFolder, folder)).then(
     ({ config, state }) => encodeSample(config, state),
     () => ({}),

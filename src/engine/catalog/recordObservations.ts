@@ -5,8 +5,8 @@ import { appendToHistory, type StreamObservation } from './historyLog';
 import { encodeLiveSample } from './streamSample';
 
 /**
- * Returns the observations for a change that the user confirmed. The state before the change is included, so that the
- * confirmation does not also accept an earlier loss.
+ * Creates history entries with a stream's state before and after a change that the user confirmed. The state before the
+ * change is included so that the confirmation does not also accept an earlier loss of messages.
  *
  * @param before Undefined if no server responded for the stream.
  * @param after Undefined if the stream was deleted.
@@ -23,7 +23,10 @@ export function createChangeObservations(
   ];
 }
 
-/** Stores observations in each location that has backups of the context. Never throws, because the operation has already happened. */
+/**
+ * Appends stream states to the history log of each location that has backups of the context. Never throws, because the
+ * operation being recorded has already happened.
+ */
 export async function recordObservations(
   locations: readonly string[],
   context: string,

@@ -61,7 +61,10 @@ export function toVerifiedBackup({ set, takenAt, sample, consumers }: DataRestor
   };
 }
 
-/** Returns the part of a sample that results expose. */
+/**
+ * Extracts the message count, sequences and times from a recorded stream state, omitting the fields that results do not
+ * expose.
+ */
 export function messageRangeOf({ bytes, subjects, withoutTtl, config, ...range }: StreamSample): MessageRange {
   return range;
 }

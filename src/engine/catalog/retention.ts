@@ -21,7 +21,10 @@ type KeepReason =
   | 'recentSafety'
   | 'neededSafety';
 
-/** The explanation for keeping a set. If several apply, the first is reported. */
+/**
+ * User-facing explanation for each reason to keep a set, in order of priority. If several reasons apply, the first is
+ * reported.
+ */
 const explanations: Readonly<Record<KeepReason, (streams: string, rule: RetentionRule) => string>> = {
   beforeReset: (streams) => `The last good backup of ${streams} before a reset that is still open.`,
   newest: (streams) => `The newest verified backup of ${streams}.`,
@@ -46,7 +49,7 @@ export interface RetentionDecision {
 
 export interface RetentionPlan {
   decisions: Map<CatalogSet, RetentionDecision>;
-  /** The restore points that are kept on the assumption that they are good. */
+  /** Restore points that the plan keeps because they appear to be verified and undamaged. */
   assumedGoodPoints: Set<RestorePoint>;
 }
 
@@ -90,8 +93,8 @@ export async function applyRetention(catalog: Catalog, rule: RetentionRule): Pro
 }
 
 /**
- * Returns the groups of restore points that compete for the same retention slots. Points on different sides of an open
- * reset never supersede each other.
+ * Returns the groups of restore points to which the retention rule is applied separately. Backups from before and after
+ * an unresolved loss of messages (a reset) never supersede each other.
  */
 function groupCompetingPoints({ points, resets }: StreamHistory): RestorePoint[][] {
   const lost = new Set<RestorePoint>(resets.flatMap((reset) => reset.lost));

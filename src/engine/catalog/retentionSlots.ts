@@ -4,14 +4,17 @@ import type { RestorePoint } from './restorePoint';
 export interface RetentionRule {
   keepLast?: number;
   daily?: number;
-  /** Weeks start on Monday. */
+  /** Number of recent weeks for which the last backup is kept. Weeks start on Monday. */
   weekly?: number;
   monthly?: number;
 }
 
 const dayMs = 24 * 60 * 60 * 1000;
 
-/** Maps a time to its period. Periods are in UTC, so that all machines that prune a location agree. */
+/**
+ * Functions that map a time to the number of its month, week or day. Periods are in UTC, so that all machines that
+ * prune a location agree.
+ */
 const periods = {
   monthly: (time: number) => new Date(time).getUTCFullYear() * 12 + new Date(time).getUTCMonth(),
   // Offset by three days, because January 1, 1970 was a Thursday.
@@ -23,7 +26,7 @@ type Period = keyof typeof periods;
 
 export type SlotReason = 'newest' | 'keepLast' | Period;
 
-/** The slots that the restore points of one kind of content have taken. */
+/** Retention slots (keep-last, daily, weekly and monthly) already filled for one combination of backup content. */
 interface UsedSlots {
   /** Reason for keeping each point, keyed by start time. Copies of a set share a start time and count once. */
   reasons: Map<number, SlotReason | undefined>;
@@ -40,7 +43,10 @@ export class RetentionSlots {
 
   constructor(private readonly rule: RetentionRule) {}
 
-  /** Returns the reason to keep the next older good point, or undefined if the rule has no slot for it. */
+  /**
+   * Assigns a retention slot to a good restore point and returns the reason to keep it, or undefined if no slot is
+   * free. Must be called from newest to oldest.
+   */
   assignSlot(point: RestorePoint): SlotReason | undefined {
     const content = contentFlagsOf(point);
     for (let subset = 0; subset < content; subset += 1) {
@@ -49,7 +55,10 @@ export class RetentionSlots {
     return this.assignSlotForContent(content, point.set.started);
   }
 
-  /** Whether a newer good point has all the kinds of content that this one has. */
+  /**
+   * Returns whether a newer good restore point includes everything that `point` includes: messages, consumers and
+   * completeness.
+   */
   isCovered(point: RestorePoint): boolean {
     return this.slotsByContent.has(contentFlagsOf(point));
   }

@@ -27,7 +27,8 @@ export function assessSet(set: string, changes: SetChanges, verifications: reado
   for (const { file, problem, time, isOutdated } of verifications) {
     const path = join(set, file);
     if (problem !== undefined) {
-      // A small file that was rewritten has just been hashed. A large one stays damaged until it passes verification.
+      // Ignore an outdated failure for a small file, because the change detection has just hashed it. A large file
+      // counts as damaged until it passes verification.
       if (!reported.has(file) && (!isOutdated || unverified.has(path))) addDamage(changes.streamOf(file), problem);
     } else if (!isOutdated) {
       verifiedAt.set(path, time);

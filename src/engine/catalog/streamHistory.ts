@@ -3,13 +3,18 @@ import type { ResetAcceptance, StreamObservation } from './historyLog';
 import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from './restorePoint';
 import { decodeSample, type StreamSample } from './streamSample';
 
-/** A break in a stream's history that is neither repaired nor accepted. */
+/**
+ * An unexpected loss or rewind of a stream's messages that has been neither repaired by a restore nor accepted by the
+ * user.
+ */
 export interface Reset {
   /** The restore points whose messages the stream lost, oldest first. */
   lost: DataRestorePoint[];
   /** The last good restore point in `lost` that has messages. Undefined if there is none. */
   before: DataRestorePoint | undefined;
-  /** The restore point that revealed the reset. Undefined if an operation did. */
+  /**
+   * The restore point that revealed the reset. Undefined if a stream state recorded by another operation revealed it.
+   */
   after: DataRestorePoint | undefined;
   /** When the reset was first seen, in milliseconds since 1970. */
   seenAt: number;
@@ -24,16 +29,16 @@ export interface StreamHistory {
   latest: DataRestorePoint | undefined;
   /** The newest good safety backup, if the stream has no other good restore point. */
   onlyCopy: DataRestorePoint | undefined;
-  /** Open resets, oldest first. */
+  /** Losses of messages that are neither repaired nor accepted, oldest first. */
   resets: Reset[];
   /** The stream's last known state, if that is not the state in {@link latest}. */
   baseline: StreamSample | undefined;
 }
 
-/** A run of restore points in which each continues the previous one. */
+/** Consecutive restore points of a stream with no loss or rewind of messages between them. */
 interface Lineage {
   points: DataRestorePoint[];
-  /** The state that the next step must continue. */
+  /** The most recent stream state in this segment. The next state is compared with it to detect a reset. */
   tip?: StreamSample;
 }
 

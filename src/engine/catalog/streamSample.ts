@@ -9,7 +9,7 @@ export interface StreamSample extends MessageRange {
   subjects: number;
   /** Number of messages that have no time to live of their own. 0 if it is unknown. */
   withoutTtl: number;
-  /** The {@link configFields} of its configuration. */
+  /** Stream configuration fields listed in {@link configFields}. */
   config: JsonObject;
 }
 
@@ -19,14 +19,20 @@ const configFields = [
   ...['allow_rollup_hdrs', 'allow_msg_ttl'],
 ];
 
-/** Returns the stored form of a sample: the relevant fields under the server's names, without zero values. */
+/**
+ * Encodes a stream's state and configuration for storage. Keeps only the fields needed to detect a reset, under the
+ * server's names, and omits zero and unlimited (-1) values.
+ */
 export function encodeSample(config: JsonObject, state: JsonObject): JsonObject {
   const pick = (from: JsonObject, fields: readonly string[]) =>
     fields.flatMap((field) => (from[field] && from[field] !== -1 ? [[field, from[field]] as const] : []));
   return Object.fromEntries([...pick(state, stateFields), ...pick(config, configFields)]);
 }
 
-/** Returns the stored form of a sample of an archive, which can end later than the state that the server announced. */
+/**
+ * Encodes the state of an archived stream for storage. Also records the archive's last sequence if it is later than the
+ * one that the server announced.
+ */
 export function encodeArchiveSample(config: JsonObject, state: JsonObject, archive: ArchiveSummary): JsonObject {
   const { messages, lastSeq, expiring = 0 } = archive;
   const hasLaterMessages = lastSeq > sequenceOf(state['last_seq']);
@@ -37,7 +43,7 @@ export function encodeArchiveSample(config: JsonObject, state: JsonObject, archi
   };
 }
 
-/** Returns the stored form of a sample of a live stream. */
+/** Encodes a live stream's state and configuration for storage in the history log. */
 export function encodeLiveSample({ config, state }: StreamInfo): JsonObject {
   const { messages, bytes, firstSeq, firstTime, lastSeq, lastTime } = state;
   const range = { first_seq: firstSeq, first_ts: firstTime, last_seq: lastSeq, last_ts: lastTime };
@@ -45,10 +51,10 @@ export function encodeLiveSample({ config, state }: StreamInfo): JsonObject {
 }
 
 /**
- * Decodes the stored form of a sample.
+ * Decodes a stream state that was stored by {@link encodeSample}.
  *
- * @param archived The contents of the archive, if the sample belongs to a backup. The server announces the state before it
- *   reads the stream, so the archive can start and end later.
+ * @param archived The contents of the archive, if the state belongs to a backup. The server announces the state before
+ * it reads the stream, so the archive can start and end later.
  */
 export function decodeSample(stored: JsonObject, archived?: HeldMessages & { bytes: number }): StreamSample {
   const [announcedFirstSeq, announcedLastSeq] = [sequenceOf(stored['first_seq']), sequenceOf(stored['last_seq'])];
@@ -72,7 +78,7 @@ export function decodeSample(stored: JsonObject, archived?: HeldMessages & { byt
   };
 }
 
-/** Whether a time is real. Servers report an unknown one as the year 1 or 1970. */
+/** Returns whether a timestamp is set. Servers report an unknown time as the year 1 or 1970. */
 export function isKnownTime(time: string | undefined): time is string {
   return time !== undefined && time > '1971';
 }

@@ -7,7 +7,7 @@ import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import { inParallel } from '../util/inParallel';
 import { catalogPath, writeCatalogFile } from './catalogFolder';
 
-/** The outcome of reading one file of a set. */
+/** Result of verifying one file of a backup set. */
 export interface FileVerificationResult {
   /** Path relative to the set, with forward slashes. */
   file: string;
@@ -43,7 +43,10 @@ export class VerificationLog {
   private readonly unsaved = new Map<string, StoredVerification[]>();
   private lastWrite = Promise.resolve();
 
-  /** Returns the latest result for each file of a set that was read after the backup. */
+  /**
+   * Returns the latest verification result for each file of a set that was verified after the backup, or only the
+   * failures.
+   */
   async read(set: string, only: 'failures' | 'all' = 'all'): Promise<Verification[]> {
     const stored = (await this.load(set)).filter(({ problem }) => only === 'all' || problem !== undefined);
     return await inParallel(stored, maxConcurrentStats, async (each) => {
@@ -51,7 +54,11 @@ export class VerificationLog {
     });
   }
 
-  /** Adds results, replacing earlier ones for the same files. @param isComplete Whether they replace all earlier ones. */
+  /**
+   * Stores verification results, replacing earlier results for the same files.
+   *
+   * @param isComplete Whether to discard the earlier results for all other files too.
+   */
   async record(set: string, results: readonly FileVerificationResult[], isComplete = false): Promise<void> {
     if (results.length === 0) return;
     // Each write starts from the previous one, so concurrent calls must not overlap.

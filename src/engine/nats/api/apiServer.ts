@@ -8,8 +8,9 @@ import { apiRequest, serverCodes } from './apiRequest';
 import { numberOf, objectOf, textOf } from './replies';
 
 /**
- * Timeout for API requests to the connected server, in milliseconds. It is short because a cluster without a meta
- * leader does not reply but still serves snapshots. The reply could only reveal that another server is older.
+ * Timeout for version detection requests to the connected server, in milliseconds. It is short because a cluster
+ * without a meta leader does not reply but still serves snapshots, and the reply could only reveal that another server
+ * is older.
  */
 const localReplyTimeoutMs = 1000;
 const remoteReplyTimeoutMs = 5000;
@@ -47,7 +48,7 @@ export class ApiServer {
     private readonly connection: ServerConnection,
     /** Whether requests are handled by the connected server or another server of its cluster. */
     readonly isConnected: boolean,
-    /** The oldest generation that was detected without an exact version. */
+    /** Index in {@link generations} of the oldest version range that was detected without an exact version. */
     private generation: number | undefined,
     private inCluster: boolean | undefined,
   ) {
@@ -131,8 +132,8 @@ async function readAccountInfo(
 }
 
 /**
- * Detects a cluster by requesting a leader step-down for a nonexistent stream. Only a cluster goes on to look up the
- * stream.
+ * Detects whether JetStream is clustered by requesting a leader step-down for a nonexistent stream. A standalone server
+ * replies "not clustered", whereas a cluster looks up the stream. Returns undefined if the reply is inconclusive.
  */
 async function detectCluster(connection: ServerConnection, timeoutMs: number): Promise<boolean | undefined> {
   const tokens = ['STREAM', 'LEADER', 'STEPDOWN', generateUnusedName()];
@@ -147,8 +148,8 @@ async function detectCluster(connection: ServerConnection, timeoutMs: number): P
 }
 
 /**
- * Derives the generation from the API level. Level 1 is 2.11, and earlier servers have none. Only `reserved_memory`
- * distinguishes 2.10 from 2.9.
+ * Returns the index in {@link generations} that matches the account's API level. Level 1 is 2.11, and earlier servers
+ * have none. Only `reserved_memory` distinguishes 2.10 from 2.9.
  */
 function generationOfAccount(account: JsonObject): number {
   const level = numberOf(objectOf(account['api'])['level']);

@@ -6,7 +6,10 @@ import { parseSubject } from '../connection/subject';
 import { apiRequest, readReply } from './apiRequest';
 import { numberOf, objectOf, textOf } from './replies';
 
-/** Maximum attempts. In a cluster, the leader that counts the requests may change between two of them. */
+/**
+ * Maximum attempts to compare the API request counters. In a cluster, the leader that counts the requests may change
+ * between two requests.
+ */
 const maxAttempts = 3;
 
 /**

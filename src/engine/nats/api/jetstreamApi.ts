@@ -41,7 +41,11 @@ export class JetStreamApi {
     this.server = connection.info;
   }
 
-  /** @throws BackupError as {@link ApiServer.detect} */
+  /**
+   * Creates an API client for a connection and detects which server handles its requests.
+   *
+   * @throws BackupError as {@link ApiServer.detect}
+   */
   static async open(connection: ServerConnection): Promise<JetStreamApi> {
     return new JetStreamApi(connection, await ApiServer.detect(connection));
   }
@@ -268,9 +272,9 @@ export class JetStreamApi {
   }
 
   /**
-   * Completes and sorts a listing, and returns it with the names for which no server responded. The meta leader may
-   * list some of those from its assignments; they are returned as `offline`. An entry can move between pages while they
-   * are read, so any name that appears on no page is requested individually.
+   * Sorts a listing and fills its gaps. An entry can move between pages while they are read, so any name that appears
+   * on no page is requested individually. Names for which no server responded are returned as `missing`. If the meta
+   * leader listed such an entry from its assignments, the entry is returned as `offline`.
    */
   private async completeListing<T>(
     pages: JsonObject[],

@@ -4,8 +4,8 @@ import type { JetStreamApi } from './jetstreamApi';
 import { numberOf, objectOf, toStreamInfo } from './replies';
 
 /**
- * Inactivity after which the origin counts as unreachable. An online origin sends a heartbeat twice per second, even
- * without messages.
+ * Inactivity in nanoseconds after which a mirror's origin stream counts as unreachable. An online origin sends a
+ * heartbeat twice per second, even without messages.
  */
 const originTimeoutNs = 5e9;
 
@@ -20,7 +20,11 @@ export interface MirrorState {
   subjects: string[];
 }
 
-/** @throws BackupError as `apiRequest` */
+/**
+ * Reads a mirror's stream info, lag and stored subjects, and whether its origin is reachable.
+ *
+ * @throws BackupError as `apiRequest`
+ */
 export async function readMirrorState(api: JetStreamApi, stream: string): Promise<MirrorState> {
   const operation = `Reading stream ${stream}`;
   const body = { subjects_filter: '>' };

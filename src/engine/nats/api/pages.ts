@@ -35,8 +35,8 @@ export async function readPages(
 ): Promise<JsonObject[]> {
   const page = (offset: number) => apiRequest(connection, tokens, what, { offset }, 20_000);
   const first = await page(0);
-  // Prefer the limit, because a page omits unresponsive entries. With a smaller step, each later page would wait for
-  // them again.
+  // Use the reply's `limit` as the page size, because a page omits unresponsive entries. With a smaller step, each
+  // later page would wait for those entries again.
   const size = numberOf(first['limit']) || listOf(first[list]).length;
   const total = numberOf(first['total']);
   if (size === 0 || total <= size) return [first];

@@ -38,7 +38,11 @@ export function findStreamReplicaProblem(info: StreamInfo): ReplicaProblem | und
   return { ...problem, text: `${problem.text} The stream is empty and may have been left by a failed restore.` };
 }
 
-/** @param replicas Configured number of replicas. The quorum is the smallest majority of them. */
+/**
+ * Returns the most severe problem of a Raft group, or undefined if the group is healthy.
+ *
+ * @param replicas Configured number of replicas. The quorum is the smallest majority of them.
+ */
 export function findGroupReplicaProblem(
   { leader, replicas: peers }: ClusterInfo,
   replicas: number,

@@ -120,8 +120,8 @@ function toSequencePair(pair: JsonObject): SequencePair {
 }
 
 /**
- * Returns undefined for a standalone server, which sends no `cluster` up to 2.9, and one without a name in later
- * versions.
+ * Converts the Raft group in a reply. Returns undefined for a standalone server, which sends no `cluster` up to 2.9,
+ * and a `cluster` without a name in later versions.
  */
 export function toClusterInfo(value: JsonValue | undefined): ClusterInfo | undefined {
   const cluster = objectOf(value);

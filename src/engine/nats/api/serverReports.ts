@@ -145,8 +145,8 @@ function toReplica(detail: JsonObject, server: string): StreamInfo {
 }
 
 /**
- * Normalizes a group so that its replicas exclude the leader. If the group has a leader, the reporting server omits
- * itself instead.
+ * Normalizes a Raft group so that its replicas include the reporting server and exclude the leader. In a group with a
+ * leader, the server's own report omits itself instead of the leader.
  */
 function includeReportingServer({ leader, replicas, ...rest }: ClusterInfo, server: string): ClusterInfo {
   if (leader === undefined) return { ...rest, replicas };

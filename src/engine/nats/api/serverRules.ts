@@ -70,8 +70,9 @@ export interface ServerRules {
   /** Whether a source with a changed filter counts as a new source and starts at its `opt_start_seq` (2.10+). */
   identifiesSourcesByFilter: boolean;
   /**
-   * Whether a source whose origin was rolled back skips all messages up to the sequence that it had read (2.12.8+). On
-   * older servers it continues after the origin's last message at the time when it resumes reading.
+   * Whether a sourcing stream skips all messages up to the sequence that it had already read if its origin is rolled
+   * back (2.12.8+). On older servers, the sourcing stream continues after the last message that the origin has when
+   * reading resumes.
    */
   sourcesSkipReadSequences: boolean;
   /** Whether a mirror whose origin was rolled back misses only the sequences that it already has (2.14+). */
@@ -114,9 +115,9 @@ export interface RestoreWindow {
 }
 
 /**
- * Upload window for servers before 2.12.6. When a restore fails, they push a result for every chunk into a channel with
- * a capacity of one. With three chunks in flight, the server's read loop hangs indefinitely, so the maximum is two.
- * From 2.12.6 on, the chunk handler applies TCP backpressure.
+ * Upload window for servers before 2.12.6. When a restore fails, those servers push a result for every chunk into a
+ * channel with a capacity of one. With three chunks in flight, the server's read loop hangs indefinitely, so the
+ * maximum is two. From 2.12.6 on, the chunk handler applies TCP backpressure.
  */
 const legacyRestoreWindow: RestoreWindow = { chunks: 2, bytes: 2 * 1024 * 1024, chunkSize: 1024 * 1024 };
 const currentRestoreWindow: RestoreWindow = { chunks: 64, bytes: 4 * 1024 * 1024, chunkSize: 256 * 1024 };

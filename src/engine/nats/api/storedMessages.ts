@@ -33,7 +33,7 @@ export async function readNextMessage(
   const message = await readNextRawMessage(api.connection, stream, from, subject);
   if (message === undefined) return undefined;
   const { headers, body } = message;
-  // The copy lets the rest of a large body be freed.
+  // Copy the prefix so that the rest of a large body can be freed.
   const truncatedBody = new Uint8Array(body.subarray(0, maxBodyBytes));
   return { ...message, headers: readMessageHeaders(headers), body: truncatedBody, bodySize: body.length };
 }
