@@ -21,8 +21,8 @@ export function checkContextFile(file: ContextFile, context: string): void {
 }
 
 /**
- * Checks that at most one kind of credentials is set. The NATS CLI does not save a context with several, and uses the
- * first one when it connects.
+ * Returns a problem description if several kinds of credentials are set, or if a seed or password lacks its JWT or
+ * user. The NATS CLI does not save a context with several kinds, and uses the first kind when it connects.
  */
 function findCredentialsProblem(file: ContextFile): string | undefined {
   const kinds = (['user', 'creds', 'nkey', 'nsc', 'user_jwt'] as const).filter((field) => file[field]);

@@ -19,7 +19,11 @@ function isInvalidOnWindows(name: string): boolean {
   return /[<>:"|?*]|[. ]$/.test(name) || [...name].some((character) => character < ' ');
 }
 
-/** @throws BackupError `invalidOption` */
+/**
+ * Checks that a context name is valid.
+ *
+ * @throws BackupError `invalidOption`
+ */
 export function checkContextName(name: string): void {
   const problem = findContextNameProblem(name);
   if (problem === undefined) return;

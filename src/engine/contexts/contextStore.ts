@@ -22,12 +22,19 @@ export type ContextEntry =
  * To be notified of changes, watch {@link folder}.
  */
 export class ContextStore {
-  /** Path of `<config root>/nats`, which contains the selection and the context folder. It may not exist yet. */
+  /**
+   * Path of `<config root>/nats`, which contains the context folder and the file that names the selected context. The
+   * folder may not exist yet.
+   */
   readonly root: string;
   /** Path of `<config root>/nats/context`. It may not exist yet. */
   readonly folder: string;
 
-  /** @param config Configuration root. See {@link configRoot}. */
+  /**
+   * Creates a store for the contexts under a configuration root.
+   *
+   * @param config Configuration root. See {@link configRoot}.
+   */
   constructor(config: string = configRoot()) {
     this.root = join(config, 'nats');
     this.folder = join(this.root, 'context');
@@ -52,7 +59,11 @@ export class ContextStore {
     return entries.filter((entry) => entry !== undefined);
   }
 
-  /** @throws BackupError `contextNotFound`, `invalidContext`, `fileAccess` */
+  /**
+   * Reads a context and registers its secrets for redaction.
+   *
+   * @throws BackupError `contextNotFound`, `invalidContext`, `fileAccess`
+   */
   async read(name: string): Promise<ContextFile> {
     checkContextName(name);
     const text = await this.readText(name);
@@ -86,7 +97,11 @@ export class ContextStore {
     if ((await this.readSelectedName()) === name) await this.select(undefined);
   }
 
-  /** @throws BackupError `contextNotFound`; `invalidOption` if the new name is already in use; `fileAccess` */
+  /**
+   * Renames a context. If the context is selected, it stays selected under the new name.
+   *
+   * @throws BackupError `contextNotFound`; `invalidOption` if the new name is already in use; `fileAccess`
+   */
   async rename(name: string, newName: string): Promise<void> {
     checkContextName(name);
     checkContextName(newName);

@@ -25,7 +25,10 @@ export type SecretSource =
   | { kind: 'op'; reference: string }
   /** An `operator/account/user`, which nsc resolves. */
   | { kind: 'nsc'; user: string }
-  /** An invalid value. `why` does not quote it, because it may be a secret entered in the wrong field. */
+  /**
+   * An invalid value. `why` explains the problem without quoting the value, which may be a secret entered in the wrong
+   * field.
+   */
   | { kind: 'unusable'; why: string };
 
 /** The supported reference forms other than files, for error messages. */

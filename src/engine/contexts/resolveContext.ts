@@ -87,8 +87,8 @@ async function lookUpNsc(
 }
 
 /**
- * Returns the credentials from nsc as a file path, so that its output cannot trigger a program that the user did not
- * approve.
+ * Returns a `creds` override with the credentials file that nsc reported, unless the context sets `creds` itself. The
+ * `file://` prefix prevents nsc's output from triggering a program that the user did not approve.
  */
 function nscCredsOverride(file: ContextFile, nsc: NscProfile | undefined): ContextFile {
   return file.creds || nsc?.userCreds === undefined ? {} : { creds: `file://${nsc.userCreds}` };

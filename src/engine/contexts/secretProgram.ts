@@ -6,7 +6,10 @@ import { throwIfAborted } from '../util/abort';
 import { homeFolder } from './configRoot';
 import type { ContextFieldRef } from './fieldValue';
 
-/** Options for running a program that a context file refers to. Only the user can allow this, never the file. */
+/**
+ * Options for running a program that a context file refers to. Only the user can allow a program to run; the context
+ * file cannot.
+ */
 export interface ProgramOptions {
   /** The user's explicit consent to run `op` and `nsc` for this context. */
   allowPrograms?: boolean;
@@ -15,7 +18,7 @@ export interface ProgramOptions {
   signal?: AbortSignal;
 }
 
-/** Timeout in milliseconds. Long enough for the user to unlock a password manager. */
+/** Timeout for `op` and `nsc` in milliseconds. It is long enough for the user to unlock a password manager. */
 const programTimeoutMs = 60_000;
 const maxOutputBytes = 1024 * 1024;
 

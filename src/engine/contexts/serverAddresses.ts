@@ -10,7 +10,7 @@ export interface ServerAddress {
   port: number;
   user?: string;
   password?: string;
-  /** The URL's user information, if it has no password. */
+  /** Authentication token, taken from the URL's user information if that has no password. */
   token?: string;
 }
 

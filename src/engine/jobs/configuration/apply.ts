@@ -78,8 +78,8 @@ export async function applyPlan(
           applyItem,
         );
       const createsStreams = toApply.some(({ change }) => change.kind === 'stream' && change.action === 'create');
-      // If the run is canceled while it waits for the lock, still do the work, so that each stream is reported as not
-      // sent.
+      // If the run is canceled while it waits for the lock, call `work` anyway. It then sends nothing and reports each
+      // stream as canceled.
       const withServerLock = (work: () => Promise<void>) =>
         new ServerLock(api, emit, signal)
           .runExclusive('Creating streams', () => undefined, work)

@@ -108,7 +108,7 @@ async function runConfigurationBackup(
 }
 
 /**
- * Returns whether a stream may exist. An unresponsive stream counts as existing unless the server reports that it was
+ * Returns whether a stream that could not be read may still exist, which is the case unless the server reported it as
  * not found.
  */
 function mayExist({ error }: StreamBackupResult): boolean {
@@ -127,8 +127,8 @@ function collectConsumerNames(live: readonly LiveStream[]): Map<string, Readonly
 }
 
 /**
- * Reports orphaned files and removes them if requested. An unresponsive stream or consumer is not treated as deleted,
- * because its name is still in `live`.
+ * Reports files whose stream or consumer no longer exists, and removes them if requested. An unresponsive stream or
+ * consumer is not treated as deleted, because its name is still in `live`.
  */
 async function handleOrphanedFiles(
   { directory, streams, removeGone }: BackupConfigurationRequest,

@@ -9,7 +9,7 @@ export interface OrphanConfirmation {
   confirmed: OrphanedConfiguration[];
   /** Files whose stream or consumer exists, although a listing omitted it. */
   existing: Set<OrphanedConfiguration>;
-  /** Requests that failed. Their files are in neither list. */
+  /** Streams and consumers whose lookup failed. Their files are in neither `confirmed` nor `existing`. */
   failed: BackupConfigurationResult['failed'];
 }
 

@@ -19,7 +19,11 @@ export class InFlightLimiter {
   private readonly bytes = new Semaphore(maxSmallStreamBytes);
   private totalTransferredBytes = 0;
 
-  /** @param limits Upper limits that apply regardless of throughput. */
+  /**
+   * Creates a limiter that initially allows {@link maxSmallStreamBytes} in flight.
+   *
+   * @param limits Upper limits that apply regardless of throughput.
+   */
   constructor(
     private readonly limits: { streams: number; bytes: number },
     private readonly now: () => number = () => performance.now(),

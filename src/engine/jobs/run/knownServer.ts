@@ -21,8 +21,8 @@ export interface KnownServer {
   serverId: string;
   clusterName?: string;
   /**
-   * Human-readable account or user from the credentials, or undefined if they name neither. It is unaffected by a new
-   * password or JWT.
+   * Human-readable account or user from the credentials, or undefined if the credentials identify neither. The value
+   * does not change with a new password or JWT.
    */
   account?: string;
   /** Creation time of each stream, as formatted by the server. */

@@ -21,11 +21,18 @@ export class RunMeter {
   private readonly active = new Set<string>();
   private readonly samples: ProgressSample[] = [];
   private finishedCount = 0;
-  /** Running total over all streams, because a run can have thousands. */
+  /**
+   * Transferred and expected bytes summed over all streams. The sums are updated incrementally, because a run can have
+   * thousands of streams.
+   */
   private readonly totals: StreamProgress = { bytes: 0, total: 0 };
   private phase: Phase;
 
-  /** @param expected Expected size of each stream in bytes, or 0 if unknown. */
+  /**
+   * Creates a meter for a known set of streams.
+   *
+   * @param expected Expected size of each stream in bytes, or 0 if unknown.
+   */
   constructor(
     phase: Phase,
     expected: Iterable<readonly [stream: string, bytes: number]>,
@@ -78,7 +85,7 @@ export class RunMeter {
     this.progressByStream.set(stream, streamProgress);
   }
 
-  /** Returns the bytes and streams completed per second. */
+  /** Records the current progress and returns the bytes and streams completed per second over the sliding window. */
   private sampleRate(bytes: number): Omit<ProgressSample, 'at'> {
     const [at, done] = [this.now(), this.finishedCount];
     this.samples.push({ at, bytes, done });

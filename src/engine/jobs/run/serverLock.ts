@@ -9,7 +9,8 @@ import { throwIfAborted } from '../../util/abort';
 import { Semaphore } from '../../util/semaphore';
 
 /**
- * How long a run hands the lock from one of its streams to the next before it checks whether another run is waiting.
+ * Minimum interval between checks for another run that is waiting for the lock. Between checks, a run passes the lock
+ * directly from one of its streams to the next.
  */
 const waiterCheckIntervalMs = 500;
 

@@ -28,13 +28,15 @@ const unreachableAfterCancelTimeoutMs = 1000;
  */
 const changeGraceMs = 15_000;
 
-/** Maximum attempts for a request on which hours of work may depend. */
+/**
+ * Maximum number of attempts in `requestWithRetry`. Requests are retried because hours of work may depend on one reply.
+ */
 const maxAttempts = 3;
 
 /** Transient error codes, for which a retry may succeed. */
 const transientCodes = new Set<ErrorCode>(['timeout', 'connectionLost']);
 
-/** The fields of a run's request that the watch needs. */
+/** The fields of a run's request that {@link ServerWatch} needs. */
 interface WatchOptions {
   settings: ConnectionSettings;
   serverAwayMs?: number;

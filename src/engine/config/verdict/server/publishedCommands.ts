@@ -7,15 +7,18 @@ import { foldName } from '../../../util/json/repeatedName';
 /** Subjects on which the server treats a message as a request, an acknowledgment or part of a transfer. */
 const commandSubjects = ['$JS.API.>', '$JS.*.API.>', '$JS.ACK.>', '$JS.FC.>', '$JS.SNAPSHOT.>'];
 
-/** A field that would make the server itself publish commands, with the account's permissions. */
+/**
+ * A configuration field that would make the server itself publish to a JetStream control subject, such as an API
+ * request, with the account's permissions.
+ */
 export interface PublishedCommand {
   /** Path of the field, such as `republish.dest`. */
   field: string;
   /** Destination subject, with wildcards for the tokens that depend on the message. */
   subject: string;
   /**
-   * Whether commands are published only if the messages have certain subjects, rather than because of the destination
-   * alone.
+   * Whether commands are published only for stored messages with certain subjects. If false, the destination alone
+   * makes the messages commands.
    */
   byMessages: boolean;
 }

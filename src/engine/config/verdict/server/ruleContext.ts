@@ -10,7 +10,8 @@ export type ServerValidation =
       code: number;
       text: string;
       /**
-       * Fields that each cause the same error on their own. Empty if the error concerns the configuration as a whole.
+       * Changed fields that each cause this error on their own. Empty if the error concerns the configuration as a
+       * whole.
        */
       fields: readonly string[];
       /** Whether the response may change after an earlier step of the same plan is applied. */
@@ -39,7 +40,10 @@ export interface RuleContext {
   answer?: ServerValidation;
   /** Set if the stream or consumer is created by restoring an archive, which is exempt from some rules. */
   restores?: true;
-  /** Known consumers: for a consumer, the other consumers of its stream; for a stream, its own. */
+  /**
+   * Consumers to check against. When a consumer is evaluated, these are the other consumers of its stream. When a
+   * stream is evaluated, these are the stream's consumers.
+   */
   consumers?: readonly ConsumerConfig[];
 }
 
@@ -54,7 +58,10 @@ export interface RuleViolation {
   reason: string;
 }
 
-/** The input to a rule. Both configurations are in normal form, and `desired` is as the server would store it. */
+/**
+ * The input to a configuration rule. Both configurations are normalized by `toNormalForm`, and `desired` includes the
+ * values that the server would fill in.
+ */
 export interface RuleInput {
   /** Current configuration on the server. Undefined if the stream or consumer is being created. */
   live?: JsonObject;

@@ -4,7 +4,10 @@ import { mirrorAndSourcesOf } from '../../names/origins';
 import { createViolation, type RuleViolation } from './ruleContext';
 import { integerField, objectField, objectArrayField, stringField } from './normalForm';
 
-/** Maximum safe `max_waiting`. It is more than any consumer needs, and any server can allocate the resulting 80 MB. */
+/**
+ * Maximum `max_waiting` considered safe for servers before 2.10.13, which preallocate 80 MB at this value. No consumer
+ * needs more, and any server can allocate that much.
+ */
 const maxSafeWaiting = 10_000_000n;
 
 /**

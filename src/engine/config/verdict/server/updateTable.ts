@@ -1,14 +1,14 @@
 import type { ConfigurationKind } from '../../../results/configurationResults';
 
 /**
- * A restriction on updating one field. Server validation cannot check these, because the server applies them only to an
- * existing stream or consumer.
+ * A restriction on updating one field. Server validation cannot check the restriction, because the server enforces it
+ * only when it updates an existing stream or consumer.
  */
 export interface UpdateRestriction {
   field: string;
   /**
-   * The kind of change that is still allowed. `bars updates` rejects every update if the field is set before or after
-   * it.
+   * The kind of change that is still allowed. `bars updates` means that the server rejects every update if the field is
+   * set in the current or the new configuration.
    */
   rule: 'never changes' | 'only set' | 'only replaced' | 'only removed' | 'bars updates';
   /**
@@ -20,7 +20,7 @@ export interface UpdateRestriction {
   until?: string;
   /** The server's `err_code`, if it differs from the default of 10052 for a stream or 10012 for a consumer. */
   code?: number;
-  /** Suggested remedy. It follows a sentence that is generated from the row and states the rule. */
+  /** Suggested remedy, appended to the generated sentence that states the restriction. */
   text: string;
 }
 

@@ -17,7 +17,7 @@ export interface FieldOverride {
   reason: string;
 }
 
-/** The stages of the server's processing of a configuration. All are in normal form. */
+/** A normalized configuration as the server validates it and as the server stores it. */
 export interface StoredConfiguration {
   /**
    * Configuration with defaults and implied values applied. The server validates this and compares it with the existing
@@ -30,7 +30,7 @@ export interface StoredConfiguration {
   overrides: FieldOverride[];
 }
 
-/** Returns the normal form with the defaults that depend on the stream's other fields. */
+/** Normalizes a stream configuration and fills in the defaults that depend on its other fields. */
 export function withStreamDefaults(given: JsonObject, version: string): JsonObject {
   const config: JsonObject = { ...toNormalForm('stream', given) };
   if (integerField(config, 'duplicate_window') === 0n && hasDuplicateWindow(config, version)) {
@@ -71,7 +71,10 @@ function hasDuplicateWindow(config: JsonObject, version: string): boolean {
   return !isServerVersionAtLeast(version, 14) || objectArrayField(config, 'sources').length === 0;
 }
 
-/** Since 2.11, republishing all messages uses the subjects produced by the stream's own subject transform. */
+/**
+ * Rewrites a republish of all subjects to use the destination of the stream's subject transform, as servers 2.11 and
+ * later do.
+ */
 function applyTransformToRepublish(config: JsonObject, version: string): void {
   const [republish, transform] = [objectField(config, 'republish'), objectField(config, 'subject_transform')];
   if (!isServerVersionAtLeast(version, 11) || republish === undefined || transform === undefined) return;
@@ -81,7 +84,10 @@ function applyTransformToRepublish(config: JsonObject, version: string): void {
   config['republish'] = { ...republish, src: transform['dest'], dest: transform['dest'] };
 }
 
-/** On update, the server replaces an empty republish destination with ">", after it has checked for a cycle. */
+/**
+ * Replaces an empty republish destination with ">". Servers 2.10 and later do this on update, after they check for a
+ * cycle.
+ */
 function fillRepublishDestination(config: JsonObject, version: string): void {
   const republish = objectField(config, 'republish');
   if (republish?.['dest'] === '' && isServerVersionAtLeast(version, 10))
@@ -124,8 +130,8 @@ function enableRequiredFields(config: JsonObject): FieldOverride[] {
 }
 
 /**
- * Handles a mirror's duplicate window, which has no effect. The server removes it when it loads the stored
- * configuration.
+ * Reports that a mirror's `duplicate_window` has no effect, and clears the field in a cluster. A standalone server
+ * clears it only when it reloads the stored configuration.
  */
 function dropMirrorDuplicateWindow(config: JsonObject, { clustered }: RuleContext): FieldOverride[] {
   if (objectField(config, 'mirror') === undefined || integerField(config, 'duplicate_window') === 0n) return [];

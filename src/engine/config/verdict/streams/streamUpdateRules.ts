@@ -4,7 +4,10 @@ import { integerField, objectField, stringField } from '../server/normalForm';
 import { rulesFromUpdateTable } from '../server/rulesFromUpdateTable';
 import { restoreInsteadAdvice } from '../server/updateTable';
 
-/** Rules for updating an existing stream: the version-dependent update table, plus rules that it cannot express. */
+/**
+ * Rules for updating an existing stream: those from the version-dependent table of updatable fields, plus rules that
+ * the table cannot express.
+ */
 export const streamUpdateRules: readonly ConfigurationRule[] = [
   ...rulesFromUpdateTable('stream'),
   checkWorkQueueRetention,

@@ -9,7 +9,7 @@ import { runEvents } from '../../run/runEvents';
 
 /** One side of a comparison of two backups. */
 export interface ComparedBackup {
-  /** Absolute path of any configuration source. */
+  /** Absolute path of a backup set, folder or file that contains configurations. */
   source: string;
   /** Streams to compare, with their consumers. Default: all streams. */
   streams?: string[];
@@ -71,8 +71,8 @@ async function runBackupComparison(
 }
 
 /**
- * Marks entries that a backup did not cover, and drops those whose file is damaged. Neither means that the entry was
- * missing from the account.
+ * Marks streams and consumers that were outside one backup's scope as `notInLeft` or `notInRight`, and drops those
+ * whose file is damaged. In both cases, absence from the backup does not imply absence from the account.
  */
 async function markUncovered(
   pairs: BackupComparison['pairs'],

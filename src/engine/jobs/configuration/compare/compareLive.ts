@@ -99,8 +99,8 @@ interface ComparisonScope {
 }
 
 /**
- * Determines the scope of a source. A backup set of selected streams, or one without consumers, has no information
- * about the rest.
+ * Determines which live streams and consumers to compare in addition to those in the source. A backup set that covers
+ * only selected streams, or that excludes consumers, has no information about what it omits.
  */
 async function determineScope({ kind, path }: ConfigurationSource, requested: boolean): Promise<ComparisonScope> {
   if (kind === 'file') return { streams: false, consumers: false };

@@ -78,8 +78,8 @@ export function comparePair<State extends string, Right extends NamedConfigurati
 }
 
 /**
- * Compares in the direction of a restore, so that backup fields that the server does not support or ignores are
- * reported too.
+ * Returns the fields that differ between two configurations. Evaluates `left` as if it were restored over `right`, so
+ * that backup fields that the server does not support or ignores are reported too.
  */
 function compareFields(left: SourceConfiguration, right: NamedConfiguration, server: ServerDefaults): ComparedField[] {
   return findEffectiveChanges(left.kind, right.config, left.config, server).map(({ field, from, to }) => ({

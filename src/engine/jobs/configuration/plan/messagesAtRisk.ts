@@ -30,8 +30,8 @@ interface RemovalEstimate {
 }
 
 /**
- * Annotates each update with the messages that the server would remove, either immediately or, if the reason says so,
- * later. A stream is queried only if its listing entry is not enough.
+ * Annotates each update with the messages that the server would remove immediately or later. A stream is queried only
+ * if its entry in the stream listing is not enough to count them.
  *
  * @throws BackupError `cancelled`
  */
@@ -164,7 +164,7 @@ export async function countMessagesAtRisk(
     throwIfCanceled: () => throwIfAborted(signal, `Counting messages in stream ${info.config.name}`),
   };
   return await countOrAssumeAll(info.state.messages, async () => {
-    // All of these remove the oldest messages, so their combined effect is the largest count.
+    // Each of these limits removes the oldest messages first, so their combined effect is the largest single count.
     const oldest = [
       countRemovedByMaxMsgs(change),
       countRemovedByMaxBytes(change),
@@ -179,7 +179,7 @@ export async function countMessagesAtRisk(
 interface StreamUpdateContext {
   api: JetStreamApi;
   info: StreamInfo;
-  /** Configuration before the update (`after` is the one after it), with all server defaults applied. */
+  /** Stream configuration before the update, with all server defaults applied. */
   before: JsonObject;
   after: JsonObject;
   /** Called before each request. Throws if the run is canceled. */

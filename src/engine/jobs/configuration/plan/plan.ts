@@ -26,7 +26,7 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
 /** The inputs needed to apply a plan, other than the plan itself. */
 export interface ApplyRequest {
   settings: ConnectionSettings;
-  /** Names of the streams for which deleting messages has been confirmed. */
+  /** Names of the streams for which the user has confirmed that an update may delete messages. */
   confirmed: string[];
   /** Absolute path of the undo folder. Each run saves the previous configuration in a new subfolder. */
   undoFolder: string;
@@ -47,7 +47,7 @@ export interface PlannedConfiguration {
   server: ServerDefaults;
 }
 
-/** One source of a plan. */
+/** A backup or configuration path that a plan was created from, with the streams requested from it. */
 export interface PlanSource extends IdentifiedSource {
   /** Requested streams. Undefined means all streams in the source. */
   streams?: string[];
@@ -64,7 +64,10 @@ export interface ValidationSummary {
 /** The changes that restoring a configuration would make. Creating a plan changes nothing. */
 export interface ConfigurationPlan {
   context: string;
-  /** The server and account that the plan was created for. It cannot be applied to any other. */
+  /**
+   * Identity of the server and account that the plan was created for. The plan cannot be applied to any other server or
+   * account.
+   */
   server: KnownServer;
   /** Server version, used in labels such as `nats-server 2.14.9`. */
   serverVersion: string;

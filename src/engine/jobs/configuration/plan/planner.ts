@@ -38,7 +38,11 @@ export class Planner {
   /** Names of the streams that the items planned so far create or update. */
   private readonly changedStreams = new Set<string>();
 
-  /** @param validations The server's validation results, by {@link entityKey}. */
+  /**
+   * Creates a planner that starts from the live server state.
+   *
+   * @param validations The server's validation results, by {@link entityKey}.
+   */
   constructor(
     private readonly live: LivePlanState,
     private readonly server: PlannedServer,
@@ -204,8 +208,8 @@ export class Planner {
   }
 
   /**
-   * Returns the error from reading the live stream or consumer, if any. An unresponsive one cannot be compared, and the
-   * server would not accept changes to it.
+   * Returns the error from reading the live stream or consumer, if any. An unresponsive stream or consumer cannot be
+   * compared, and the server would not accept changes to it.
    */
   private findReadError(source: SourceConfiguration): BackupError | undefined {
     const { streams, consumers, consumer } = this.live.readErrors;

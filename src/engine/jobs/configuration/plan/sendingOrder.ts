@@ -36,8 +36,9 @@ export async function sortIntoSendingOrder<T extends OutgoingConfiguration>(all:
 }
 
 /**
- * Returns, for each item, the indexes of the earlier items that must complete before it is sent: those that currently
- * have its subjects, its origins, and the streams that mirror or source it. All other items can be sent concurrently.
+ * Returns, for each item, the indexes of the earlier items that must complete before it is sent: items that currently
+ * use the subjects it needs, streams that it mirrors or sources, and streams that mirror or source it. All other items
+ * can be sent concurrently.
  */
 export async function findPrerequisites(all: readonly OutgoingConfiguration[]): Promise<number[][]> {
   const indexes = new Map(all.map((each, index) => [entityKey(each), index]));

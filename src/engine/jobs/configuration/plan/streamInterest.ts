@@ -11,7 +11,7 @@ import { formatDuration } from '../../../util/formatDuration';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
 
-/** The interest that a consumer loses through an update. */
+/** The subjects whose messages a consumer no longer retains in an interest stream after the consumer is updated. */
 interface InterestLoss {
   /** Returns whether the consumer loses interest in this subject. */
   losesSubject: (subject: string) => boolean;
@@ -36,7 +36,11 @@ export class StreamInterest {
     private readonly consumersWithoutAcks: ReadonlySet<string>,
   ) {}
 
-  /** @param throwIfCanceled Called before each request. Throws if the run is canceled. */
+  /**
+   * Reads a stream's consumers and its message count per subject from the server.
+   *
+   * @param throwIfCanceled Called before each request. Throws if the run is canceled.
+   */
   static async read(
     api: JetStreamApi,
     { config, state }: StreamInfo,
@@ -124,8 +128,8 @@ function effectiveFilters(consumer: JsonObject): string[] {
 }
 
 /**
- * Models a consumer as a stream. Without subjects it gets a dummy source, because it would otherwise listen on its
- * name.
+ * Models a consumer as a stream that listens on the consumer's filter subjects. If there are no subjects, adds a dummy
+ * source, because a stream without subjects or sources listens on its own name.
  */
 function consumerAsStream(name: string, subjects: string[]): StreamConfig {
   return subjects.length === 0 ? { name, sources: [{ name }] } : { name, subjects };

@@ -106,9 +106,9 @@ function shouldValidate(api: JetStreamApi, { change, wanted, liveStream }: Plann
 }
 
 /**
- * Returns whether the server can validate a configuration. It cannot if it is unable to decode the configuration, or if
- * it might create the consumer instead of only responding. A cluster does not respond for a durable consumer with
- * `direct`, which no server accepts.
+ * Returns whether the server can validate a configuration without applying it. Returns false if the server cannot
+ * decode the configuration or might actually create the consumer. Also returns false for a consumer with `direct`: no
+ * server accepts it on a durable consumer, and a cluster does not respond to the request.
  */
 export function canValidateOnServer({ rules }: JetStreamApi, kind: ConfigurationKind, wanted: JsonObject): boolean {
   if (!isDecodableByServer(kind, wanted, rules.version)) return false;
@@ -122,7 +122,12 @@ export class ServerValidator {
 
   constructor(private readonly api: JetStreamApi) {}
 
-  /** @throws BackupError The same errors as `dryRunStream`. */
+  /**
+   * Sends a validation request. If the server rejects the configuration, also identifies the fields that cause the
+   * error.
+   *
+   * @throws BackupError The same errors as `dryRunStream`.
+   */
   async validate(request: ValidationRequest): Promise<ServerValidation> {
     const validation = await this.send(request, request.wanted);
     if (validation.valid) return validation;

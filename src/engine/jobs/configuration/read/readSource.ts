@@ -17,7 +17,7 @@ import { WorkerPool } from '../../../transfer/threads/workerPool';
 
 /** A configuration source and the streams to read from it. */
 export interface SourceSelection {
-  /** Absolute path of any configuration source. */
+  /** Absolute path of a backup set, folder or file that contains configurations. */
   source: string;
   /** Streams to read, with their consumers. Default: all streams in the source. */
   streams?: string[];
