@@ -80,7 +80,10 @@ eachServerTiered('configuration schemas', (server, version) => {
   }
 });
 
-/** Returns whether the server can parse a value. Creates nothing, because the request body contradicts its subject. */
+/**
+ * Returns "read" if the server can parse the value of a field, otherwise "not read". Creates nothing, because the
+ * request body contradicts its subject.
+ */
 async function probeValue(nc: NatsConnection, kind: ConfigurationKind, field: string, value: unknown): Promise<string> {
   const [subject, request] =
     kind === 'stream'

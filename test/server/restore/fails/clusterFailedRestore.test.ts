@@ -111,7 +111,7 @@ eachCluster('a restore that fails', (cluster, version) => {
     const [stream] = (await runFailingRestore([])).streams;
     assert.equal(stream?.error?.code, code, stream?.error?.message);
     if (code === 'cancelled') {
-      // The server is notified of the failure immediately. On 2.9.10 and 2.14.9, it releases the stream name if the
+      // The server is notified of a cancellation immediately. On 2.9.10 and 2.14.9, it releases the stream name if the
       // restore is only a few seconds old.
       if (stream.leftBehind === 'nothing') assert.deepEqual(await listStreamNames(), []);
     } else {

@@ -13,7 +13,10 @@ import { deleteStream } from '../../../support/streams/sampleStreams';
 const version = natsServerVersions[0] ?? '';
 /** Read delay that exceeds the server's timeout of 5 s without a chunk. */
 const readDelayMs = 7000;
-/** Stream size that exceeds the data read before the restore request: 8 MiB, plus a read-ahead of three. */
+/**
+ * Stream size in MiB. Exceeds the data that is read before the restore request: 8 MiB, plus three 1 MiB chunks of file
+ * read-ahead.
+ */
 const megabytes = 16;
 const neverAborted = new AbortController().signal;
 
