@@ -102,8 +102,8 @@ async function measureLargeSet(steps: MeasurementRecorder, folder: string): Prom
 }
 
 /**
- * Measures listing the account in a real tree view, which stays open. The benchmark needs its own rows to detect when
- * VS Code has received them.
+ * Measures listing the account in a real tree view, which stays open. Creates a separate tree instance, because
+ * detecting when VS Code has received the rows requires access to them.
  */
 async function measureAccountListing(steps: MeasurementRecorder, disposables: Disposables): Promise<DriftTracker> {
   const { tree, drift } = createContextsTree(disposables);

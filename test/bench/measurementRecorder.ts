@@ -15,11 +15,11 @@ export interface HostMeasurement {
   longestBlock: number;
   /** Peak memory of the extension host process in bytes, including VS Code's own use. */
   memory: number;
-  /** Part of `memory` that is V8's young generation, which grows while any extension allocates heavily. */
+  /** Size in bytes of V8's young generation at peak memory use. It grows while any extension allocates heavily. */
   young: number;
-  /** Heap in use afterward in bytes, after garbage collection. */
+  /** Heap in use in bytes after the measured step and a garbage collection. */
   kept: number;
-  /** CPU slowdown relative to an idle machine, measured afterward. */
+  /** CPU slowdown factor relative to an idle machine, measured after the step. */
   slowness: number;
 }
 
@@ -61,7 +61,10 @@ export class MeasurementRecorder {
   }
 }
 
-/** Waits until the thread is idle. VS Code's built-in extensions start on the same thread. */
+/**
+ * Waits until the extension host thread is idle, so that the startup of VS Code's built-in extensions does not affect a
+ * measurement.
+ */
 export async function waitUntilIdle(): Promise<void> {
   for (;;) if ((await measureThreadLoad(() => delay(idleThreshold.forMs))).total < idleThreshold.mostMs) return;
 }

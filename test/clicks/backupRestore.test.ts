@@ -12,7 +12,7 @@ import { deleteStream, createSampleStreams, readStream, withClient } from '../su
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
 describe('backup and restore in the workbench', () => {
-  // Hooks run in this order, so VS Code closes before its folder is removed.
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   let server: NatsServer;
@@ -54,7 +54,8 @@ describe('backup and restore in the workbench', () => {
     await vscode.answerDialog('Restore');
     await vscode.waitForNotification(/The restored state was read back and matches the backup/);
     await eventually(async () => assert.match(await vscode.editorText(), /Information for Stream ORDERS/));
-    // Taking the focus would close an open palette and capture keys that are meant for a terminal.
+    // The result editor must not take the focus, which would close an open palette and capture keys that are meant for
+    // a terminal.
     assert.equal(await vscode.page.locator('.monaco-editor.focused').count(), 0, 'the result editor took the focus');
     await vscode.screenshotInBothThemes('restore-done');
     assert.deepEqual(await readStream(url, 'ORDERS'), orders);

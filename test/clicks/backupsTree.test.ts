@@ -26,7 +26,7 @@ const fileMenu = ['Reveal in Explorer View', 'Copy Path'];
 const setMenu = ['Copy Backup to…', 'Rename Backup…', 'Delete Backup…', 'Prune Backups…'];
 
 describe('the Backups view in the workbench @full', () => {
-  // Hooks run in this order, so VS Code closes before its folder is removed.
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   const backups = (...parts: string[]) => temp('workspace', 'jetstream-backups', ...parts);
@@ -149,7 +149,7 @@ describe('the Backups view in the workbench @full', () => {
     await vscode.waitForDialog(/Delete the backup of local taken at 2026-01/);
     await vscode.screenshot('backups-delete');
     await vscode.answerDialog('Delete');
-    // VS Code on a server has no trash.
+    // VS Code on a server has no trash, so the deletion is permanent and needs a typed confirmation.
     await vscode.waitForInputPrompt(/so the deletion cannot be undone\. Type delete to confirm/);
     await vscode.typeInput('delete');
     await vscode.waitForTreeRowRemoval('Backups', damagedRow);

@@ -15,7 +15,7 @@ const accounts = 'accounts { SHOP { jetstream: enabled, users [ { user: shop, pa
 const shopUser = { user: 'shop', pass: 'shop' };
 
 describe('Contexts view in the workbench', () => {
-  // Hooks run in this order, so VS Code closes before its folder is removed.
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   let server: NatsServer;
@@ -24,7 +24,7 @@ describe('Contexts view in the workbench', () => {
     server = cleanUp(await startNatsServer({ version, config: accounts }), (each) => each.stop());
   });
 
-  /** Opens the view with the context `shop` and any others. */
+  /** Opens VS Code on the Contexts view, with the context `shop` and the contexts in `others`. */
   async function openWorkbench(others: Parameters<typeof openWithContexts>[1] = {}): Promise<VscodePage> {
     const contexts = { shop: { url: server.url, user: 'shop', password: 'shop' }, ...others };
     const vscode = cleanUp(await openWithContexts(temp(), contexts), (each) => each.close());
@@ -38,7 +38,7 @@ describe('Contexts view in the workbench', () => {
     const other = cleanUp(await startNatsServer({ version }), (each) => each.stop());
     const wrongUser = { url: server.url, user: 'shop', password: 'wrong' };
     const vscode = await openWorkbench({ damaged: '{ "url": ', 'wrong-user': wrongUser });
-    // Without a selection, a new context would be selected automatically.
+    // Select `shop` first. If no context is selected, the extension selects a new context automatically.
     writeFileSync(temp('config', 'nats', 'context.txt'), 'shop');
     await vscode.treeRow('Contexts', /^shopselected/);
 
@@ -180,7 +180,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.runCommand('View: Close All Editors');
 
     await vscode.runContextMenuEntry('Contexts', /^ORDERS1/, 'Show Messages');
-    // The code lenses shift the lines when they appear.
+    // Wait for the code lenses before clicking a line, because they shift the lines when they appear.
     await findCodeLens('Subject: All').waitFor();
     await vscode.page.locator('.editor-instance .view-line').filter({ hasText: /^1199/ }).click();
     await vscode.runCommand('JetStream: Delete Message…');

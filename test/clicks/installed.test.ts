@@ -11,7 +11,7 @@ import { retryInputUntil } from '../support/vscode/retryInputUntil';
 import { inputTimeoutMs } from '../support/vscode/vscodeWindow';
 
 describe('a new installation @full', () => {
-  // Hooks run in this order, so VS Code closes before its folder is removed.
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
@@ -37,7 +37,7 @@ describe('a new installation @full', () => {
     const checkmarks = steps.locator('.codicon.complete:visible');
     const expectCompletedSteps = (count: number) =>
       eventually(async () => assert.equal(await checkmarks.count(), count));
-    // An editor that is still opening can come to the front again.
+    // Retry the click on the Welcome tab, because an editor that is still opening can cover the walkthrough again.
     const returnToWalkthrough = (count: number) =>
       retryInputUntil(
         () => page.getByRole('tab', { name: 'Welcome' }).click({ timeout: inputTimeoutMs }),
@@ -85,7 +85,7 @@ describe('a new installation @full', () => {
     await startStep('Assess recovery');
     await expectCompletedSteps(5);
 
-    // With a single server, the simulation does not prompt for one.
+    // With a single server, the simulation does not prompt for the server to remove.
     await vscode.runCommand('JetStream Recovery: Simulate Server Loss…');
     await vscode.treeRow('Recovery', /^ORDERS_restoredunrecoverable/);
     await vscode.screenshot('walkthrough-done');

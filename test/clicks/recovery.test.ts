@@ -12,7 +12,7 @@ import type { VscodePage } from '../support/vscode/vscodePage';
 const version = natsServerVersions.at(-1) ?? '';
 
 describe('Recovery view in the workbench', () => {
-  // Hooks run in this order, so VS Code closes before its folder is removed.
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   let cluster: Cluster;
@@ -22,7 +22,10 @@ describe('Recovery view in the workbench', () => {
     cluster = cleanUp(await startCluster({ version, config }), (each) => each.stop());
   });
 
-  /** Creates a stream with one message on n3. It has no placement afterwards, so it can be restored on any server. */
+  /**
+   * Creates a stream with one message on n3, then removes its placement constraint so that it can be restored on any
+   * server.
+   */
   const createStreamOnN3 = (name: string) =>
     withClient(cluster.url, async (nc, jsm) => {
       const placement = { cluster: cluster.name, tags: ['n3'] };
@@ -32,7 +35,10 @@ describe('Recovery view in the workbench', () => {
       await eventually(() => nc.jetstream().publish(name, 'one', { msgID: 'one' }));
     });
 
-  /** Shuts n3 down gracefully, which notifies its peers. After a kill, every stream listing would wait seconds for it. */
+  /**
+   * Shuts n3 down gracefully, which notifies its peers. If n3 were killed, every stream listing would wait seconds for
+   * its reply.
+   */
   const stopN3 = async () => await cluster.servers[2]?.end();
 
   async function openWorkbench(settings: Record<string, unknown> = {}): Promise<VscodePage> {

@@ -8,7 +8,7 @@ import { natsServerVersions } from '../support/servers/tools';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
 describe('Removing a lost server in the workbench', () => {
-  // Hooks run in this order, so VS Code closes before its folder is removed.
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 

@@ -13,7 +13,7 @@ import { openWithContexts } from '../support/vscode/openWithContexts';
 import { writeSet } from '../unit/catalog/catalogSets';
 
 describe('Stream resets and pruning in the workbench', () => {
-  // Hooks run in this order, so VS Code closes before its folder is removed.
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   const backupFolder = () => temp('workspace', 'jetstream-backups');

@@ -6,12 +6,12 @@ import { createSampleStreams } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
 describe('a failed scheduled backup @full', () => {
-  // Hooks run in this order, so VS Code closes before its folder is removed.
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
   it('shows a warning icon and a badge, also after a reload, until a backup succeeds', async () => {
-    // The backup of an account without streams fails.
+    // Leave the server empty, because the backup of an account without streams fails.
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     const vscode = cleanUp(await openWithContexts(temp(), { prod: { url } }), (each) => each.close());
     const badge = vscode.page

@@ -9,7 +9,7 @@ import { createTwoDaysOfBackups } from '../support/streams/twoDaysOfBackups';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
 describe('row selection in the workbench @full', () => {
-  // Hooks run in this order, so VS Code closes before its folder is removed.
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   const backups = (...parts: string[]) => temp('workspace', 'jetstream-backups', ...parts);

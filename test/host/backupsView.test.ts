@@ -173,7 +173,7 @@ describe('the rows of the Backups view', () => {
     const [orders, events] = ['ORDERS, verified, 3 messages · 120 B', 'EVENTS, verified, 3 messages · 120 B'];
     await expectLabels('local, verified, 2 streams · 240 B', orders, events);
 
-    // The damage must show without the set being expanded or verified.
+    // The row must report the damage even though the set has not been expanded or verified.
     writeFileSync(join(path, 'data', 'ORDERS', 'stream.tar.s2'), archiveBytes.subarray(1));
     await eventually(async () => assert.deepEqual(await readLabels(), ['local, damaged, 2 streams · 240 B']));
     await expectLabels('local, damaged, 2 streams · 240 B', 'ORDERS, damaged, 3 messages · 120 B', events);

@@ -73,7 +73,7 @@ describe('Contexts tree rows of a cluster', () => {
     // The tree is connected to n1, so that server keeps running.
     const lost = leader === 'n2' ? 'n3' : 'n2';
     await cluster.servers[Number(lost.slice(1)) - 1]?.stop();
-    // OTHER is never expanded, so its mark can only come from the stream listing.
+    // OTHER is never expanded, so its decoration can only come from the stream listing.
     await expectDecoration(/^(offline|lagging)Replica$/, 'OTHER');
     await expectDecoration(/^(offline|lagging)Replica$/, 'THREE');
     await eventually(async () => {

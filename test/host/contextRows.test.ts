@@ -145,7 +145,8 @@ describe('Contexts tree rows', () => {
   });
 
   it('show a context as selected if it is selected right after the contexts are first read', async function () {
-    // Other systems rely on VS Code's watcher, which starts later.
+    // Run only on Linux. On other operating systems, the extension relies on VS Code's file watcher, which starts
+    // later.
     if (process.platform !== 'linux') this.skip();
     const { url } = await startServer();
     const tree = openTree({ shop: { url } });

@@ -6,8 +6,8 @@ import TallyReporter from '../support/tallyReporter';
 import { printTestOutput } from '../support/vscode/printTestOutput';
 
 /**
- * Runs the tests in the extension host of a served or desktop VS Code, which calls this function. The result is the
- * file that {@link TallyReporter} writes, because VS Code exits with 0 even if its extension host was killed.
+ * Runs the tests in the extension host. A served or desktop VS Code calls this function. {@link TallyReporter} writes
+ * the result to a file, because VS Code exits with 0 even if its extension host was killed.
  */
 export async function run(): Promise<void> {
   process.setSourceMapsEnabled(true);

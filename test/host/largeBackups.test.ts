@@ -83,7 +83,8 @@ describe('the Backups view with many streams or sets', () => {
   it('lists 1,000 backup sets without reading any archive @full', async () => {
     const paths = Array.from({ length: 1000 }, (_, index) => temp('location', 'local', `set-${index}`));
     for (const path of paths) await writeUnflushedSet(path, ['ORDERS']);
-    // The background check reports these files, which shows that it has checked every set.
+    // Add an unexpected file to each set. The background check reports these files, which shows that it has checked
+    // every set.
     for (const path of paths) fs.writeFileSync(join(path, 'notes.txt'), '');
     const opened = recordOpenedFiles();
     const { tree, sets } = await createTestBackupsTree(owned, temp('location'));

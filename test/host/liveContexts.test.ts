@@ -22,8 +22,8 @@ describe('live updates of the Contexts tree @full', () => {
   const owned = new Disposables();
   let server: NatsServer;
   /**
-   * A control server whose tree is always visible. Once it has been polled again, any other server that is still
-   * refreshed has been polled too.
+   * Server whose rows are always visible, used as a timing reference. Once it has been polled again, every other server
+   * that is still being polled has been polled too.
    */
   let controlServer: NatsServer;
   let visibleTree: ContextsTreeFixture;

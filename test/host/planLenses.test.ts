@@ -23,7 +23,7 @@ function waitForText(uri: Uri, expected: RegExp): Promise<void> {
   return eventually(async () => assert.match((await workspace.openTextDocument(uri)).getText(), expected));
 }
 
-/** Waits until a plan has opened its diff in the second editor group and has the focus again. */
+/** Waits until a plan's diff is open in the second editor group and the plan has regained the focus. */
 function waitForDiff(plan: Uri): Promise<void> {
   return eventually(() => {
     assert.ok(window.tabGroups.all[1]?.activeTab, 'no diff is open next to the plan');

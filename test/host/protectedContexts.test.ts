@@ -35,7 +35,10 @@ const optionsByWriteCommand: Partial<Record<ApiCommandName, object>> = {
   stepDown: { stream: 'ORDERS' },
 };
 
-/** Row and document commands that write. They call the same services, which require the same permit. */
+/**
+ * Row and document commands that write to a server. They call the same services as the API commands, so the same
+ * permission check applies.
+ */
 const documentCommands: (RowCommandName | OperationCommandName)[] = [
   'applyPlan',
   'applyPlanCreations',

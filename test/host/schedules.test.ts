@@ -49,7 +49,10 @@ describe('backup schedules', () => {
       1,
     );
 
-  /** Simulates another window, which never runs a backup itself. Returns a function that reads its icon, badge and tooltip. */
+  /**
+   * Simulates another VS Code window that never runs a backup itself. Returns a function that reads the warning icon,
+   * badge and tooltip shown in that window.
+   */
   function openWindow() {
     const services = { contexts: { canAutoConnect: () => false }, notifier: { warn: () => undefined } };
     const requests = owned.add(new RefreshRequests());

@@ -4,7 +4,10 @@ import { readRecordedSurfaces } from '../support/surface/surface';
 
 type Api = Record<string, ((options: object) => Promise<unknown>) | undefined>;
 
-/** The unit test compares declarations. These tests check that the running extension honors them. */
+/**
+ * Checks that the running extension still supports the recorded public interface of each release. The unit test
+ * compares only the declarations.
+ */
 for (const [release, { names, inputs, definitions }] of readRecordedSurfaces()) {
   describe(`the public surface of release ${release} in VS Code`, () => {
     let api: Api;

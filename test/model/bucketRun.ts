@@ -11,7 +11,7 @@ import { readObservedStream } from './observedStream';
 export interface BusyBucketOptions {
   seed: number;
   origin: NatsServer;
-  /** A server of the same version without streams. */
+  /** Empty server to which the backup is restored. It runs the same version as `origin`. */
   target: NatsServer;
   folder: string;
 }

@@ -2,7 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { StreamBackupResult, StreamRestoreResult } from '../../src/engine/results/runResults';
 import type { ObservedConsumer, ObservedMessage, ObservedStream } from './observedStream';
 
-/** A backed-up stream with its state before and after the backup. The backup reflects some moment in between. */
+/**
+ * A stream's backup result, with the stream's state before and after the backup. The backup reflects a moment between
+ * the two.
+ */
 export interface BackupObservation {
   before: ObservedStream;
   after: ObservedStream;
@@ -64,7 +67,7 @@ function compareMessages({ before, after }: BackupObservation, restored: Observe
 
 function compareConsumers({ before, after, inUse, result }: BackupObservation, restored: ObservedStream): string[] {
   const names = new Set([...before.consumers.keys(), ...restored.consumers.keys()]);
-  // Messages can expire between two requests.
+  // Messages can expire between two requests, which changes the pending counts of consumers.
   const mayHaveExpiredMessages = [...before.messages.values()].some((message) => mayHaveExpired(message, restored));
   return [...names].flatMap((name) => {
     const [original, afterBackup, actual] = [before, after, restored].map(({ consumers }) => consumers.get(name));
@@ -83,8 +86,9 @@ function compareConsumers({ before, after, inUse, result }: BackupObservation, r
 }
 
 /**
- * Checks the position of a consumer that the server omitted from its snapshot. It is recreated so that it receives its
- * unacknowledged messages. 2.9.10 does not report the start position of a consumer that has acknowledged nothing.
+ * Checks the position of a consumer that the server omitted from its snapshot. The restore recreates such a consumer so
+ * that its unacknowledged messages are delivered again. 2.9.10 does not report the start position of a consumer that
+ * has acknowledged nothing.
  */
 function checkRecreatedPosition(
   original: ObservedConsumer,
@@ -139,7 +143,8 @@ function describeConsumerChanges(
   mayHaveExpiredMessages: boolean,
 ): string {
   const fields = ['delivered', 'ack_floor', 'num_ack_pending', 'num_redelivered', 'num_pending', 'config'] as const;
-  // After startup, a server counts one pending message per subject for such a consumer, although it delivers more.
+  // After startup, a server counts one pending message per subject for a `last_per_subject` consumer, although it
+  // delivers more.
   const hasUnreliablePendingCount = original.config['deliver_policy'] === 'last_per_subject';
   return (
     fields

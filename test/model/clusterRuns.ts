@@ -24,7 +24,9 @@ import { readObservedStream, type ObservedStream } from './observedStream';
 
 export interface ClusterRunOptions {
   seed: number;
-  /** A standalone server without streams. The cluster runs the same version. */
+  /**
+   * Empty standalone server to which backups are restored for checking. The cluster is started with the same version.
+   */
   target: NatsServer;
   folder: string;
 }
@@ -132,7 +134,10 @@ async function withClusterStream(
   }
 }
 
-/** Changes the messages at random, then publishes one, so that the stream always differs from an earlier backup. */
+/**
+ * Publishes, deletes and purges messages at random, then publishes one more, so that the stream always differs from an
+ * earlier backup.
+ */
 async function applyRandomChanges(clusterStream: ClusterStream): Promise<void> {
   const { client, stream, random, history } = clusterStream;
   for (let steps = random.between(3, 15); steps > 0; steps -= 1) history.push(await changeMessages(clusterStream));

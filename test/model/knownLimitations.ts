@@ -5,7 +5,7 @@ import { hasArchiveV2 } from '../support/servers/tools';
 import { mayHaveExpired, type BackupObservation } from './checkResults';
 import type { ObservedConsumer, ObservedMessage, ObservedStream } from './observedStream';
 
-/** The context in which a difference was observed. */
+/** Servers, results and stream states that determine whether a known server limitation explains a difference. */
 export interface DifferenceContext {
   origin: NatsServer;
   target?: NatsServer;

@@ -198,7 +198,10 @@ function recordFaults(
   if (faults.length > 0) report.faults.push({ where, what: faults, history: [...history] });
 }
 
-/** Returns a new signal for each operation, because an operation may keep its listeners attached indefinitely. */
+/**
+ * Returns a new signal that is never aborted. Each operation needs its own, because an operation may never remove its
+ * listeners.
+ */
 function createAbortSignal(): AbortSignal {
   return new AbortController().signal;
 }

@@ -20,7 +20,10 @@ export interface ModelSuiteOptions {
   targets?: readonly string[] | undefined;
   /** Whether the streams are idle during the backup. */
   quiet: boolean;
-  /** Runs only this hazard, for every seed. By default, some seeds add one to their run unless `quiet` is set. */
+  /**
+   * Data loss scenario to run for every seed instead of the random streams. By default, some seeds run one in addition,
+   * unless `quiet` is set.
+   */
   hazard?: HazardKind | undefined;
 }
 
@@ -28,14 +31,18 @@ const allVersions = [...natsServerVersions, ...intermediateServerVersions].sort(
   (a, b) => Number(a.split('.')[1]) - Number(b.split('.')[1]),
 );
 
-/** Hazard for each remainder of the seed. Hazards that need a cluster are rare, because each takes about 20 seconds. */
+/**
+ * Data loss scenario to add to a run, indexed by the seed modulo the list length. Scenarios that need a cluster are
+ * rare, because each takes about 20 seconds.
+ */
 const hazardBySeed: readonly (HazardKind | undefined)[] = [
   ...(['busy-bucket', undefined, 'offline-consumer', undefined, 'busy-bucket'] as const),
   ...([undefined, 'election', undefined, 'busy-bucket', undefined] as const),
 ];
 
 /**
- * Runs the model on every server, logs each fault and the statistics of each version, and returns the number of faults.
+ * Runs the randomized backup and restore test on each server version. Logs each failure and the statistics of each
+ * version, and returns the number of failures.
  */
 export async function runModels(options: ModelSuiteOptions, log: (line: string) => void): Promise<number> {
   const servers = new ServerPool();
@@ -86,7 +93,10 @@ async function runHazard(servers: ServerPool, version: string, seed: number, haz
   }
 }
 
-/** Returns the same version and one other. Over many runs, this covers every pair of versions. */
+/**
+ * Returns the server versions to restore to: `version` and one other, chosen by the seed. Many runs together cover
+ * every pair of versions.
+ */
 function pickTargetVersions(seed: number, version: string): string[] {
   const other = new Random(seed).pickFrom(allVersions.filter((each) => each !== version));
   return [version, ...(other === undefined ? [] : [other])];

@@ -41,7 +41,7 @@ const publish: Operation = async ({ client, random, stream, ttl }) => {
   const messages = Array.from({ length: count }, () => {
     const subject = `${stream}.${random.pickFrom(subjectSuffixes)}`;
     const size = random.pick(0, 5, random.between(1, 300), allowsLargeBodies ? 100_000 : 20);
-    // Compressible text or incompressible random bytes.
+    // Use either compressible text or incompressible random bytes as the body.
     const body = random.chancePercent(50) ? Buffer.alloc(size, 'text') : random.bytes(Math.min(size, 2_000));
     return client.publish(subject, body, randomHeaders(random, ttl));
   });

@@ -9,7 +9,7 @@ import { repositoryRoot } from '../support/servers/tools';
 
 type CommonOperation = 'backup' | 'backupConfiguration' | 'planConfiguration' | 'applyConfiguration';
 
-/** The engine of one commit, typed as the current engine. */
+/** The backup engine built from a release's commit. It is described with the types of the current engine. */
 export interface Release {
   /** Abbreviated commit hash. */
   commit: string;

@@ -23,7 +23,7 @@ export interface StoredItem {
   path: string;
   /** Names of the streams whose messages the item holds. */
   streams: string[];
-  /** Keys of the configurations that the item holds. */
+  /** Keys (`<stream>` or `<stream>/<consumer>`) of the configurations that the item holds. */
   configurations: string[];
 }
 

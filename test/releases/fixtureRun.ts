@@ -9,7 +9,9 @@ export interface FixtureRun {
   settings: ConnectionSettings;
   /** Absolute path of the folder that the release writes to. */
   folder: string;
-  /** Keys of all configurations on the server before the first step. */
+  /**
+   * Keys (`<stream>` or `<stream>/<consumer>`) of all configurations on the server before the release writes anything.
+   */
   configurations: string[];
   signal: AbortSignal;
 }

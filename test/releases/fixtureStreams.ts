@@ -2,7 +2,7 @@ import { AckPolicy, headers, StorageType, type JetStreamManager, type NatsConnec
 import { waitTimeoutMs } from '../support/waitTimeout';
 import { withClient } from '../support/streams/sampleStreams';
 
-// Both names are escaped in a backup, and nats-server can store both on Windows.
+// The stream and consumer names below need escaping in a backup, but nats-server can store both on Windows.
 export const escapedStream = 'EVENTS%eu';
 export const escapedConsumer = 'audit~1';
 export const bucketStream = 'KV_settings';

@@ -58,7 +58,7 @@ export async function applyFault(
     case 'other client':
       return await others.generateLoad(durationMs, `${name}.0`);
     case 'leader killed':
-      // Between the delete and the restore the stream has no leader, so any server will do.
+      // Between the delete and the restore, the stream has no leader, so fall back to the fault's planned server.
       return deployment.kill((await others.findLeader(name)) ?? server, durationMs);
     case 'leader moved':
       return await others.moveLeader(name);

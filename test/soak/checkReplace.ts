@@ -40,7 +40,9 @@ export async function checkReplace(
   return findings;
 }
 
-/** Restores each finished safety backup of a stream with the NATS CLI, and returns what it contains. */
+/**
+ * Restores each finished safety backup of a stream with the NATS CLI, and returns the contents of each restored copy.
+ */
 async function restoreSafetyBackups(
   version: string,
   folder: string,

@@ -116,7 +116,7 @@ function findRestoreProblem(
   const { name, outcome, leftBehind, compared } = result;
   if (outcome === 'restored') {
     if (isForeign) return 'it is the stream of another client';
-    // Wrong consumer positions are no false success if the result tells the user to check them.
+    // Wrong consumer positions do not count as a false success if the result warns the user to check them.
     const serverKilled = observed.serverKilled || /positions of its consumers/.test(result.notComparedBecause ?? '');
     const expected = { ...observed, after: observed.before, serverKilled };
     const problem = compareStreamCopy(observed.after.get(name), expected, name, []);

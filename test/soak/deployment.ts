@@ -30,7 +30,10 @@ export class Deployment {
     return this.servers.length;
   }
 
-  /** Index of the meta leader, from the first server's log. Only a system account could query it. */
+  /**
+   * Index of the meta leader, parsed from the first server's log because querying the meta leader requires a system
+   * account.
+   */
   get metaLeaderIndex(): number {
     const elections = this.server(0)
       .log()

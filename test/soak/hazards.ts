@@ -9,7 +9,10 @@ import type { Scenario } from './scenario';
 /** Number of keys that are rewritten in a busy bucket. */
 const hotKeyCount = 50;
 
-/** Drives the hazard of a scenario, which always concerns its first stream. Does nothing if there is none. */
+/**
+ * Applies a scenario's hazard to its first stream: a busy KV bucket, an offline consumer or a leader election. Does
+ * nothing if the scenario has no hazard.
+ */
 export class HazardDriver {
   private readonly stream: string;
   private consumerServer = 0;
@@ -23,13 +26,18 @@ export class HazardDriver {
     this.stream = scenario.streams.map(streamNameOnServer)[0] ?? '';
   }
 
-  /** Creates what the hazard needs. Call it before reading the account's initial state. */
+  /**
+   * Creates the R1 consumer for the `offline-consumer` hazard. Call this before reading the account's initial state.
+   */
   async prepare(): Promise<void> {
     if (this.scenario.hazard?.kind !== 'offline-consumer') return;
     this.consumerServer = await addR1Consumer(this.deployment.url, this.stream);
   }
 
-  /** Starts the hazard. Call it immediately before the run. */
+  /**
+   * Starts rewriting keys or takes a server down, depending on the hazard. Call this immediately before the operation
+   * under test.
+   */
   async start(): Promise<void> {
     const { deployment, stream } = this;
     const { hazard } = this.scenario;

@@ -14,11 +14,14 @@ export function indexOfServer(server: string | undefined): number {
   return Number(server.slice(1)) - 1;
 }
 
-/** Creates a durable R1 consumer on any server but the first, which clients connect to. Returns that server's index. */
+/**
+ * Creates a durable R1 consumer and returns the index of its server. Avoids the first server, because clients connect
+ * to that one.
+ */
 export async function addR1Consumer(url: string, stream: string): Promise<number> {
   const config = { durable_name: r1ConsumerName, ack_policy: AckPolicy.Explicit, num_replicas: 1 };
   return await withClient(url, async (_, jsm) => {
-    // The cluster places consumers at random.
+    // The cluster places consumers at random, so recreate the consumer until it is not on the first server.
     for (;;) {
       const index = indexOfServer((await jsm.consumers.add(stream, config)).cluster?.leader);
       if (index > 0) return index;

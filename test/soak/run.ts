@@ -5,7 +5,7 @@ import { backupRequest, plainSettings, restoreRequest } from '../support/engine/
 import type { Finding } from './finding';
 import type { Scenario } from './scenario';
 
-/** Name of the context for all backups. */
+/** Name of the NATS context that all soak test backups use. */
 export const context = 'soak';
 
 /** Timeout in milliseconds after which a run counts as hung. It far exceeds every timeout in the engine. */
@@ -17,7 +17,7 @@ export interface RunRequest {
   backupFolder: string;
   /** Folder for the safety backups of a replace. */
   safetyFolder: string;
-  /** The set that a restore reads. */
+  /** Path of the backup set that a restore or replace reads. Undefined for a backup. */
   source: string | undefined;
 }
 

@@ -124,7 +124,10 @@ class ScenarioRunner {
     }
   }
 
-  /** Creates a finished set before the run. Then deletes its streams for a restore, or adds messages for a replace. */
+  /**
+   * Creates a finished backup set before the run. For a restore or replace, then deletes the streams or adds messages,
+   * respectively, and returns the set's path. Returns undefined for a backup.
+   */
   private async createEarlierSet(): Promise<string | undefined> {
     const data = this.scenario.operation !== 'backup';
     const names = this.scenario.streams.map(streamNameOnServer);
