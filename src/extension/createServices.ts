@@ -89,7 +89,7 @@ export function createServices(context: ExtensionContext): Services {
   const operations = new Operations(settings, runner, requests, settingsOf, installation, undoFolders);
   const copies = new Copies(transfers, undoFolders);
   const promotions = new Promotions(runner, transfers, copies, requests, settingsOf, context.globalState);
-  // The workspace state of a window without a folder is lost when the window closes.
+  // Use the global state in a window without a folder, because its workspace state is lost when the window closes.
   const isEmptyWindow = workspace.workspaceFolders === undefined;
   const openedFolders = new OpenedFolders(isEmptyWindow ? context.globalState : context.workspaceState);
   const backupSets = new BackupSets(settings, openedFolders, requests);
@@ -120,7 +120,7 @@ export function createServices(context: ExtensionContext): Services {
     undoFolders,
     settings,
   );
-  // Windows without a folder share one storage location.
+  // Fall back to the global storage folder, which all windows without a workspace folder share.
   const { fsPath: storagePath } = context.storageUri ?? context.globalStorageUri;
   const drafts = new Drafts(
     new PersistentText(join(storagePath, 'drafts.json'), (error) => log.error(t('Could not save drafts'), error)),

@@ -40,8 +40,8 @@ export const messagesCommandNames = [
 export type MessagesCommandName = (typeof messagesCommandNames)[number];
 
 /**
- * Commands of the account row in the Recovery view. There is at most one such row, so they are also in the Command
- * Palette.
+ * Commands of the account row in the Recovery view. They are also available in the Command Palette, because the view
+ * has at most one such row.
  */
 export const recoveryRowCommandNames = [
   'chooseSystemContext',
@@ -195,18 +195,23 @@ export interface CommandTarget {
 
 /** URI schemes of the documents that this extension provides. */
 export const uriSchemes = {
-  /** A configuration plan that awaits a decision. */
+  /** Scheme of a document that shows a configuration plan for the user to apply or cancel. */
   plan: 'jetstream-plan',
   result: 'jetstream-result',
-  /** One page of a stream's messages. */
+  /** Scheme of a document that shows one page of a stream's messages. */
   messages: 'jetstream-messages',
-  /** A draft, in which the user edits a requested configuration. This scheme also appears in `package.json`. */
+  /**
+   * Scheme of a draft document, in which the user edits a requested configuration. It also appears in `package.json`.
+   */
   draft: 'jetstream-draft',
-  /** The recovery steps for an account that has lost a server. */
+  /** Scheme of a document that lists the recovery steps for an account that has lost a server. */
   runbook: 'jetstream-runbook',
-  /** The current configuration on the server. */
+  /** Scheme of a document that shows the current configuration on the server. */
   live: 'jetstream-live',
-  /** A configuration that is embedded in a backup, or shown in a different format than its file has. */
+  /**
+   * Scheme of a document that shows a configuration that is embedded in a backup, or converted from the format of its
+   * file.
+   */
   backup: 'jetstream-backup',
 } as const;
 
@@ -238,7 +243,7 @@ export const contextKeys = {
 export const walkthroughSteps = ['context', 'backup', 'review', 'restore', 'recovery'] as const;
 export type WalkthroughStep = (typeof walkthroughSteps)[number];
 
-/** Returns the context key that triggers a step's completion event. */
+/** Returns the context key that marks a walkthrough step as complete. */
 export function stepDoneKey(step: WalkthroughStep): string {
   return `jetstream.done.${step}`;
 }

@@ -2,5 +2,6 @@
 import { l10n } from 'vscode';
 import { setTranslator } from './l10n';
 
-// Without a bundle for the display language, VS Code would log a warning for every string of every tree item.
+// Install the translator only if the display language has a bundle. Otherwise VS Code would log a warning for every
+// string of every tree item.
 if (l10n.bundle !== undefined) setTranslator(l10n.t);

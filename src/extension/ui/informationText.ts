@@ -9,7 +9,7 @@ export interface LiveStream {
   consumers: ConsumerInfo[];
 }
 
-/** One label and value line of an information text. */
+/** A label and its value, which form one line of a stream or consumer details document. */
 export type LabeledLine = readonly [label: string, value: string];
 
 /** Renders a stream's configuration, state and consumers in the format of `nats stream info`. */
@@ -145,7 +145,7 @@ function formatLimit(value: unknown): string {
   return isPositive(value) ? groupDigits(value) : t('unlimited');
 }
 
-/** Formats nanoseconds as a human-readable duration. */
+/** Formats nanoseconds as a human-readable duration. Returns `fallback` unless the value is a positive number. */
 function formatOptionalDuration(value: unknown, fallback = t('unlimited')): string {
   return isPositive(value) ? formatDuration(value) : fallback;
 }

@@ -102,8 +102,8 @@ async function withNotificationProgress<T>(
 }
 
 /**
- * Numbers of the status bar item IDs in use. VS Code shows only one item per ID, and uses the ID to remember which
- * items the user has hidden.
+ * Numeric suffixes of the status bar item IDs that are in use. Concurrent operations need distinct IDs because VS Code
+ * shows only one item per ID. The suffixes are reused because VS Code remembers hidden items by ID.
  */
 const usedItemNumbers = new Set<number>();
 
@@ -152,7 +152,9 @@ export async function setRunningContextKey(running: boolean): Promise<void> {
   await commands.executeCommand('setContext', contextKeys.running, running);
 }
 
-/** Shows that a response is pending, first in the status bar and then in a notification if it takes long. */
+/**
+ * Shows a progress indicator until `work` settles: first in the status bar, then in a notification if the wait is long.
+ */
 export async function withWaitingIndicator<T>(title: string, work: Promise<T>): Promise<T> {
   if (await finishesQuickly(title, work)) return await work;
   return await window.withProgress({ location: ProgressLocation.Notification, title: sanitizeLine(title) }, () => work);

@@ -8,7 +8,8 @@ import { countOf } from './format';
 export const staleAfterSeconds = 3;
 
 /**
- * Fixed cost of a stream in bytes: roughly the amount that can be transferred in the time that an empty stream takes.
+ * Fixed weight in bytes that each stream adds to the progress percentage. It is roughly the amount of data that can be
+ * transferred in the time that it takes to process an empty stream.
  */
 const overheadBytesPerStream = 256 * 1024;
 
@@ -54,8 +55,9 @@ export function describeProgress(progress: RunProgress, idleSeconds = 0): string
 }
 
 /**
- * Returns the percentage based on bytes and on the number of streams, which dominates if they are small. It stays below
- * 100 until the end, because a live stream can grow during the run.
+ * Returns the completion percentage, or undefined if the total size is unknown. It is based on bytes and on the stream
+ * count, which dominates if the streams are small. It stays below 100 until all streams are done, because a live stream
+ * can grow during the operation.
  */
 export function percentOf({ bytes, total, streamsDone, streamsTotal }: RunProgress): number | undefined {
   if (streamsDone === streamsTotal && streamsTotal > 0) return 100;

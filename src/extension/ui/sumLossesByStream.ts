@@ -3,7 +3,7 @@ import type { MessagesAtStake, PlannedChange } from '../../engine';
 /** The messages that planned changes delete from one stream. */
 export interface StreamLoss extends Pick<MessagesAtStake, 'messages' | 'exact'> {
   stream: string;
-  /** One reason per change. */
+  /** Reasons why the messages are deleted, one for each planned change. */
   reasons: string[];
 }
 

@@ -22,14 +22,22 @@ export function rejectUnknownOptions(options: object, knownOptions: readonly str
   }
 }
 
-/** @throws BackupError `invalidOption` unless the option is a non-empty string. */
+/**
+ * Reads a required string option.
+ *
+ * @throws BackupError `invalidOption` unless the option is a non-empty string.
+ */
 export function readRequiredString(options: RawOptions, option: string): string {
   const value = readOptionalString(options, option);
   if (value === undefined) throw invalidOptionError(option, t('is missing'));
   return value;
 }
 
-/** @throws BackupError `invalidOption` unless the option is a non-empty string or undefined. */
+/**
+ * Reads an optional string option.
+ *
+ * @throws BackupError `invalidOption` unless the option is a non-empty string or undefined.
+ */
 export function readOptionalString(options: RawOptions, option: string): string | undefined {
   const value = options[option];
   if (value === undefined) return undefined;
@@ -37,14 +45,22 @@ export function readOptionalString(options: RawOptions, option: string): string 
   return value;
 }
 
-/** @throws BackupError `invalidOption` unless the option is a Boolean, null or undefined. */
+/**
+ * Reads a Boolean option. Returns `defaultValue` if the option is null or undefined.
+ *
+ * @throws BackupError `invalidOption` if the option has any other type.
+ */
 export function readBooleanOption(options: RawOptions, option: string, defaultValue: boolean): boolean {
   const value = options[option] ?? defaultValue;
   if (typeof value !== 'boolean') throw invalidOptionError(option, t('must be true or false'));
   return value;
 }
 
-/** @throws BackupError `invalidOption` unless the option is an integer within the bounds or undefined. */
+/**
+ * Reads an optional integer option.
+ *
+ * @throws BackupError `invalidOption` unless the option is an integer within the bounds or undefined.
+ */
 export function readOptionalInteger(
   options: RawOptions,
   option: string,
@@ -56,7 +72,11 @@ export function readOptionalInteger(
   throw invalidOptionError(option, t('must be an integer from {0} to {1}', bounds.min, bounds.max));
 }
 
-/** @throws BackupError `invalidOption` unless the option is an integer within the bounds. */
+/**
+ * Reads a required integer option.
+ *
+ * @throws BackupError `invalidOption` unless the option is an integer within the bounds.
+ */
 export function readRequiredInteger(options: RawOptions, option: string, bounds: { min: number; max: number }): number {
   const value = readOptionalInteger(options, option, bounds);
   if (value === undefined) throw invalidOptionError(option, t('is missing'));

@@ -11,7 +11,7 @@ export interface SelectedStream {
 
 /** The selected part of one backup, which can be a set, a folder or a file. */
 export interface SelectedSource {
-  /** Absolute path. */
+  /** Absolute path of the backup. */
   source: string;
   /**
    * Selected streams without duplicates, even if their consumers are also selected. Undefined means the entire source.
@@ -42,7 +42,7 @@ export interface Selection {
    * did not select them.
    */
   readonly hasConsumers?: true;
-  /** Server of the clicked tree item. */
+  /** Name of the server that the clicked tree item represents. */
   readonly server?: string;
   /** Absolute local paths of the selected items, without duplicates. */
   readonly paths: readonly string[];

@@ -25,8 +25,8 @@ import type { ConfigurationPrompts } from './configurationPrompts';
 type StreamChangeTarget = { context: string; streams: string[] };
 
 /**
- * Creates the command that applies one change to several streams, using a document with the fields to change and then a
- * plan.
+ * Creates the command that applies one configuration change to several streams. The user enters the fields to change in
+ * a draft document and then reviews the resulting plan.
  */
 export function changeStreams(
   configurations: Configurations,

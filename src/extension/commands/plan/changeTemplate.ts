@@ -3,7 +3,10 @@ import { stringifyJson, escapeInvisible } from '../../../engine/helpers';
 import { countOf, formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** Fields that are most often changed across many streams. The user can add others. */
+/**
+ * Configuration fields that the draft template suggests, because they are most often changed across many streams. The
+ * user can add others.
+ */
 const suggestedFields = [
   'num_replicas',
   'placement',

@@ -141,8 +141,8 @@ export class ConfigurationPrompts {
   }
 
   /**
-   * Prompts for a folder in which to save the current configuration, but only if none is available. Returns undefined
-   * if the user cancels.
+   * Prompts for a folder in which to save the current configuration for undo, if the plan needs such a folder and none
+   * is available. Returns undefined if the user cancels.
    */
   private async chooseUndoFolder(plan: ConfigurationPlan): Promise<{ backupFolder?: string } | undefined> {
     if (!(await this.configurations.needsUndoFolder(plan))) return {};
@@ -207,7 +207,7 @@ function undoTitle({ applied }: RestoreConfigurationResult): string {
   return applied.some(({ action }) => action === 'create') ? t('Undo Updates') : t('Undo');
 }
 
-/** Enables updates if the plan creates nothing, because updating is then the only thing the user can have intended. */
+/** Enables updates to existing streams if the plan creates nothing, because the plan would otherwise have no effect. */
 function enableUpdatesIfNoCreations(plan: ConfigurationPlan): ConfigurationPlan {
   const hasCreations = plan.items.some(({ change }) => change.action === 'create');
   return hasCreations ? plan : withUpdateStreams(plan, true);

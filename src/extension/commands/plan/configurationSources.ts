@@ -14,7 +14,9 @@ export class ConfigurationSources {
     private readonly sets: BackupSets,
   ) {}
 
-  /** Prompts for a source for a context. Returns undefined if the user cancels. */
+  /**
+   * Prompts for the configuration source to restore into a context. Returns its path, or undefined if the user cancels.
+   */
   async choose(context: string, question: string): Promise<string | undefined> {
     const folderChoices = await this.configurationFolderChoices(context);
     const backups = await this.sets.listAll();

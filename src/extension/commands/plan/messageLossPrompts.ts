@@ -88,8 +88,8 @@ function sumLosses(losses: readonly StreamLoss[]): Pick<StreamLoss, 'messages' |
 }
 
 /**
- * Lists the first three reasons, because a dialog cannot fit those of a thousand consumers. The plan document shows all
- * of them.
+ * Formats the first three reasons why a stream loses messages and counts the rest. A stream can have a reason for each
+ * of a thousand consumers, which would not fit in a dialog. The plan document shows all reasons.
  */
 function formatLossReasons({ reasons }: StreamLoss): string {
   const overflowNote = reasons.length > 3 ? [t('and {0}', countOf(reasons.length - 3, 'more change'))] : [];

@@ -22,8 +22,8 @@ import { getSingleContext } from '../options/selection';
 const maxDescribedStreams = 10;
 
 /**
- * Creates the command that accepts stream resets, so that the loss is no longer reported and older backups can be
- * pruned.
+ * Creates the command that accepts stream resets (detected losses of a stream's messages), so that the loss is no
+ * longer reported and older backups can be pruned.
  */
 export function acceptReset(resets: Resets, contexts: ContextPrompts, notifier: Notifier): Command<'acceptReset'> {
   return {

@@ -130,8 +130,8 @@ async function confirmCleanUp(context: string, streams: readonly CleanedUpStream
 }
 
 /**
- * Lists the first few stream names. The user may not have seen them elsewhere, because selected rows can be scrolled
- * out of view.
+ * Formats the first `maxNamedStreams` stream names for a confirmation prompt and counts the rest. The prompt names the
+ * streams because selected rows can be scrolled out of view.
  */
 function listFirstNames(names: readonly string[]): string {
   const overflowNote = names.length > maxNamedStreams ? [countOf(names.length - maxNamedStreams, 'more stream')] : [];

@@ -4,8 +4,9 @@ import { t } from '../../ui/l10n';
 import type { RestoreSource } from '../restore/restoreSource';
 
 /**
- * Returns the streams of a context that can be restored from a verified backup before a server is removed, grouped by
- * backup. Excludes streams with a replica on another server, because that replica has more data than the backup.
+ * Returns the streams of a context that a server removal puts at risk and that can first be restored from a verified
+ * backup, grouped by backup. Excludes streams with a replica on another server, because that replica has more data than
+ * the backup.
  */
 export function findRestorableSources(context: string, { atStake }: ServerRemovalPlan): RestoreSource[] {
   const sources = new Map<string, RestoreSource>();

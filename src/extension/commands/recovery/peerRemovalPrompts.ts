@@ -54,8 +54,8 @@ export class PeerRemovalPrompts {
   }
 
   /**
-   * Assesses the context. If no offline server is found, tries again with a system context, because a server that no
-   * stream lists is otherwise unknown. Returns undefined if the user cancels.
+   * Assesses the context. If no offline server is found, assesses it again with a system context, because only the
+   * system account can see a server that hosts none of the context's streams. Returns undefined if the user cancels.
    */
   private async assess(context: string, server: string | undefined): Promise<RecoveryReport | undefined> {
     const inspect = () => withViewProgress(viewIds.recovery, () => this.recoveries.assess(context));
@@ -122,7 +122,7 @@ export class PeerRemovalPrompts {
     }
     const [contextPermit, systemPermit, ...otherPermits] = permits;
     if (contextPermit === undefined || systemPermit === undefined) return;
-    // Plan again, because reading and typing can take minutes, during which another server may be lost.
+    // Plan again, because the user can take minutes to confirm, during which another server may be lost.
     const currentPlan = await inspect({ confirmed: plan });
     this.reportResult(
       (await this.peers.removeServer(contextPermit, systemPermit, otherPermits, currentPlan)).streams,

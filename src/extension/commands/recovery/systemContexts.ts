@@ -32,7 +32,7 @@ export class SystemContexts {
     if (system === undefined) return undefined;
     await this.verify(context, system);
     await this.settings.setSystemContext(context, system);
-    // Disable the Back button, because the saved choice would not be prompted for again.
+    // End back navigation, because the system context is saved and a rerun of the prompts would skip this one.
     endBackNavigation();
     return system;
   }

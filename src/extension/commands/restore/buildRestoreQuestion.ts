@@ -46,7 +46,7 @@ export function buildRestoreQuestion(context: string, parts: readonly RestorePar
   return { text: [text, ...deletions].join(' '), detail, isRestorable: true, deletesStream: deletions.length > 0 };
 }
 
-/** Describes every deletion for the dialog's main text, because its detail may omit streams. */
+/** Describes all stream deletions for the dialog's main text, because the dialog's detail text may omit streams. */
 function describeDeletions(streams: readonly PlannedStream[]): string[] {
   const replaced = streams.filter(({ action }) => action === 'replace');
   const withSafetyBackup = replaced.filter(({ unanswered }) => unanswered !== true).map(({ name }) => name);
@@ -88,8 +88,9 @@ function findSharedWarnings(streams: readonly PlannedStream[]): Map<string, stri
 }
 
 /**
- * Ranks losses and warnings first, so that they are not among the streams that the dialog only counts. Every replace
- * has a warning.
+ * Returns the sort weight of a stream in the confirmation dialog. Streams that lose data rank highest, then rejected
+ * streams and streams with warnings, so that truncating the list does not hide them. A warning alone cannot indicate
+ * data loss, because every replacement has one.
  */
 function importanceOf({ action, warnings, hasCosts, unanswered }: PlannedStream): number {
   if (hasCosts === true || unanswered === true) return 2;
@@ -102,7 +103,8 @@ function formatStreamName({ name, renamedFrom }: PlannedStream): string {
 }
 
 /**
- * Returns whether a restore that deletes nothing is still risky: its outputs affect applications, or data is missing.
+ * Returns whether a restore that deletes nothing is still risky: the stream's outputs (such as push consumers) stay
+ * active, the stream has an unfinished operation, or its backup recorded an error.
  */
 function isRisky({ outputs, unfinished, upload }: PlannedStream): boolean {
   return outputs === 'active' || unfinished !== undefined || upload?.source.manifestEntry?.error !== undefined;

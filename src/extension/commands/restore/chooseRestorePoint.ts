@@ -9,10 +9,10 @@ import { readSourceDisplayName } from '../options/sourceNames';
 import type { RestoreSource } from './restoreSource';
 
 /**
- * Uses the catalog to determine which sets to annotate in the restore picker, and which one is the default.
+ * Uses the backup catalog to determine which backup sets to annotate in the restore picker, and which set to preselect.
  *
- * @param context Default: every context that has backups.
- * @param streams Default: all streams.
+ * @param context Context whose backups are considered. Default: every context that has backups.
+ * @param streams Streams whose backups are considered. Default: all streams.
  */
 export async function recommendSets(
   sets: BackupSets,
@@ -62,9 +62,10 @@ export async function recommendSets(
 }
 
 /**
- * Lets the user choose between the backups before and after an open reset, if Recovery proposed the earlier one.
+ * Lets the user choose between the backups from before and after a stream lost its messages (a reset), if the reset has
+ * not been accepted and the Recovery view proposed the earlier backup.
  *
- * @returns Undefined if the user cancels.
+ * @returns The sources to restore, or undefined if the user cancels.
  */
 export async function chooseBeforeOrAfterReset(
   sets: BackupSets,

@@ -11,7 +11,7 @@ import { withWaitingIndicator } from '../../ui/progress';
 import { chooseBeforeOrAfterReset, recommendSets } from './chooseRestorePoint';
 import type { RestoreSource } from './restoreSource';
 
-/** Prompt texts for each purpose. */
+/** Prompt texts for choosing a backup and its streams, keyed by operation: restore, extract or export. */
 const promptTextsByPurpose = {
   restore: {
     whichBackup: (streams: string) => t('Restore {0} from which backup?', streams),
@@ -167,7 +167,8 @@ async function chooseStreams(
 }
 
 /**
- * Describes a stream's size from the manifest if there is one, because the archive size says little about the stream.
+ * Describes a stream's message count and size from the manifest. Without a manifest, falls back to the archive size,
+ * which is a poor measure of the stream's size.
  */
 function describeContents({ manifestEntry, archiveBytes }: SourceStream): string {
   if (manifestEntry === undefined) return t('{0} archive', formatBytes(archiveBytes));

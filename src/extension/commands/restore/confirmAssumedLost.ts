@@ -3,7 +3,10 @@ import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { showModal } from '../../ui/questions/dialogs';
 
-/** Asks whether streams that the cluster does not report as lost may be deleted anyway. Returns true if there are none. */
+/**
+ * Asks the user whether streams that the cluster does not report as lost may be deleted without a backup. Returns true
+ * without prompting if `streams` is empty.
+ */
 export async function confirmAssumedLost(context: string, streams: readonly string[]): Promise<boolean> {
   if (streams.length === 0) return true;
   const button = t('Delete Without Backup');

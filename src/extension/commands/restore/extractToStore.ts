@@ -95,8 +95,8 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
 }
 
 /**
- * Asks the user to confirm that the server is stopped, but only if the operating system cannot establish it. The
- * extraction itself reports a directory that is in use.
+ * Asks the user to confirm that the server is stopped, if the operating system cannot determine whether the data
+ * directory is in use. Otherwise returns true, because the extraction itself rejects a directory that is in use.
  */
 async function confirmServerStopped({ path }: ServerStore): Promise<boolean> {
   const { openBy, uncertainty } = await detectFolderUsage(path);

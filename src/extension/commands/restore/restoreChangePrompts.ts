@@ -27,7 +27,10 @@ export interface RestoreChange {
   overrides: RestoreOverrides;
   /** New name of the stream, if only one is restored. */
   renameTo?: string;
-  /** Whether outputs are disabled. By default, they are disabled for a copy in the original account. */
+  /**
+   * Whether to disable the restored stream's outputs, such as push consumers and `republish`. By default, they are
+   * disabled for a copy in the original account.
+   */
   inactive?: boolean;
 }
 
@@ -298,8 +301,8 @@ function clustersOf(streams: readonly StreamInfo[]): string[] {
 }
 
 /**
- * Returns the placement tags that streams use. These are known to exist, and a regular client cannot query a cluster
- * for its server tags.
+ * Returns the placement tags that the given streams use. They stand in for the cluster's server tags, which a regular
+ * client cannot query.
  */
 function tagsOf(configs: readonly StreamConfig[]): string[] {
   return [...new Set(configs.flatMap(({ placement }) => placement?.tags ?? []))].sort();

@@ -1,11 +1,12 @@
 import type { JsonObject, RestoreOverrides, StreamConfig } from '../../../engine';
 
-/** Fields that the plan of an inactive copy removes or reduces. */
+/** Stream configuration fields that a restore plan removes or reduces when it disables a copy's outputs. */
 const outputFields = ['republish', 'allow_msg_schedules', 'mirror', 'mirror_direct', 'sources'];
 
 /**
- * Returns the planned configuration of an inactive copy with its outputs restored. Without them, a field that is
- * missing from the draft would count as removed by the user, and the next plan could not offer to keep it active.
+ * Returns the planned configuration of a copy whose outputs are disabled, with the output fields (such as `republish`)
+ * added back for the draft. Otherwise those fields would count as removed by the user, and the next plan could not
+ * offer to keep the outputs active.
  */
 export function withOutputs(planned: StreamConfig, backedUp: StreamConfig, overrides: RestoreOverrides): StreamConfig {
   const requested: JsonObject = { ...backedUp, ...overrides.config };

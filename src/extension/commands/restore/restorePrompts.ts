@@ -67,8 +67,8 @@ export class RestorePrompts {
   }
 
   /**
-   * Restores the backups that the Recovery view proposes. If a stream has an open reset, first prompts for the backup
-   * from before or after the reset.
+   * Restores the backups that the Recovery view proposes. If a stream lost its messages (a reset) and the user has not
+   * accepted the loss, first prompts for the backup from before or after the reset.
    */
   async restoreProposed(context: string, proposed: RestoreSource[]): Promise<void> {
     const sources = await chooseBeforeOrAfterReset(this.sets, context, proposed);
@@ -187,7 +187,8 @@ export class RestorePrompts {
         existing: then === 'replace' ? 'replace' : then === 'beside' ? 'fail' : 'skip',
         overrides,
         cleanUp: then === 'replace' ? existing : [],
-        // The user is prompted after the plan shows which streams need this; see `confirmAssumedLost`.
+        // Plan as if any existing stream may be assumed lost. `confirmAssumedLost` then asks the user about the streams
+        // for which the plan relies on that assumption.
         assumeLost: existing,
         inactive: inactive ?? 'copiesInSameAccount',
         ...(renameTo === undefined ? {} : { renameTo }),
@@ -227,7 +228,7 @@ async function promptForPlanDecision(
   const [restoreButton, change] = [deletes ? t('Delete and Replace') : t('Restore'), t('Change…')];
   const keepOutputs = t('Keep Outputs Active…');
   const isInactive = parts.some(({ streams }) => streams.some(({ outputs }) => outputs === 'inactive'));
-  // A stream whose backup cannot be read cannot be changed either.
+  // Offer to change the restore only if the backup of at least one stream is readable.
   const isChangeable = parts.some(({ streams }) => streams.some(({ upload }) => upload !== undefined));
   const resolveButton = t('Resolve Unfinished Operation…');
   const isUnfinished = parts.some(({ streams }) => streams.some(({ unfinished }) => unfinished !== undefined));

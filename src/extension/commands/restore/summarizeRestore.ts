@@ -66,8 +66,8 @@ function describeRestoreOutcome(context: string, { streams, seconds }: RestoreRe
 }
 
 /**
- * Returns whether the original stream may be missing until the user restores it. This is reported before any error
- * messages, which can be long.
+ * Returns whether a replaced stream may be missing from the server until the user restores its safety backup. The
+ * summary reports such streams before any error messages, which can be long.
  */
 function mayOriginalBeLost({ replaced }: StreamRestoreResult): boolean {
   return replaced?.now === 'onlyInBackup' || replaced?.now === 'unknown';

@@ -62,8 +62,8 @@ export function deleteBackup(setManager: BackupSetManager, sets: BackupSets): Co
 }
 
 /**
- * Handles a selection of abandoned partial backups, because the Delete key applies to whichever row has the focus.
- * Returns whether there were any.
+ * Offers to remove the abandoned partial backups in a selection that contains no backup sets, because the Delete key
+ * runs this command on any focused row. Returns whether the selection contained an abandoned backup.
  */
 async function removeSelectedPartialBackups({ sources, paths }: Selection, sets: BackupSets): Promise<boolean> {
   return sources.length === 0 && paths.length > 0 && (await removePartialBackups(sets, paths));

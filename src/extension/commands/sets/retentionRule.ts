@@ -12,7 +12,7 @@ const keywordsByRuleField: Readonly<Record<(typeof ruleFields)[number], string>>
   monthly: 'monthly',
 };
 
-// Not translated: the user types a rule with these keywords.
+// Not translated: example retention rules, which contain the English keywords that the user must type.
 const examples = { year: 'last 3, daily 7, weekly 4, monthly 12', week: 'last 3, daily 7' };
 
 const presets: readonly Choice<RetentionRule>[] = [

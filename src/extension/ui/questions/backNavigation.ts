@@ -15,7 +15,10 @@ interface PromptHistory {
   readonly answeredPrompts: AnsweredPrompt[];
   /** The prompt that the user went back to, with its previous answer. */
   readonly returnedTo?: AnsweredPrompt;
-  /** Whether back navigation has ended, because something happened that prompting again cannot undo. */
+  /**
+   * Whether back navigation has ended, because the command finished or had a side effect that prompting again cannot
+   * undo.
+   */
   isEnded: boolean;
 }
 
@@ -83,7 +86,7 @@ export function takeReplayedAnswer(question: string): unknown {
   if (history === undefined) return undefined;
   const index = history.answersToReplay.findIndex((each) => each.question === question);
   const answer = history.answersToReplay[index]?.answer;
-  // A prompt that was not shown before invalidates all later answers.
+  // Discard all remaining answers if this prompt was not shown before. Otherwise keep only the answers that follow it.
   history.answersToReplay = index < 0 ? [] : history.answersToReplay.slice(index + 1);
   return answer;
 }

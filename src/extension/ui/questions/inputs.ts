@@ -67,7 +67,7 @@ export interface MultiPickStep<T> extends BaseStep {
   apply(values: T[]): void;
 }
 
-// Only the creator of a step knows its value type.
+// A prompt step of any kind. The value type is `any`, because only the code that creates a step knows it.
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type Step = TextStep | PickStep<any> | MultiPickStep<any>;
 

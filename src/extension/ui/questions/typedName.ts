@@ -18,7 +18,10 @@ export function createTypedConfirmationStep(name: string, prompt: string): TextS
   };
 }
 
-/** Maximum number of names to type individually. Beyond that, users would type them without thinking. */
+/**
+ * Maximum number of names that the user must type individually to confirm. For more names, the user types their count,
+ * because repeated typing becomes mechanical.
+ */
 const maxTypedNames = 3;
 
 /**
