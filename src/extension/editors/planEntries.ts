@@ -3,7 +3,7 @@ import { countOf, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
 import { renderFieldChange, formatPlanValue } from './planValues';
 
-/** The planned action for one stream or consumer, or its outcome. */
+/** The section of a plan document that lists a stream or consumer, according to its planned action or its outcome. */
 export type PlanSection =
   'failed' | 'refused' | 'update' | 'updated' | 'create' | 'created' | 'notSent' | 'differs' | 'unchanged';
 
@@ -24,7 +24,10 @@ const minGroupSize = { details: 3, names: 11 };
 /** Maximum width of a line of names, so that a narrow editor does not wrap within a name. */
 const maxNameLineWidth = 44;
 
-/** Renders the entries as lines, collapsing many entries with identical details into one group. */
+/**
+ * Renders plan entries as lines. Entries with identical details are collapsed into one group if there are enough of
+ * them.
+ */
 export function renderPlanEntries(entries: readonly PlanEntry[]): string[] {
   const entriesByDetails = new Map<string, PlanEntry[]>();
   for (const entry of entries) {

@@ -42,8 +42,9 @@ export function registerPlanPages(pages: PlanPages): Disposable {
 }
 
 /**
- * Builds the CodeLenses of a plan. Decisions go above the first line and view options above the summary, so that none
- * is cut off in a narrow editor. Titles have no icons, because VS Code drops the space after an icon.
+ * Builds the CodeLenses of a plan. Apply, Cancel and Undo go above the first line and the other actions above the
+ * summary, so that no CodeLens is cut off in a narrow editor. Titles have no icons, because VS Code drops the space
+ * after an icon.
  */
 function buildLenses(page: PlanPage | undefined): CodeLens[] {
   if (page === undefined) return [];

@@ -74,7 +74,7 @@ export function renderPlan(shown: PlanPage, toRelativePath: (path: string) => st
     .join('\n');
 }
 
-/** Drops the result of a failed attempt once the user has started another attempt, because it no longer applies. */
+/** Returns the page without the result of a failed attempt if the user has since started another attempt. */
 function withoutEarlierAttempt({ result, ...page }: PlanPage): PlanPage {
   const isResultObsolete = result === undefined || page.state === 'decided' || page.state === 'applying';
   return isResultObsolete ? page : { ...page, result };
@@ -123,7 +123,7 @@ function describePlanState({ state, result }: PlanPage, entries: readonly PlanEn
   }
 }
 
-/** Formats the counts, such as `2 to create, 1 to update, 5 unchanged`. */
+/** Formats the number of entries in each section, such as `2 to create, 1 to update, 5 unchanged`. */
 function formatCounts(entries: readonly PlanEntry[]): string {
   const counts = summaryOrder.flatMap((part) => {
     const count = entries.filter((entry) => entry.part === part).length;
@@ -153,7 +153,10 @@ function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[
   return [t('⚠ DELETES {0}.', [...first, ...more].join(', '))];
 }
 
-/** Reports whether the server has validated the changes, and how many it can validate only when they are sent. */
+/**
+ * Renders lines that state whether the server has validated the changes, and how many changes it can validate only when
+ * they are sent.
+ */
 function renderValidationStatus({ state, plan }: PlanPage): string[] {
   if (state !== 'open' && state !== 'decided') return [];
   const { questions, unasked } = plan.asked;

@@ -8,7 +8,10 @@ const maxValueLength = 60;
 /** Number of characters shown before the first difference between two long values. */
 const leadingContextLength = 12;
 
-/** Width of an editor that fills half of a small window. VS Code would wrap a longer line at the commas of a number. */
+/**
+ * Maximum line width in characters, chosen for an editor that fills half of a small window. VS Code would wrap a longer
+ * line at the commas of a number.
+ */
 const maxLineWidth = 48;
 
 /**

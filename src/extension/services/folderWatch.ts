@@ -15,8 +15,8 @@ const maxDelayMs = 1000;
 const ignoredPathPattern = /\.partial-[0-9a-f]{8}[\\/]|\.read-[0-9a-f]{8}([\\/]|$)/;
 
 /**
- * Maximum number of directly watched folders. This is more than a view of backups needs, and it limits the cost of a
- * folder that also has unrelated content.
+ * Maximum number of folders watched directly with Node.js watchers. The Backups view needs fewer, and the limit bounds
+ * the cost of a backup folder that also has unrelated content.
  */
 const maxDirectWatchers = 2000;
 
@@ -33,7 +33,7 @@ export class FolderWatch implements Disposable {
   readonly onDidChange: Event<readonly string[]> = this.emitter.event;
   private watchers = new Disposables();
   private watched: readonly string[] = [];
-  /** Direct watchers, keyed by visitor. */
+  /** Node.js file system watchers, grouped by the `visitor` key passed to {@link visit}. */
   private readonly directWatchersByVisitor = new Map<string, FSWatcher[]>();
   private directWatcherCount = 0;
   private readonly changes = new Set<string>();
@@ -49,7 +49,10 @@ export class FolderWatch implements Disposable {
     for (const folder of folders) this.watchRecursively(folder);
   }
 
-  /** Closes the direct watchers of `visitor`. Call this before the visitor lists its folders again. */
+  /**
+   * Closes the watchers that {@link visit} created with this `visitor` key. Call this before listing the same folders
+   * again.
+   */
   closeDirectWatchers(visitor = ''): void {
     const visitorWatchers = this.directWatchersByVisitor.get(visitor) ?? [];
     for (const watcher of visitorWatchers) watcher.close();
@@ -91,7 +94,10 @@ export class FolderWatch implements Disposable {
     }
   }
 
-  /** Visits a folder that may not exist yet, its parent, and the nearest existing folder above the parent. */
+  /**
+   * Watches a folder that may not exist yet, its parent, and the nearest existing folder above the parent. Has an
+   * effect only on Linux; see {@link visit}.
+   */
   visitWithParents(folder: string): void {
     let ancestor = dirname(dirname(folder));
     while (!this.visit(ancestor) && dirname(ancestor) !== ancestor) ancestor = dirname(ancestor);

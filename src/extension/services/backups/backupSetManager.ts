@@ -24,7 +24,7 @@ import { signalOf } from '../runs/cancellation';
 import type { Runner } from '../runs/runner';
 import type { BackupSets } from './backupSets';
 
-/** The caller's part of a prune request. */
+/** The fields of a prune request that the caller supplies. */
 export type PruneParameters = Pick<PruneRequest, 'folders' | 'context' | 'rule'>;
 
 /** Deletes, renames, copies and prunes backup sets, and refreshes the Backups view. */
@@ -36,7 +36,7 @@ export class BackupSetManager {
   ) {}
 
   /**
-   * Returns what deleting these sets would lose.
+   * Returns the impact of deleting these backup sets, without deleting them.
    *
    * @throws BackupError If a path is not a set, or a set is in use.
    */

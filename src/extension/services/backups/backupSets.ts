@@ -27,7 +27,9 @@ import { maxConcurrentFileChecks, VerificationResultCache, type Condition } from
 /** A folder that is searched for backups. */
 export interface BackupFolder {
   path: string;
-  /** Name of the workspace folder or, if the user opened this folder, its own name. */
+  /**
+   * Display name: the name of the workspace folder or, for a folder that the user opened, the base name of its path.
+   */
   name: string;
   /** Whether the user opened the folder, and can therefore close it. */
   opened: boolean;
@@ -35,9 +37,9 @@ export interface BackupFolder {
 
 /** A backup in a folder, with the details that its row shows. */
 export type ListedBackup = FoundBackup & {
-  /** Start time or last modification time, in milliseconds since the Unix epoch. */
+  /** Start time of a backup set, or modification time of any other backup, in milliseconds since the Unix epoch. */
   time: number;
-  /** The condition according to the checks that have run so far. */
+  /** Whether the backup is verified, unverified or damaged, according to the checks that have run so far. */
   condition: Condition;
   /** Number of files that were added to a set after the backup. */
   added?: number;
@@ -80,7 +82,7 @@ export class BackupSets implements Disposable {
    * row.
    */
   private readonly problemsByPath = new Map<string, string>();
-  /** Paths of the backups with problems that may have been fixed since. */
+  /** Paths of backups that had a problem and must be inspected again, because the problem may have been fixed. */
   private readonly pendingRechecks = new Set<string>();
   private readonly recheckRunner = new CoalescingRunner();
   /** Cached contents of intact sets that were inspected. An entry is valid while the set's files are unchanged. */
@@ -243,8 +245,8 @@ export class BackupSets implements Disposable {
   }
 
   /**
-   * Returns the contents of a backup. A set with thousands of streams takes seconds to read, which would delay every
-   * new row, so the contents are cached until a check finds that a file was modified.
+   * Returns the contents of a backup, from the manifest alone for a large set. The contents of an intact set are cached
+   * until a check finds a modified file, because reading thousands of streams takes seconds.
    */
   private async readContents(path: string): Promise<Pick<OpenedBackup, 'source' | 'changes'>> {
     const last = this.checks.of(path);
@@ -299,7 +301,7 @@ export class BackupSets implements Disposable {
     return await this.conditions.readOverallCondition(found);
   }
 
-  /** Records a problem that only an inspection finds, so that the set's own row shows it too. */
+  /** Records or clears a problem found by inspecting a backup, so that the backup's own row shows the problem too. */
   private recordProblem(path: string, problemText: string | undefined): void {
     if (this.problemsByPath.get(path) === problemText) return;
     if (problemText === undefined) this.problemsByPath.delete(path);
@@ -308,7 +310,7 @@ export class BackupSets implements Disposable {
   }
 
   /**
-   * Inspects the backups that had problems again.
+   * Inspects backups with a recorded problem again, in case the problem has been fixed.
    *
    * @param paths Paths that changed. If omitted, any backup may have changed.
    */

@@ -24,11 +24,14 @@ const notVerified: Condition = { state: 'notVerified', reason: t('Not verified s
 /** Maximum number of problems in a tooltip. */
 const maxReasons = 3;
 
-/** Describes the condition of backups and their streams. For sets, it formats the catalog's assessment. */
+/**
+ * Determines whether backups and their streams are verified, unverified or damaged. For a backup set, the condition is
+ * derived from the catalog's assessment.
+ */
 export class BackupConditions {
   private readonly healthBySet = new Map<string, { changes: SetChanges; health: Promise<SetHealth> }>();
 
-  /** @param verifications The results for backups that are not sets. */
+  /** @param verifications Cached verification results of backups that are not sets. */
   constructor(
     private readonly verifications: VerificationResultCache,
     private readonly checks: SetChecks,

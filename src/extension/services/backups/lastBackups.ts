@@ -18,7 +18,9 @@ export interface ListedStreams {
   notBackedUp: ReadonlySet<string>;
 }
 
-/** Identifies the rows that need to be rendered again. */
+/**
+ * Event that identifies the context and streams whose rows must be rendered again because their backup status changed.
+ */
 export interface LastBackupsChange {
   context: string;
   /** Streams whose backup status changed. */
@@ -44,7 +46,10 @@ export class LastBackups implements Disposable {
   readonly onDidChange: Event<LastBackupsChange> = this.emitter.event;
   private readonly contexts = new Map<string, TrackedContext>();
   private readonly abortController = new AbortController();
-  /** Cached, because reading a setting for each of thousands of rows is slow. */
+  /**
+   * Cached value of the `jetstream.backupReminderDays` setting. Reading the setting for each of thousands of rows is
+   * slow.
+   */
   private reminderDays: number;
 
   constructor(
@@ -89,7 +94,7 @@ export class LastBackups implements Disposable {
     if (tracked === undefined) return;
     tracked.listed = listed;
     this.recomputeOverdue(tracked);
-    // No stream is named, because the context's rows are about to be rendered anyway.
+    // The event lists no streams, because all rows of the context are about to be rendered anyway.
     this.emitter.fire({ context, streams: [] });
   }
 

@@ -8,10 +8,13 @@ import { mayAffectPath } from '../isWithin';
 const recheckIntervalMs = 10_000;
 /** Maximum fraction of time spent on checks that no change event triggered. */
 const maxTimeFraction = 1 / 50;
-/** Maximum number of changed paths that are matched individually. With more, all sets count as changed. */
+/**
+ * Maximum number of changed paths that are matched against individual sets. If more paths changed, all sets are marked
+ * as changed.
+ */
 const maxMatchedPaths = 200;
 
-/** Placeholder for a set that has not been checked yet. */
+/** Empty check result, used for a set that has not been checked yet. */
 export const noChanges: SetChanges = {
   stamp: '',
   problems: [],
@@ -35,7 +38,7 @@ export class SetChecks implements Disposable {
   private readonly emitter = new EventEmitter<void>();
   readonly onDidChange: Event<void> = this.emitter.event;
   private readonly results = new Map<string, CheckResult>();
-  /** The sets of each folder, the newest first. */
+  /** Paths of the backup sets in each backup folder, newest first. */
   private readonly sets = new Map<string, readonly string[]>();
   /** Time of the last change event for each set. */
   private readonly changedAtBySet = new Map<string, number>();
@@ -75,7 +78,7 @@ export class SetChecks implements Disposable {
     void this.checkRunner.run(() => this.checkAll());
   }
 
-  /** Stops checking and watching the sets of all other folders. */
+  /** Stops checking and watching backup sets that are not in one of the given folders. */
   keepOnly(folders: readonly string[]): void {
     const removed = [...this.sets.keys()].filter((folder) => !folders.includes(folder));
     for (const folder of removed) this.sets.delete(folder);
@@ -141,7 +144,8 @@ export class SetChecks implements Disposable {
 }
 
 /**
- * Returns the result for an unreadable set. Its stamp matches no real set, so the next check reads everything again.
+ * Returns the check result for an unreadable set. Its empty `stamp` matches no readable set, so the next check reads
+ * all files again.
  */
 function createUnreadableResult(path: string, problem: BackupError): SetChanges {
   return { ...noChanges, problems: [{ path, problem }] };
@@ -152,7 +156,7 @@ function resultsDiffer(before: SetChanges | undefined, now: SetChanges | undefin
   return (before !== undefined && before.stamp !== now?.stamp) || displayKeyOf(before) !== displayKeyOf(now);
 }
 
-/** Serializes everything that the set's row shows. */
+/** Serializes the parts of a check result that the set's row shows, so that two results can be compared. */
 function displayKeyOf(changes: SetChanges | undefined): string {
   const { problems = [], added = [], unverified: unverifiedArchives = [] } = changes ?? {};
   return JSON.stringify([problems.map(({ problem }) => problem.message), added, [...unverifiedArchives]]);

@@ -2,17 +2,23 @@ import { outlineSet, type BackupSource, type SetSummaryCache, type SetSummary } 
 
 /** Largest number of streams for which opening a set reads the files of every stream, at about 1 ms each. */
 const maxStreamsToInspect = 200;
-/** Maximum number of cached outlines. The outline of 10,000 streams takes about 15 MB of memory. */
+/** Maximum number of sets whose stream listings are cached. A listing of 10,000 streams takes about 15 MB of memory. */
 const maxCachedOutlines = 4;
 
-/** Provides the streams of large sets from their manifests. */
+/** Lists the streams of large backup sets from their manifests alone, without reading the files of each stream. */
 export class SetOutlines {
-  /** Keyed by summary, which is the same object until the manifest changes. The least recently used entry is first. */
+  /**
+   * Cached stream listings, least recently used first. The key is the set's summary, which remains the same object
+   * until the manifest changes.
+   */
   private readonly cache = new Map<SetSummary, BackupSource>();
 
   constructor(private readonly summaries: SetSummaryCache) {}
 
-  /** Returns undefined if the path is not a large set with a readable manifest. */
+  /**
+   * Returns the streams of a large set as listed in its manifest, or undefined if the path is not a large set with a
+   * readable manifest.
+   */
   async find(path: string): Promise<BackupSource | undefined> {
     const summary = await this.summaries.of(path).catch(() => undefined);
     if (summary === undefined || summary.outcomes.backedUp <= maxStreamsToInspect) return undefined;

@@ -14,7 +14,7 @@ export interface Condition {
 
 interface CachedVerification {
   condition: Condition;
-  /** The files that the result applies to, each with its file system stamp at that time. */
+  /** Fingerprints of the files that the result depends on, by path, as they were when the result was stored. */
   stamps: ReadonlyMap<string, string>;
 }
 

@@ -89,8 +89,8 @@ export class Comparisons {
   }
 
   /**
-   * Opens the diffs between two backups. Both sides use the layout of the older backup, so that only real differences
-   * appear.
+   * Opens the diffs between two backups. The right side follows the JSON formatting of the left side, so that only
+   * differences in values appear.
    */
   private async openBackupDiffs({ left, right, pairs }: BackupComparison): Promise<void> {
     const isSameMinute = (await describeComparisonSide(left.path)) === (await describeComparisonSide(right.path));

@@ -51,7 +51,11 @@ export class Configurations {
     return configurationFolderOf(backupFolder, context);
   }
 
-  /** @throws BackupError if the backup cannot start. */
+  /**
+   * Writes the stream and consumer configurations of a context to files.
+   *
+   * @throws BackupError if the backup cannot start.
+   */
   async backUp(
     { context, ...rest }: ContextRequest<BackupConfigurationRequest>,
     token?: CancellationToken,

@@ -21,7 +21,7 @@ export type DriftState =
   | { kind: 'same'; file: string }
   /** The configuration differs from the file. In each change, `from` is the file's value. */
   | { kind: 'differs'; file: string; changes: FieldChange[] }
-  /** There is no configuration file for it. */
+  /** The stream or consumer has no configuration file. */
   | { kind: 'withoutFile' }
   /** A file with the expected name exists but cannot be used. */
   | { kind: 'unreadable'; file: string };
@@ -37,7 +37,7 @@ export interface LiveListing {
   /** The server whose default values apply. */
   server: ServerDefaults;
   streams: ReadonlyMap<string, StreamConfig>;
-  /** Streams for which no server responded, so their state is unknown. */
+  /** Names of streams whose state is unknown because no server responded for them. */
   missing: ReadonlySet<string>;
   /** Durable consumers by stream and name, for the streams whose consumers have been listed. */
   consumers: ReadonlyMap<string, ReadonlyMap<string, ConsumerConfig>>;
@@ -131,8 +131,8 @@ function computeDriftState(
 }
 
 /**
- * Returns the differences between a file and the live configuration. Server rules are skipped if both are identical, as
- * they are after an export.
+ * Returns the differences between a file and the live configuration, from the cache if neither has changed. The
+ * server's defaulting rules are not evaluated if the two are identical, as they are after an export.
  */
 function findFieldChanges(
   file: SourceConfiguration,
@@ -154,7 +154,10 @@ function findFieldChanges(
   return changes;
 }
 
-/** Returns what applying the file would change. Anything that a plan considers unchanged is not drift. */
+/**
+ * Returns the field changes that applying the file would make, with the file's value as `from`. Changes that the server
+ * would ignore are omitted, because they are not drift.
+ */
 function computePlannedChanges(
   { kind, config }: SourceConfiguration,
   live: JsonObject,

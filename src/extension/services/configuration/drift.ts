@@ -39,7 +39,7 @@ export interface DriftChange {
 
 interface WatchedContext {
   live: Mutable<LiveListing>;
-  /** Readers by folder path. */
+  /** Readers of the context's configuration folders, by folder path. */
   readers: Map<string, ConfigurationReader>;
   contents: FolderConfigurations[];
   /** Whether the files may have changed since they were read. */
@@ -163,7 +163,10 @@ export class DriftTracker implements Disposable {
     return [...new Set(roots.map(({ path }) => configurationFolderOf(path, context)))];
   }
 
-  /** Returns the files of consumers that an existing stream does not have on the server. */
+  /**
+   * Returns the configuration files of a stream's consumers that do not exist on the server. Returns an empty array if
+   * the stream itself does not exist.
+   */
   consumersOnlyInFiles(context: string, stream: string): SourceConfiguration[] {
     const live = this.contexts.get(context)?.live.streams.has(stream);
     if (live !== true) return [];
@@ -246,8 +249,8 @@ async function findChangedNames(before: DriftReport | undefined, after: DriftRep
 }
 
 /**
- * Compares two states by what the tree would show, because a new comparison usually has the same result as the previous
- * one.
+ * Returns whether two drift states would look the same in the tree. This avoids needless refreshes, because a new
+ * comparison usually has the same result as the previous one.
  */
 function isSameState(a: DriftState | undefined, b: DriftState | undefined): boolean {
   return a?.kind === b?.kind && (a?.kind === 'same' || isDeepStrictEqual(a, b));

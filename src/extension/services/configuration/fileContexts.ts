@@ -98,7 +98,7 @@ export class FileContexts implements Disposable {
   private async findContainingBackup(path: string): Promise<ListedBackup | undefined> {
     for (const folder of this.sets.folders()) {
       const parts = relativeSegments(folder.path, path);
-      // Files kept in Git are never in a set, so listing the sets is unnecessary.
+      // Skip paths outside this folder and files in `<context>/config`, which are never part of a backup.
       if (parts.length === 0 || (parts.length === 3 && parts[1] === 'config')) continue;
       const listed = await this.sets.list(folder.path);
       const backup = listed.find(

@@ -7,7 +7,10 @@ import {
 } from '../../../engine';
 import { DutyCycleThrottle } from './dutyCycleThrottle';
 
-/** The result of reading an account. The server may deny one part and allow the other. */
+/**
+ * The result of requesting the account info and the stream listing. The server may deny one request and allow the
+ * other.
+ */
 export interface AccountReading {
   account: PromiseSettledResult<AccountInfo>;
   /**
@@ -18,15 +21,15 @@ export interface AccountReading {
 }
 
 /**
- * Reads an account and its streams. On a refresh, the streams are listed again mainly if the small account info
- * response has changed.
+ * Reads an account's info and lists its streams. A refresh repeats the expensive listing if the account's usage changed
+ * or an advisory arrived, and otherwise only occasionally.
  */
 export class AccountReader {
   private readonly listingThrottle = new DutyCycleThrottle();
   private readonly requestAccountInfo = stopAfterPermissionDenied<AccountInfo>();
   private readonly requestListing = stopAfterPermissionDenied<StreamListing>();
   private lastUsage: string | undefined;
-  /** Whether there is a change that no listing reflects yet. */
+  /** Whether the streams may have changed since the last successful listing. */
   private isListingStale = false;
   private failedListing: PromiseRejectedResult | undefined;
 

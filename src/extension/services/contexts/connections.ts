@@ -53,8 +53,8 @@ export class Connections implements Disposable {
   }
 
   /**
-   * Like {@link use}, for requests that the user did not initiate, such as when VS Code restores an expanded tree item.
-   * A protected context is queried only over an existing connection.
+   * Runs a request like {@link use}, but one that the user did not initiate, such as when VS Code restores an expanded
+   * tree item. A protected context is queried only over an existing connection.
    *
    * @throws BackupError as for {@link use}, and `protectedContext`.
    */
@@ -63,8 +63,8 @@ export class Connections implements Disposable {
   }
 
   /**
-   * Like {@link useAutomatically}, for background refreshes that the user is not waiting for. If a connection has to be
-   * opened, the `connecting` state is not reported.
+   * Runs a request like {@link useAutomatically}, for a background refresh that the user is not waiting for. If a
+   * connection has to be opened, the `connecting` state is not reported.
    *
    * @throws BackupError as for {@link useAutomatically}.
    */

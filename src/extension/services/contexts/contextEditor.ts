@@ -16,7 +16,11 @@ export interface SaveContextOptions {
 export class ContextEditor {
   constructor(private readonly contexts: Contexts) {}
 
-  /** @throws BackupError as for {@link ContextStore.read}. */
+  /**
+   * Reads the file of a context.
+   *
+   * @throws BackupError as for {@link ContextStore.read}.
+   */
   read(name: string): Promise<ContextFile> {
     return this.contexts.store.read(name);
   }
@@ -30,7 +34,11 @@ export class ContextEditor {
     return this.contexts.secrets.of(this.contexts.store.path(name), file);
   }
 
-  /** @throws BackupError as for {@link ContextStore.save}. */
+  /**
+   * Saves the file of a context and updates its stored secrets.
+   *
+   * @throws BackupError as for {@link ContextStore.save}.
+   */
   async save(name: string, file: ContextFile, { mustBeNew = false, kept }: SaveContextOptions = {}): Promise<void> {
     const { store, secrets } = this.contexts;
     await store.save(name, file, { mustBeNew });
@@ -41,7 +49,11 @@ export class ContextEditor {
     if (kept !== undefined) this.contexts.notifyChanged(name);
   }
 
-  /** @throws BackupError `contextNotFound`, `fileAccess` */
+  /**
+   * Deletes a context, its stored secrets and the user's consent to run its credential programs.
+   *
+   * @throws BackupError `contextNotFound`, `fileAccess`
+   */
   async remove(name: string): Promise<void> {
     const { store, secrets, consent } = this.contexts;
     const path = store.path(name);
@@ -51,7 +63,11 @@ export class ContextEditor {
     await this.contexts.reload();
   }
 
-  /** @throws BackupError `contextNotFound`, `fileAccess` */
+  /**
+   * Makes a context the selected one.
+   *
+   * @throws BackupError `contextNotFound`, `fileAccess`
+   */
   async select(name: string): Promise<void> {
     await this.contexts.store.select(name);
     await this.contexts.reload();

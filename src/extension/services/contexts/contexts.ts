@@ -155,8 +155,8 @@ export class Contexts implements Disposable {
   }
 
   /**
-   * Restarts watching the context folder. VS Code starts its watchers asynchronously, so the visits catch changes that
-   * happen right after the read.
+   * Restarts watching the context folder. VS Code starts its watchers asynchronously, so on Linux the folder and its
+   * parents are also watched directly, to catch changes made right after the read.
    */
   private refreshWatch(): void {
     if (this.isDisposed) return;

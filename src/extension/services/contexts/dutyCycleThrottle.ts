@@ -1,6 +1,8 @@
-/** Maximum fraction of time spent on the work when something is known to have changed. */
+/**
+ * Maximum fraction of time spent on throttled work, such as listing streams, when the data is known to have changed.
+ */
 export const maxDutyCycle = 1 / 25;
-/** Target fraction of time spent on the work when nothing is known to have changed. The work still runs eventually. */
+/** Target fraction of time spent on throttled work when no change is known. The work still runs eventually. */
 const idleDutyCycle = 1 / 250;
 const maxIdleDelayMs = 60_000;
 

@@ -189,7 +189,8 @@ class ContextPoller implements Disposable {
     } finally {
       this.isRunning = false;
       this.lastDurationMs = performance.now() - startTime;
-      // Advisories received before the server became unreachable wait until it is back.
+      // Refresh early for a pending advisory only if this refresh succeeded, so that an unreachable server is not
+      // retried rapidly.
       this.schedule(this.hasAdvisory && wasRead);
     }
   }

@@ -21,7 +21,9 @@ interface SecretRecord {
  * addresses and user for which they were entered, and are not used if the file has changed since.
  */
 export class ContextSecrets {
-  /** Stored values as this window last read or wrote them. */
+  /**
+   * Secret storage values by key, as this window last read or wrote them. Used to detect changes made by other windows.
+   */
   private readonly lastSeenValues = new Map<string, string | undefined>();
 
   constructor(private readonly storage: Pick<SecretStorage, 'get' | 'store' | 'delete' | 'onDidChange'>) {}
@@ -50,9 +52,9 @@ export class ContextSecrets {
   }
 
   /**
-   * Returns the stored secrets that are missing from the file of a context being edited. If the file no longer matches
-   * the one that a secret was entered for, the secret is empty. Otherwise, saving the form unchanged would send it to a
-   * different server.
+   * Returns the stored secrets that are missing from the file of a context being edited. If the file's servers, TLS
+   * settings or user changed after the secrets were entered, the values are empty strings, so that saving the form
+   * cannot send a secret to a different server.
    */
   async of(path: string, file: ContextFile): Promise<StoredSecrets> {
     const stored = await this.read(path);

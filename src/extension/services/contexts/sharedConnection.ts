@@ -11,7 +11,7 @@ import {
 
 /** State of a context's connection. */
 export type ConnectionState =
-  /** Never opened, or closed because it was idle. */
+  /** The connection was never opened, or was closed without an error, for example because it was idle. */
   | { kind: 'closed' }
   | { kind: 'connecting' }
   | { kind: 'connected' }
@@ -73,8 +73,8 @@ export class SharedConnection {
   }
 
   /**
-   * Returns the JetStream API of the connection. See {@link connect}. The server behind the API is queried once per
-   * connect or reconnect.
+   * Returns the JetStream API of the connection, opening the connection as {@link connect} does. The API client is
+   * cached, so the server is queried only once per connect or reconnect.
    *
    * @throws BackupError as for {@link connect}, and if no server responds.
    */
@@ -147,7 +147,7 @@ export class SharedConnection {
   }
 }
 
-/** Compares two states. Failing again with the same message does not count as a change. */
+/** Returns whether two connection states are equivalent. Two `failed` states must also have the same error message. */
 function isSameState(a: ConnectionState, b: ConnectionState): boolean {
   if (a.kind !== 'failed' || b.kind !== 'failed') return a.kind === b.kind;
   return a.error.message === b.error.message;

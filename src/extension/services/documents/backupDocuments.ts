@@ -14,7 +14,10 @@ import { escapeInvisible } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { readBackupUri, type BackupConfiguration } from './uris';
 
-/** Time in milliseconds that a source stays cached, because the documents of one comparison are requested together. */
+/**
+ * Time in milliseconds for which the configurations read from a backup stay cached. The documents of one comparison are
+ * requested together and can share one read.
+ */
 const sourceCacheTtlMs = 10_000;
 
 /** Maximum number of configurations cached from comparisons in this window. */

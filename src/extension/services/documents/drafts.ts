@@ -129,7 +129,8 @@ export class Drafts implements Disposable {
   }
 
   /**
-   * Discards the oldest drafts over the limit. Open drafts are kept, and so is the newest, which is about to be opened.
+   * Discards the oldest drafts that exceed `maxDrafts`. Open drafts are kept, and so is the newest, which is about to
+   * be opened.
    */
   private dropOldest(): void {
     const closed = [...this.drafts.keys()].slice(0, -1).filter((uri) => tabsOf(Uri.parse(uri, true)).length === 0);

@@ -27,7 +27,7 @@ const pollIntervalMs = 4000;
 /** Delay in milliseconds between polls while the server is unreachable. */
 const retryIntervalMs = 10_000;
 
-/** Time in milliseconds for which a response is considered fresh. */
+/** Maximum age in milliseconds of a response that is reused when its document becomes visible again. */
 const maxFreshAgeMs = 1000;
 
 /** Time in milliseconds after a comparison during which its documents can open with the prefetched response. */
@@ -36,7 +36,10 @@ const prefetchTtlMs = 10_000;
 /** Maximum number of concurrent requests. */
 const maxConcurrentRequests = 4;
 
-/** The server's response. A `LiveResponse` without `config` means that the stream or consumer does not exist. */
+/**
+ * The content of a live document: a configuration, human-readable text (`words`) or an error (`problem`). A
+ * `LiveResponse` without `config` means that the stream or consumer does not exist.
+ */
 type DocumentResponse = LiveResponse | { words: string } | { problem: string; unasked?: true };
 type LiveResponse = ServerDefaults & { config?: StreamConfig | ConsumerConfig };
 
@@ -45,7 +48,7 @@ interface LiveDocument {
   of: LiveConfiguration;
   answer: DocumentResponse;
   text: string;
-  /** Last valid JSON text of the document whose layout this document follows. */
+  /** Last valid JSON text of the file that this document is compared with. This document copies its formatting. */
   form: string;
   asking?: Promise<void>;
   /** Time at which the last request completed. */
@@ -151,7 +154,7 @@ export class LiveDocuments implements Disposable {
   /** Queries the server for a document. Concurrent calls for the same document share one request. */
   private query(document: LiveDocument): Promise<void> {
     document.asking ??= this.fetchResponse(document.of).then((answer) => {
-      // A document never causes a protected context to connect, so keep what was read earlier.
+      // If no request was sent because a protected context is not connected, keep the previous response.
       const shouldKeepPrevious = 'unasked' in answer && document.fetchedAt > 0;
       if (!shouldKeepPrevious) document.answer = answer;
       document.fetchedAt = Date.now();
@@ -227,7 +230,10 @@ export class LiveDocuments implements Disposable {
     this.updateWatchers();
   }
 
-  /** Watches the folders of the files whose layout the documents follow, even if no editor shows those files. */
+  /**
+   * Watches the folders of the files that live documents copy their formatting from, even if no editor shows those
+   * files.
+   */
   private updateWatchers(): void {
     const layoutUris = [...this.openDocuments.values()].flatMap(({ of }) =>
       of.form?.scheme === 'file' ? [of.form] : [],

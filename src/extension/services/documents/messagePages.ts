@@ -115,7 +115,7 @@ export class MessagePages implements Disposable {
 }
 
 function createMessagesUri(of: MessageOrigin): Uri {
-  // The extension manifest uses the folder to determine whether messages can be deleted.
+  // The `when` clauses in package.json use the first path segment to determine whether messages can be deleted.
   const [folder, name] =
     'context' in of
       ? ['live', t('Messages of {0} in {1}', of.stream, of.context)]

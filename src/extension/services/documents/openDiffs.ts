@@ -14,8 +14,8 @@ export interface ConfigurationDiff {
   left?: Uri;
   right?: Uri;
   /**
-   * Whether the right document is currently empty. A multi-diff editor shows it as removed. A single diff shows its
-   * content once it has any.
+   * Whether the right document is currently empty. A multi-diff editor then shows the configuration as removed. A
+   * single diff still opens the document, so that later content appears.
    */
   rightIsEmpty?: boolean;
 }

@@ -42,7 +42,8 @@ export class PlanPages implements Disposable {
   readonly onDidChange: Event<Uri> = this.emitter.event;
   private pageCount = 0;
   /**
-   * Cancels an undecided plan when its last tab is closed, so that no command waits on a plan that the user cannot see.
+   * Listener that cancels an undecided plan when its last tab is closed, so that no command waits on a plan that the
+   * user cannot see.
    */
   private readonly tabCloseListener = window.tabGroups.onDidChangeTabs(({ closed }) => {
     for (const { input } of closed) {
@@ -55,7 +56,7 @@ export class PlanPages implements Disposable {
   /** @param maxPages Number of plan documents to keep. Beyond that, only open or undecided ones are kept. */
   constructor(private readonly maxPages = defaultMaxPages) {}
 
-  /** Returns the plan document for its own URI or for the URI of one of its diff documents. */
+  /** Returns the plan page for the URI of the plan document or of one of its diff documents. */
   find(uri: Uri | string): PlanPage | undefined {
     const { query } = typeof uri === 'string' ? Uri.parse(uri, true) : uri;
     return this.pages.get(query);

@@ -12,7 +12,7 @@ export interface ResultPage {
   /** Display name of the backups that the streams were restored from. */
   from: string;
   streams: RestoredStream[];
-  /** Streams that should have been restored but were not accepted by the server. */
+  /** Streams that were not restored because their restore failed or was canceled. */
   lacking: StreamRestoreResult[];
   at: Date;
 }
@@ -36,8 +36,8 @@ export class ResultPages implements Disposable {
   }
 
   /**
-   * Creates and shows the result document of a restore. It does not take focus, because the user may be doing something
-   * else by then.
+   * Creates and shows the result document of a restore. The document does not take focus, because the user may be doing
+   * something else when the restore ends.
    */
   async open(context: string, from: string, result: RestoreResult): Promise<ResultPage> {
     const streams = await readRestoredStreams(result.streams, (stream) => this.read(context, stream));

@@ -5,18 +5,21 @@ import { parseJson } from '../../../engine/helpers';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 
-/** A stream's or consumer's configuration on a server. */
+/** Identifies the configuration of a stream or consumer on a server. */
 export interface LiveConfiguration {
   context: string;
   stream: string;
   consumer?: string;
   /** Set if the document is human-readable text that includes the state, instead of JSON. */
   inWords?: true;
-  /** The configuration document whose layout this document follows. If omitted, the canonical layout is used. */
+  /**
+   * The configuration document whose JSON formatting this document copies. If omitted, the canonical formatting is
+   * used.
+   */
   form?: Uri;
 }
 
-/** A configuration stored inside a container: a set's manifest, an envelope or an archive. */
+/** Identifies a stream or consumer configuration inside a backup, such as in a set's manifest or an archive. */
 export interface BackupConfiguration {
   /** Absolute path of any file or folder that contains configuration. */
   source: string;

@@ -81,7 +81,11 @@ export class Peers {
     return await planServerRemoval({ ...own, ...removal, systemSettings, others: rest }, signalOf(token));
   }
 
-  /** @throws BackupError `invalidOption` unless `system` is a system context that reaches the servers of `context` */
+  /**
+   * Checks that `system` is a system account context for the servers of `context`.
+   *
+   * @throws BackupError `invalidOption` if it is not.
+   */
   async verifySystemContext(context: string, system: string): Promise<void> {
     const [settings, systemSettings] = await Promise.all([this.resolve(context), this.resolve(system)]);
     await readServerAccounts({ settings, systemSettings }, signalOf(undefined));
@@ -119,7 +123,10 @@ export class Peers {
     return result;
   }
 
-  /** Steps down a leader in `context`. The permit is for its system context if the request names no stream. */
+  /**
+   * Steps down the leader of a stream or consumer in `context`, or the meta leader if the request names no stream. For
+   * the meta leader, the permit must be for the system account context.
+   */
   async stepDown(
     permit: WritePermit,
     { context, ...group }: Omit<ContextRequest<StepDownRequest>, 'systemSettings'>,

@@ -98,7 +98,10 @@ export class Recoveries implements Disposable {
     await ended;
   }
 
-  /** Updates the view with a report from another assessment, if the view shows that context and no simulation. */
+  /**
+   * Updates the view with a report that the caller obtained, if the view shows that report's context and no simulation
+   * is active.
+   */
   update(report: RecoveryReport): void {
     const { shown } = this;
     if (shown?.context !== report.context || shown.supposed.length > 0) return;
