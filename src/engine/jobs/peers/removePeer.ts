@@ -41,7 +41,7 @@ export function removePeer(
     try {
       const api = await JetStreamApi.open(watch.connection);
       const failures = new Map<string, ReplicaOutcome>();
-      // Removals that timed out. They may still have taken effect, in which case the replica state shows it.
+      // Removals that timed out. They may still have taken effect, which polling the replicas will show.
       const timedOut = new Map<string, ReplicaOutcome>();
       // Remove sequentially, because each removal makes the cluster copy data.
       for (const planned of streams) {

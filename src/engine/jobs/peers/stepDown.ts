@@ -18,7 +18,7 @@ const pollIntervalMs = 250;
 
 export interface StepDownRequest extends RaftGroupTarget {
   settings: ConnectionSettings;
-  /** System context that sends the request for the meta group. Default: `settings`. */
+  /** Connection settings of the system account, used if the meta leader is to step down. Default: `settings`. */
   systemSettings?: ConnectionSettings;
   /** Name of the preferred new leader. Requires nats-server 2.11 or later. */
   preferred?: string;

@@ -5,15 +5,15 @@ import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { verifyPairing, type SystemPairing } from '../recovery/systemPairing';
 import { connectForRun } from '../run/connectForRun';
 
-/** A context and the system context that is paired with it. */
+/** Connection settings of a context and of the system account context for the same servers. */
 export interface PairedSettings {
   settings: ConnectionSettings;
   systemSettings: ConnectionSettings;
 }
 
 /**
- * Runs `body` with a connection of the system context, after verifying on that connection that it reaches the servers of
- * the context. Every request that changes a cluster through the system account must be sent this way.
+ * Runs `body` with a connection to the system account, after verifying that this connection reaches the same servers as
+ * `settings`. Every request that changes a cluster through the system account must be sent this way.
  *
  * @throws BackupError if either context cannot connect; `invalidOption` if the pairing cannot be verified.
  */

@@ -17,7 +17,7 @@ type PromoteRequest = MirrorRequest & MirrorPromotionOptions & ServerTarget;
 
 /**
  * Promotes a mirror by updating it into a regular stream that listens on its origin's subjects (2.12+). Repeats all
- * checks first. A lost origin is deleted, because it would otherwise keep its subjects.
+ * checks first. A lost origin is deleted, because its subjects would otherwise overlap those of the promoted stream.
  *
  * @throws BackupError if `decidePromotion` or the server rejects the promotion. The mirror is then unchanged.
  */

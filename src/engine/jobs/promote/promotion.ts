@@ -75,7 +75,8 @@ export function decidePromotion(mirrorStatus: SeenMirror, options: MirrorPromoti
 }
 
 /**
- * Checks that the origin is still lost. Call this on a copy's restore plan if the plan runs without review.
+ * Checks that a mirror's origin is still lost. Call this with the restore plan for promoting a mirror by copying, if
+ * the user does not review that plan.
  *
  * @throws BackupError `changedMeanwhile` if the origin is available again and would be replaced like any other stream.
  */
@@ -95,7 +96,7 @@ export function buildPromotionOverrides({ isDirect, origin }: SeenMirror, subjec
   return {
     ...{ mirror: null, mirror_direct: null, subjects },
     ...(isDirect ? { allow_direct: true } : {}),
-    // Bucket clients purge with a rollup header, which a mirror does not necessarily allow.
+    // Key-value and object store clients purge with a rollup header, which a mirror does not necessarily allow.
     ...(/^(KV|OBJ)_/.test(origin) ? { allow_rollup_hdrs: true } : {}),
   };
 }

@@ -59,7 +59,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
     const selectOwnServers = (reports: readonly ServerReport[]) => selectOwnMetaGroup(reports, system, names);
     const groups = selectOwnServers(system.reports);
     const { own } = groups;
-    // If no server confirms the account, only its streams identify it.
+    // If no server confirms the account's ID, the account can be identified only by its stream names.
     const isAccountUnknown =
       own.length > 0 && own.every(({ accounts }) => accounts.length === 0) && account === undefined;
     let latestReports = own;

@@ -51,7 +51,10 @@ export function assessStream(
   };
 }
 
-/** Compares the stream with its backup, unless no replica that holds its messages can be reached. */
+/**
+ * Returns the stream with its last verified backup compared against the live state, which can reveal a reset. Returns
+ * the stream unchanged if no current replica can be reached.
+ */
 function withLiveState(seen: SeenStream): SeenStream {
   const { lastVerifiedBackup, ...stream } = seen;
   if (stream.holds === undefined || !stream.peers.some(({ state }) => state === 'current')) return seen;
@@ -95,7 +98,10 @@ function assessRestoreLeftover({ name, lastVerifiedBackup: backup }: SeenStream,
   return { verdict: 'leftByRestore', why, command: { id: 'restoreStream', options } };
 }
 
-/** Detects a loss that servers do not report: every replica is healthy, but the stream was reset. */
+/**
+ * Returns the status of a stream that was reset since its backup, or undefined if it was not. Servers do not report
+ * this loss, because every replica is healthy.
+ */
 function assessReset({ name, lastVerifiedBackup: backup }: SeenStream): Assessment | undefined {
   if (backup?.reset === undefined) return undefined;
   const advice = `Restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}, or accept the reset.`;

@@ -16,7 +16,7 @@ const maxPolledStreams = 16;
  * Waits for leader elections in progress. A member of a leaderless group does not know which peers are online, so only
  * waiting distinguishes an election from a lost quorum.
  *
- * @returns The latest state of each stream by name. It has no leader if none was elected.
+ * @returns The latest info of each polled stream by name. A stream has no leader if none was elected in time.
  * @throws BackupError `cancelled`
  */
 export async function awaitElections(

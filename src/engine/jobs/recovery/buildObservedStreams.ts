@@ -24,7 +24,7 @@ export interface CollectedStreamData {
   leftByRestores: ReadonlyMap<string, LeftByRestore>;
   /** Each server's report of its own replicas. Empty without a system account. */
   reports: readonly ServerReport[];
-  /** Names of the servers whose replicas report that they are current but differ, by stream. */
+  /** Names of the servers whose replicas report that they are current but differ from the leader, by stream name. */
   differing: ReadonlyMap<string, string[]>;
   backups: ReadonlyMap<string, VerifiedBackup>;
 }

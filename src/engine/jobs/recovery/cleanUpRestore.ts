@@ -111,7 +111,10 @@ export function matchesLeftover(leftover: LeftByRestore, info: StreamInfo | unde
   return leftover.kind === 'partial' ? info.state.messages === leftover.messages : info.state.lastSeq === 0n;
 }
 
-/** Deletes a stream. The reply may be lost, so after an error the list of names decides whether it succeeded. */
+/**
+ * Deletes a stream. The reply may be lost, so after an error the deletion counts as successful if the stream's name is
+ * no longer listed.
+ */
 async function deleteStreamAndConfirm(api: JetStreamApi, stream: string): Promise<void> {
   try {
     await api.deleteStream(stream);

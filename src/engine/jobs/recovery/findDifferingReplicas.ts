@@ -37,8 +37,8 @@ function leaderOf(replicas: ReadonlyMap<string, StreamInfo>): StreamInfo | undef
 }
 
 /**
- * Returns the servers whose replicas differ from the leader although it reports them as current. Other replicas are
- * already known to lag.
+ * Returns the servers whose replicas differ from the leader's although the leader reports them as current. Other
+ * replicas are already known to lag.
  */
 function findServersDifferingFromLeader(replicas: ReadonlyMap<string, StreamInfo>): string[] {
   const leader = leaderOf(replicas);

@@ -11,12 +11,12 @@ export interface ServerGroups {
 }
 
 /**
- * Selects the context's meta group and account from the replies. One system account can span several meta groups, such as
- * those of leaf nodes with their own domains.
+ * Selects the context's meta group and account from the server reports. One system account can span several meta
+ * groups, such as those of leaf nodes with their own domains.
  *
- * @param pairing the context's verified servers and account. If the account is unknown, the one that has most of `streams`
- *   is assumed
- * @param streams names of the context's streams
+ * @param pairing The context's verified servers and account. If the account is unknown, the account with the most
+ * replicas of `streams` is assumed.
+ * @param streams Names of the context's streams.
  */
 export function selectOwnMetaGroup(
   reports: readonly ServerReport[],
@@ -64,7 +64,7 @@ function countReplicasByAccount(group: readonly ServerReport[], streams: Readonl
   return counts;
 }
 
-/** Returns a label such as `cluster EDGE (domain leaf)`. */
+/** Returns a label for a meta group or standalone server, such as `cluster EDGE (domain leaf)`. */
 export function formatGroupLabel([first]: readonly ServerReport[]): string {
   const { name = '', domain = '', meta } = first ?? {};
   const group = meta === undefined ? `server ${name}` : `cluster ${meta.name}`;

@@ -15,7 +15,10 @@ import { countOf } from '../../util/countOf';
 /** Maximum number of unresponsive streams that are queried individually. More would take minutes. */
 const maxIndividualQueries = 64;
 
-/** Delay before the second check. By then a new stream has all its replicas, and a new leader has contacted them. */
+/**
+ * Delay before suspected leftovers are checked a second time. By then a new stream has all its replicas, and a new
+ * leader has contacted them.
+ */
 const recheckDelayMs = 2000;
 
 /** Time to listen for restore traffic. Servers abort a restore that sends nothing for 5 s. */

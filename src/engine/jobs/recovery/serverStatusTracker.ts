@@ -20,14 +20,18 @@ interface ServerObservation {
 }
 
 /**
- * Tracks which servers are reachable by combining all observations. Each leader reports the servers of its stream, and
- * a server that responded directly is online regardless of other reports.
+ * Tracks which servers are reachable by combining direct responses with the peer states that each stream's leader
+ * reports. A server that responded directly is online regardless of other reports.
  */
 export class ServerStatusTracker {
   private readonly observations = new Map<string, ServerObservation>();
   private readonly reports: ReadonlyMap<string, ServerReport>;
 
-  /** @param at Time of the query, in milliseconds since the Unix epoch. */
+  /**
+   * Creates a tracker from the servers' own reports, which may be empty.
+   *
+   * @param at Time of the query, in milliseconds since the Unix epoch.
+   */
   constructor(
     reports: readonly ServerReport[],
     private readonly at: number,

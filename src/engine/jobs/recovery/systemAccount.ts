@@ -16,8 +16,8 @@ export interface SystemAccount extends SystemPairing {
 }
 
 /**
- * Queries all servers through the system context. If that fails, or if it reaches other servers than `api`, none of its
- * replies are returned and `notKnown` has the reason.
+ * Queries all servers through the system context. If the query fails, or if the system context reaches different
+ * servers than `api`, the result has no reports and `notKnown` contains the reason.
  *
  * @throws BackupError `cancelled`
  */

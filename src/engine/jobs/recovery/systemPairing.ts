@@ -75,7 +75,8 @@ async function identifyRemoteJetStream(api: JetStreamApi, system: ServerConnecti
     const account = await accountUnlessImported(connection, domain, reached[0]?.account);
     return { account, isOwnServer: (report) => reached.some(({ id }) => id === report.id) };
   }
-  // If the system context reaches the connected server, both are in one NATS system, in which a domain is unique.
+  // If the system context reaches the connected server, both contexts are in the same NATS system, where a domain name
+  // is unique.
   const isSameSystem = (await findClientAccount(system, connection)) !== undefined;
   return { account: undefined, isOwnServer: (report) => isSameSystem && report.domain === domain };
 }

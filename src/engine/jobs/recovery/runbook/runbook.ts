@@ -146,8 +146,8 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Runbo
 }
 
 /**
- * Returns the streams that are being restored or were restored. Excludes those whose servers came back online, because
- * they are unchanged.
+ * Returns the streams that need a restore or were restored. Excludes lost streams that recovered because their servers
+ * came back online, since their data is unchanged.
  */
 function findRestoredStreams(
   lost: readonly StreamRecovery[],

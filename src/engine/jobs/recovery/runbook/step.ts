@@ -54,7 +54,7 @@ export interface RunbookCommand {
     | 'restoreStream';
   /** Targets, all handled by a single invocation. */
   targets: RunbookTarget[];
-  /** True if the command prompts for another context instead of using the runbook's. */
+  /** True if the command prompts for another context instead of using the runbook's context. */
   elsewhere?: true;
 }
 
@@ -71,7 +71,10 @@ export interface RunbookText {
 export interface RunbookStep extends RunbookText {
   kind: RunbookStepKind;
   phase: RunbookPhase;
-  /** `waits`: blocked by the steps listed in `after`. `underWay`: performed and still taking effect. */
+  /**
+   * Progress of the step. `waits` means that it is blocked by the steps listed in `after`. `underWay` means that it was
+   * performed and is still taking effect.
+   */
   state: 'open' | 'waits' | 'underWay' | 'done';
   /** Numbers of the steps that must come first, starting at 1. */
   after: number[];

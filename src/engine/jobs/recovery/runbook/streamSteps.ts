@@ -4,7 +4,10 @@ import { singularOrPlural, formatNamesOrCount, type RunbookCommand, type Runbook
 import { buildShellCommand } from './buildShellCommand';
 import { countOf } from '../../../util/countOf';
 
-/** Maximum number of per-stream command lines or commands shown in a step. The rest appear as these are completed. */
+/**
+ * Maximum number of per-stream commands or command lines shown in a step. Further commands appear as the user completes
+ * the first ones.
+ */
 const maxPerStreamCommands = 5;
 
 const namesOf = (streams: readonly StreamRecovery[]) => streams.map(({ name }) => name);
@@ -113,8 +116,8 @@ export const redoRestoreRule: StepRule = {
 };
 
 /**
- * Explains the step. Only this machine records failed restores, so without such a record the stream may have a
- * different problem.
+ * Explains why the leftover of a failed restore must be replaced or deleted. Failed restores are recorded only on this
+ * machine, so without such a record the text warns that the stream may have a different problem.
  */
 function describeRedoReason(names: readonly string[], { streams }: RunbookState): string {
   const uncertain = namesOf(

@@ -49,9 +49,9 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
 }
 
 /**
- * Returns a warning if removed messages will reappear. Servers before 2.10 read only the message blocks, which still
- * contain the messages that limits removed. Those that exceed `max_msgs` are removed again. The estimate ignores
- * per-subject limits.
+ * Returns a warning if removed messages will reappear after the restore. Servers before 2.10 read only the message
+ * blocks, which still contain the messages that limits removed. Messages that exceed `max_msgs` are removed again. The
+ * estimate ignores per-subject limits.
  */
 export function checkIndexSupport(
   { max_msgs: limit = -1 }: StreamConfig,

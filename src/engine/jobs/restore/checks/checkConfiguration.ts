@@ -28,7 +28,8 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
     warnings.push(...describeLikelyRejections(label, findings));
     consumers.push(config);
   }
-  // Consumers that are created separately need only this check, because any other problem fails just that consumer.
+  // Consumers that are created after the restore are checked only for a server crash, because any other problem fails
+  // just that consumer.
   for (const { name, config } of stream.missingConsumers) {
     const crashRisk = checkMaxWaitingCrash(config, validationContext.version);
     if (crashRisk !== undefined)

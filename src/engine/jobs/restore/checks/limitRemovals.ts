@@ -68,7 +68,10 @@ export function describeLimitRemovals(archive: ArchiveWithLimits): string[] {
   });
 }
 
-/** Returns how many of the newest messages fit into `maxBytes` bytes. A part counts only if it fits entirely. */
+/**
+ * Returns how many of the newest messages fit into `maxBytes` bytes. Each part, a run of consecutive messages, counts
+ * only if it fits entirely.
+ */
 function countNewestThatFit(maxBytes: number, parts: readonly MessagePart[]): number {
   let kept = 0;
   let remainingBytes = maxBytes;
@@ -80,7 +83,10 @@ function countNewestThatFit(maxBytes: number, parts: readonly MessagePart[]): nu
   return kept;
 }
 
-/** Counts the messages up to and including the last part that contains a message from `time` or earlier. */
+/**
+ * Returns an upper bound for the number of messages stored at or before `time`. Each part, a run of consecutive
+ * messages, is counted entirely up to the last part that contains such a message.
+ */
 function countOlderThan(time: number, parts: readonly MessagePart[]): number {
   const last = parts.findLastIndex(({ oldest }) => oldest <= time);
   return parts.slice(0, last + 1).reduce((sum, { messages }) => sum + messages, 0);

@@ -9,9 +9,9 @@ export interface OriginReaderPair {
 }
 
 /**
- * Describes the new messages that a reader will miss because it has read past the end of the backup.
+ * Describes the new messages that a mirror or sourcing stream will miss because it has read past the end of the backup.
  *
- * @param isExact Whether the reader misses only the sequences that the text names.
+ * @param isExact Whether the stream misses only the sequences that the text names.
  */
 export function describeSkippedMessages(pair: OriginReaderPair, position: bigint, isExact: boolean): string {
   const { origin, reader } = pair;
@@ -20,7 +20,8 @@ export function describeSkippedMessages(pair: OriginReaderPair, position: bigint
 }
 
 /**
- * Returns the warning for servers on which a reader resumes after the origin's last sequence at the time it reconnects.
+ * Returns the warning for servers on which a sourcing stream resumes after the sequence that its origin has reached
+ * when it reconnects.
  */
 export function describeReaderResumeRisk(pair: OriginReaderPair, position: bigint): string {
   const { origin, reader } = pair;
@@ -51,12 +52,15 @@ export function describeFullRecopy({ origin, reader }: OriginReaderPair, version
   return `${reader} will copy all of ${origin} again, because nats-server ${version} treats a restored stream as a new stream.`;
 }
 
-/** Returns advice for a reader whose start position cannot be changed. */
+/** Returns advice for a mirror or sourcing stream whose start position cannot be changed. */
 export function adviseRecreatingReader({ reader }: OriginReaderPair): string {
   return `Back up ${reader} if you need its messages, delete it, and recreate it after the restore.`;
 }
 
-/** Returns advice for servers that identify a source by its filter subject. */
+/**
+ * Returns advice on changing a source's start sequence before the restore, for servers that identify a source by its
+ * filter subject.
+ */
 export function adviseResettingSource({ origin, reader, end }: OriginReaderPair): string {
   return (
     `Before the restore, update source ${origin} of ${reader}: set opt_start_seq ${end + 1n} and a different ` +
@@ -68,7 +72,10 @@ export function adviseStartSequence({ origin, reader }: OriginReaderPair, sequen
   return `To receive each message exactly once, set opt_start_seq ${sequence} on source ${origin} of ${reader} before the restore.`;
 }
 
-/** Returns advice on resetting the start of a source, for a reader that is restored together with its origin. */
+/**
+ * Returns advice on changing a source's start sequence, for a sourcing stream that is restored together with its
+ * origin.
+ */
 export function adviseResettingSourceAfterRestore({ origin, reader, end }: OriginReaderPair): string {
   return (
     `Do not publish to ${origin} until you have updated source ${origin} of ${reader}: set opt_start_seq ${end + 1n} ` +
@@ -84,9 +91,9 @@ export function describeMissingOrigin(origin: string, reader: string): string {
 }
 
 /**
- * Returns the warning for an origin in another account or domain.
+ * Returns the warning for a stream whose origin is in another account or domain.
  *
- * @param position The last sequence that the reader has read, if known.
+ * @param position The last sequence of the origin that the stream has read, if known.
  */
 export function describeExternalOrigin(origin: string, reader: string, position: bigint | undefined): string {
   const text =

@@ -29,9 +29,9 @@ import { EventLoopYielder } from '../../../util/eventLoopYielder';
 const maxReportedReaders = 5;
 
 /**
- * Adds warnings about how a restore affects the streams that mirror or source the restored streams. These readers
- * resume after the last sequence they read, whatever the origin contains by then, so they silently miss new messages up
- * to that sequence. Readers in other accounts and domains are not visible.
+ * Adds warnings about how a restore affects the streams that mirror or source the restored streams. Such a stream
+ * resumes after the last sequence that it read, whatever the origin contains by then, so it silently misses new
+ * messages up to that sequence. Mirrors and sourcing streams in other accounts and domains are not visible.
  *
  * @param before Streams from other backups that are restored in the same run.
  * @param live The streams that exist on the server.
@@ -44,7 +44,7 @@ export async function addDependentWarnings(
   live: readonly StreamInfo[],
 ): Promise<PlannedStream[]> {
   const [earlierUploads, currentUploads] = [uploadsOf(before), uploadsOf(planned)];
-  // Filter once, because few streams are readers and each reader is checked against every origin.
+  // Filter once, because few streams have a mirror or sources, and each of those is checked against every origin.
   const [restoredReaders, liveReaders] = [readersOf([...earlierUploads, ...currentUploads]), readersOf(live)];
   const knownNames = new Set([...earlierUploads, ...currentUploads, ...live].map(({ config }) => config.name));
   const yielder = new EventLoopYielder();
@@ -119,8 +119,8 @@ async function collectLiveSourceWarnings(
 }
 
 /**
- * Returns how far a reader has read a source, or undefined if that cannot be determined. A reader without a leader, or
- * a missing permission to read its messages, must not prevent planning.
+ * Returns how far a sourcing stream has read one of its sources, or undefined if that cannot be determined. A stream
+ * without a leader, or a missing permission to read its messages, must not prevent planning.
  */
 async function tryReadSourcePosition(api: JetStreamApi, ...args: [StreamInfo, JsonObject, readonly string[]]) {
   try {
@@ -132,8 +132,8 @@ async function tryReadSourcePosition(api: JetStreamApi, ...args: [StreamInfo, Js
 }
 
 /**
- * Returns the warnings for one source of an existing reader. On 2.15, readers treat an origin restored from a V1
- * archive as the same stream, unless it was recreated after the backup.
+ * Returns the warnings for one source of an existing sourcing stream. On 2.15, a sourcing stream treats an origin
+ * restored from a V1 archive as the same stream, unless the origin was recreated after the backup.
  */
 function buildSourceWarnings(
   rules: ServerRules,
@@ -163,7 +163,7 @@ function buildSourceWarnings(
   return [`${describeSkippedMessages(pair, position, true)} ${adviseResettingSource(pair)}`];
 }
 
-/** Returns whether readers treat the origin as a different stream after its restore. */
+/** Returns whether sourcing streams treat the origin as a different stream after its restore. */
 function getsNewIdentity(
   { identifiesSourcesByCreationTime: usesCreationTime }: ServerRules,
   { format }: PlannedUpload['summary'],

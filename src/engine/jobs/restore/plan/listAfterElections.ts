@@ -29,7 +29,7 @@ export async function listAfterElections(
 ): Promise<ListedAccount> {
   const [account, listing] = await listWithMetaLeader(api, api.clustered && toReplace.size > 0, signal);
   const keptOffline = { ...listing.keptOffline };
-  // A replica that has been without a leader for a while lists the stream itself.
+  // A stream that has had no leader for a while can still be listed, because one of its replicas replies instead.
   const withoutLeader = listing.streams.filter(
     (info) => toReplace.has(info.config.name) && leaderlessStreamError(info) !== undefined,
   );

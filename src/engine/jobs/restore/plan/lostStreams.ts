@@ -8,8 +8,8 @@ import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './
 import type { UnreachableStream } from './streamAvailability';
 
 /**
- * Plans the restore of a stream whose name is listed under `missing`. The name remains in use until the existing stream
- * is deleted, and that stream cannot be backed up first.
+ * Plans the restore of a stream that exists in the cluster but for which no server responds. The name remains in use
+ * until the existing stream is deleted, and that stream cannot be backed up first.
  */
 export function planRestoreOverMissingStream(
   planned: PlannedStream,

@@ -9,7 +9,7 @@ import type { PlannedUpload } from './restorePlan';
 
 /** How an existing stream relates to the backup that replaces it. */
 export interface NewerMessages {
-  /** Upper bound for the messages that were stored after the backup's last one. */
+  /** Upper bound for the number of messages that were stored after the backup's last message. */
   count: number;
   /** Whether the stream reused sequences of the backup for other messages, because it was recreated or rewound. */
   hasReusedSequences: boolean;
@@ -18,7 +18,8 @@ export interface NewerMessages {
 }
 
 /**
- * Finds the messages that are newer than a backup. Compares timestamps, because a recreated stream reuses sequences.
+ * Counts the messages of an existing stream that are newer than a backup, and detects reused sequences. Compares
+ * timestamps, because a recreated stream reuses sequences.
  */
 export async function findNewerMessages(
   api: JetStreamApi,

@@ -15,8 +15,9 @@ export interface PlannedOutputs extends Pick<PlannedStream, 'outputs' | 'warning
 const maxListedConsumers = 5;
 
 /**
- * Disables the outputs of a stream if the request specifies that. Otherwise warns about each output of a copy, because
- * it would affect the applications of the original stream.
+ * Disables a stream's push consumers, `republish` and message schedules if the request specifies an inactive restore.
+ * Otherwise warns about each of these in a renamed copy, because they would affect the applications of the original
+ * stream.
  *
  * @param isFromTargetContext Whether the backup was created from the context that it is restored into.
  */

@@ -58,8 +58,8 @@ export function planRestore(request: RestoreRequest, signal: AbortSignal): Async
 }
 
 /**
- * Warning for standalone servers. It concerns other clients, because `ServerLock` already serializes the runs on this
- * machine.
+ * Warning that creating or deleting streams during a restore can crash a standalone server. It concerns other clients,
+ * because `ServerLock` already serializes the runs on this machine.
  */
 const standaloneRestoreWarning =
   'Do not create or delete streams during the restore. Doing so can crash a standalone server.';
