@@ -88,9 +88,9 @@ function findSharedWarnings(streams: readonly PlannedStream[]): Map<string, stri
 }
 
 /**
- * Returns the sort weight of a stream in the confirmation dialog. Streams that lose data rank highest, then rejected
- * streams and streams with warnings, so that truncating the list does not hide them. A warning alone cannot indicate
- * data loss, because every replacement has one.
+ * Returns the sort weight of a stream in the confirmation dialog, so that truncating the list does not hide important
+ * streams. Replacements that lose messages or consumer state, or that have no safety backup, rank highest. Rejected
+ * streams and streams with warnings rank next, because every replacement has a warning.
  */
 function importanceOf({ action, warnings, hasCosts, unanswered }: PlannedStream): number {
   if (hasCosts === true || unanswered === true) return 2;
