@@ -16,8 +16,8 @@ export function redact(text: string): string {
 }
 
 /**
- * Removes only keys from a name that users select or search by. A stream may have the same name as a password and must
- * still be recognizable.
+ * Redacts only cryptographic keys (NKEY seeds, JWTs and PEM blocks) from a name that users select or search by.
+ * Passwords are not redacted, because a stream may have the same name as a password and must still be recognizable.
  */
 export function redactName(name: string): string {
   return keyPatterns.reduce(
@@ -130,7 +130,10 @@ const commonWords = new Set(
   ).split(' '),
 );
 
-/** Patterns that match any key. Text without the hint is skipped for speed, because thousands of rows are redacted. */
+/**
+ * Patterns for PEM blocks, JWTs and NKEY seeds. For speed, a pattern is applied only to text that contains its `hint`,
+ * because thousands of rows are redacted.
+ */
 const keyPatterns: readonly { hint: string; shape: RegExp; replacement: string }[] = [
   // PEM blocks and the blocks of a credentials file, even if truncated. Certificates are public and are not matched.
   {

@@ -19,8 +19,8 @@ export type PlainValue = null | boolean | number | string | PlainValue[] | { [ke
 export type Verdict = 'applies' | 'refused' | 'probablyRefused' | 'ignored';
 
 /**
- * Source of the prediction for a stream or consumer: the `server` if it was queried, a built-in `rule` if it was not or
- * could not be, or `unknown` if the outcome is not known until the change is sent.
+ * Source of the predicted outcome for a stream or consumer: `server` if the server validated the change, `rule` if a
+ * built-in rule was used instead, or `unknown` if the outcome is not known until the change is sent.
  */
 export type JudgedBy = 'server' | 'rule' | 'unknown';
 

@@ -42,7 +42,10 @@ export interface StepDownResult {
   to?: string;
 }
 
-/** A stream that loses any data not held by other servers when a server is removed from the cluster. */
+/**
+ * A stream that may lose messages if a server is removed from the cluster, because no other server is known to hold all
+ * of them.
+ */
 export interface StreamAtStake {
   context: string;
   name: string;

@@ -83,8 +83,9 @@ type WhatIsLeft =
 export interface CleanedUpStream {
   name: string;
   /**
-   * `removed`: the leftover was deleted and the name is available. `found`: a leftover exists, but its deletion was not
-   * confirmed. `notFound`: there is no evidence of a leftover, and the stream was not changed.
+   * Outcome of the cleanup. `removed`: the leftover of the failed restore was deleted and the name is available.
+   * `found`: a leftover exists, but the user did not confirm its deletion. `notFound`: there is no evidence of a
+   * leftover, and the stream was not changed.
    */
   outcome: 'removed' | 'found' | 'notFound' | 'failed' | 'cancelled';
   left?: LeftByRestore;
@@ -101,7 +102,7 @@ export interface HeldMessages {
   lastSeq: string;
 }
 
-/** The messages of a stream, with the times that identify them. */
+/** Message count and sequence range of a stream, with the timestamps of its first and last messages. */
 export interface MessageRange extends HeldMessages {
   /** Time of the first message. Absent if it is unknown or there is none. */
   firstTime?: string;
@@ -122,8 +123,8 @@ export interface StreamExtent extends HeldMessages {
 export type SafetyReason = 'replace' | 'delete' | 'purge' | 'deleteMessage' | 'deleteConsumer' | 'copy';
 
 /**
- * The restore point to use for recovering a stream: the latest good backup or, while a reset is open, the last good
- * backup before the reset.
+ * The backup to use for recovering a stream: the latest good backup or, if the stream has lost messages and the user
+ * has not accepted the loss, the last good backup before that loss.
  */
 export interface VerifiedBackup extends MessageRange {
   /** Absolute path of the set, to be used as the source of a restore. */
@@ -136,7 +137,10 @@ export interface VerifiedBackup extends MessageRange {
   withoutConsumers?: true;
   /** Present if this is a safety backup, which is reported only if it is the stream's only copy. */
   safety?: SafetyReason;
-  /** Present if the stream has since lost the messages of this backup, and the user has not accepted that. */
+  /**
+   * Details of the loss, if the stream has since lost the messages of this backup and the user has not accepted the
+   * loss.
+   */
   reset?: StreamReset;
   /** The stream's last known state, if a restore, replace or purge changed it after this backup. */
   baseline?: MessageRange;
@@ -148,7 +152,7 @@ export interface StreamReset {
   reason: string;
   /** Time when the reset was first recorded. Absent if so far only the live stream shows it. */
   seenAt?: string;
-  /** Number of open resets of the stream. This one is the oldest. */
+  /** Number of the stream's message losses that are neither repaired nor accepted. This object describes the oldest. */
   count: number;
   /** The latest good restore point after the reset, if there is one. */
   latest?: VerifiedBackup;
@@ -196,11 +200,12 @@ export type RecoveryCommand =
   | { id: 'restoreStream'; options: { source: string; streams: string[]; existing?: 'replace' } }
   | { id: 'copyStream'; options: { streams: string[]; renameTo: string; existing?: 'replace'; config?: JsonObject } }
   /**
-   * Replaces the origin with a copy of the mirror named `as`, or with the mirror itself if `as` is the mirror's name.
+   * Promotes a mirror: replaces its origin with a copy of the mirror under the name `as`, or promotes the mirror in
+   * place if `as` is the mirror's own name.
    */
   | { id: 'promoteMirror'; options: { stream: string; as: string } }
   | { id: 'cleanUpRestore'; options: { streams: string[] } }
-  /** Without `stream`, removes the peer from the meta group, which requires a system account. */
+  /** Removes a peer from `stream` or, without `stream`, from the meta group, which requires a system account. */
   | { id: 'removePeer'; options: { stream?: string; peer: string } };
 
 /** One step of an ordered procedure. */

@@ -81,7 +81,10 @@ export interface BackupResult {
    * only.
    */
   mayLackStreams?: string;
-  /** Resets first detected by this backup. They do not make the backup fail. Absent if there are none. */
+  /**
+   * Unexpected losses of a stream's messages that this backup was the first to detect. They do not make the backup
+   * fail. Absent if there are none.
+   */
   resets?: FoundReset[];
   /** Streams that have disappeared from the account since its previous backup. Absent if there are none. */
   missingStreams?: string[];
@@ -131,10 +134,10 @@ export interface ReplacementStep {
 /** Outcome for the existing stream that a restore was to replace. */
 export interface ReplacedStream {
   /**
-   * `asItWas`: the stream is unchanged. `replaced`: the restored stream replaced it. `putBack`: the restore failed and
-   * was rolled back. `onlyInBackup`: the stream is not on the server but is intact in `savedIn`. `unknown`: the server
-   * became unreachable during the deletion, so the stream is either unchanged or only in `savedIn`. Also `unknown` if
-   * its subjects were swapped and could not be restored.
+   * Current state of the original stream. `asItWas`: it is unchanged. `replaced`: the restored stream replaced it.
+   * `putBack`: the restore failed and was rolled back. `onlyInBackup`: it is not on the server but is intact in
+   * `savedIn`. `unknown`: the server became unreachable during the deletion, so the stream is either unchanged or only
+   * in `savedIn`. Also `unknown` if its subjects were replaced by a placeholder subject and could not be restored.
    */
   now: 'asItWas' | 'replaced' | 'putBack' | 'onlyInBackup' | 'unknown';
   /**
@@ -143,9 +146,12 @@ export interface ReplacedStream {
    */
   savedIn?: string;
   steps: ReplacementStep[];
-  /** Reasons why a message that arrived just before the deletion may be lost. Absent if intake was stopped first. */
+  /**
+   * Reasons why a message that arrived just before the deletion may be lost. Absent if the stream was first stopped
+   * from receiving new messages.
+   */
   warnings?: string[];
-  /** True if the operation's record was kept, so that the user can finish it or roll it back. */
+  /** True if the replacement is incomplete and its record was kept, so that the user can finish it or roll it back. */
   unfinished?: true;
 }
 
@@ -153,17 +159,23 @@ export interface ReplacedStream {
 export interface RemovedFrom {
   name: string;
   /**
-   * `unknown`: the server became unreachable during the operation. With `failed` and `cancelled`, the stream is
-   * unchanged.
+   * Outcome for the stream. `unknown` means that the server became unreachable during the operation. With `failed` and
+   * `cancelled`, the stream is unchanged.
    */
   outcome: 'removed' | 'failed' | 'cancelled' | 'unknown';
   /** Number of messages deleted, if the operation deletes messages. */
   messages?: number;
   /** Absolute path of the safety backup taken before the operation. */
   savedIn?: string;
-  /** Reasons why a message that arrived just before the deletion may be lost. Absent if intake was stopped first. */
+  /**
+   * Reasons why a message that arrived just before the deletion may be lost. Absent if the stream was first stopped
+   * from receiving new messages.
+   */
   warnings?: string[];
-  /** True if the operation's record was kept, so that the user can finish it or roll it back. The stream may reject publishers. */
+  /**
+   * True if the operation is incomplete and its record was kept, so that the user can finish it or roll it back. Until
+   * then, the stream may reject published messages.
+   */
   unfinished?: true;
   error?: PlainError;
 }
@@ -190,7 +202,10 @@ export interface StreamRestoreResult {
   leftBehind: LeftBehind;
   /** Outcome for the existing stream. Present if a stream with this name was to be replaced. */
   replaced?: ReplacedStream;
-  /** Warnings of the plan for a stream that was restored, such as the active outputs of a copy. Absent if there are none. */
+  /**
+   * Warnings from the restore plan for a stream that was restored, for example that a copy still publishes messages to
+   * other subjects. Absent if there are none.
+   */
   warnings?: string[];
   error?: PlainError;
 }
@@ -263,7 +278,7 @@ export interface PrunedSet {
   action: 'keep' | 'remove';
   /** Reason for the action, in one sentence. */
   why: string;
-  /** Outcome of the removal. Absent if the set is kept or its removal was not confirmed. */
+  /** Outcome of the removal. Absent if the set is kept or the user did not confirm its removal. */
   outcome?: RemovedSet['outcome'];
   error?: PlainError;
 }

@@ -28,8 +28,8 @@ export interface ConnectOptions {
   outlivesAbort?: boolean;
   onStatus?: (status: ConnectionStatus) => void;
   /**
-   * Ping interval in milliseconds. The connection is dead after two unanswered pings. The default depends on the
-   * purpose; runs use a shorter one.
+   * Ping interval in milliseconds. The connection counts as dead after two unanswered pings. Default: 15,000 for a
+   * shared connection and 10,000 for a transfer connection.
    */
   pingIntervalMs?: number;
 }
@@ -98,8 +98,8 @@ function buildDialOptions(
     name: options.name ?? 'JetStream Backup',
     timeout: options.timeoutMs ?? defaultTimeoutMs,
     ...pingOptionsOf(options),
-    // With reconnect enabled, a server that disconnects right after the handshake would look like one that does not
-    // respond.
+    // Disable reconnecting for the first attempt. Otherwise a server that disconnects right after the handshake would
+    // look like a server that does not respond.
     reconnect: false,
     maxReconnectAttempts: -1,
     // The client's resolver only queries DNS. The system resolver also reads the hosts file, as the NATS CLI does.

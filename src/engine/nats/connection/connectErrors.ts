@@ -99,8 +99,8 @@ const tlsNotOffered: Diagnosis = {
 };
 
 /**
- * Diagnosis for TLS terminated in front of the server. With `tls_first` the greeting arrived over TLS, so a server that
- * offers no TLS cannot be the TLS peer.
+ * Diagnosis for a proxy that terminates TLS in front of the server. With `tls_first`, the INFO greeting arrives over
+ * TLS, so if the greeting offers no TLS, a proxy must have performed the handshake.
  */
 const tlsTerminatedByProxy: Diagnosis = {
   code: 'tlsFailed',

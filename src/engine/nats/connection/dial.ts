@@ -11,8 +11,8 @@ import type { Credentials } from '../../model';
 import { ServerTransport, type DialOptions } from './serverTransport';
 
 /**
- * Connects to one server. In this directory, only this file and the transport need the full client library, which takes
- * half as long to load as everything else. They are therefore imported lazily on the first connection.
+ * Connects to one server. This module is imported lazily on the first connection, because only it and the transport
+ * need the full NATS client library, which adds about 50% to the load time.
  */
 export async function dial(options: DialOptions, credentials: Credentials): Promise<NatsConnection> {
   // Set the factory every time, because the client's own connect() replaces it for the whole process.

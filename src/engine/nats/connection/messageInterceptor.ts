@@ -9,7 +9,10 @@ interface InterceptedMessage {
 }
 
 const lineFeed = 0x0a;
-/** Maximum message size. No server sends more at once, because its own `max_pending` is 64 MiB. */
+/**
+ * Maximum size of an intercepted message in bytes. No server sends more at once, because its own `max_pending` is 64
+ * MiB.
+ */
 const maxMessageBytes = 64 * 1024 * 1024;
 /** Maximum length of a protocol line. An INFO line that lists hundreds of servers has about 10 KiB. */
 const maxLineBytes = 1024 * 1024;
@@ -31,7 +34,11 @@ export class MessageInterceptor {
   private expectsTerminator = false;
   private reassemblyBuffer = Buffer.alloc(0);
 
-  /** @param forward Receives the forwarded slices of the input. */
+  /**
+   * Creates an interceptor that initially forwards everything.
+   *
+   * @param forward Receives the slices of the input that are not intercepted.
+   */
   constructor(private readonly forward: (bytes: Uint8Array) => void) {}
 
   /**

@@ -16,8 +16,8 @@ const readOnlyRequests: readonly (readonly string[])[] = [
 ];
 
 /**
- * Prefix of unused names. It is random for each process, so that no stream or consumer can deliberately be given a
- * matching name.
+ * Prefix for the names of nonexistent streams and consumers in dry-run requests. It is random for each process, so that
+ * no real stream or consumer can deliberately be given a matching name.
  */
 const unusedNamePrefix = `dry-run-${crypto.randomUUID().slice(0, 8)}-`;
 

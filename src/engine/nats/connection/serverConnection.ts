@@ -36,7 +36,8 @@ export type ConnectionStatus =
   | { kind: 'disconnected'; error: BackupError }
   | { kind: 'reconnected' }
   /**
-   * The server dropped a publish or subscription for lack of permission. There is no request reply that reports this.
+   * The server dropped a publish or subscription for lack of permission. The server reports this asynchronously, not in
+   * a reply.
    */
   | { kind: 'refused'; error: BackupError }
   /** The final event. `error` is undefined if the connection was closed deliberately. */
@@ -54,7 +55,11 @@ export interface ReceivedMessage {
 /** A message handler. It runs on the connection's thread, so the socket is not read until it returns. */
 export type MessageHandler = (error: Error | null, message: ReceivedMessage) => void;
 
-/** @param subject The subject for which the publish or subscription was denied. */
+/**
+ * Callback for a publish or subscription that the server denied.
+ *
+ * @param subject The denied subject.
+ */
 export type PermissionErrorListener = (error: BackupError, subject: string) => void;
 
 /**
@@ -75,7 +80,11 @@ export class ServerConnection {
   private cancellationError: BackupError | undefined;
   private isClosing = false;
 
-  /** @param lifetime Aborted when the connection closes, which also stops a dial in progress. */
+  /**
+   * Wraps an established NATS client connection.
+   *
+   * @param lifetime Aborted when the connection closes, which also stops a dial in progress.
+   */
   constructor(
     client: NatsConnection,
     readonly settings: ConnectionSettings,
@@ -138,7 +147,11 @@ export class ServerConnection {
     return appendSubjectTokens(this.prefixes.inbox, crypto.randomUUID());
   }
 
-  /** @throws BackupError `connectionLost` if the connection is closed, `limitExceeded` */
+  /**
+   * Publishes a message, optionally with a reply subject.
+   *
+   * @throws BackupError `connectionLost` if the connection is closed, `limitExceeded`
+   */
   publish(subject: Subject, data: Uint8Array | string = '', reply?: Subject): void {
     this.callClient(() => this.#client.publish(subject, data, reply === undefined ? {} : { reply }));
   }
@@ -305,8 +318,8 @@ export class ServerConnection {
         this.onStatus({ kind: 'disconnected', error: this.lostError(undefined) });
         break;
       case 'reconnect':
-        // The client never clears its last error, and closes permanently on the second rejection of the same kind,
-        // however much later it occurs.
+        // Clear the client's last error after a reconnect. The client never does so itself, and closes permanently on
+        // the second rejection of the same kind, however much later it occurs.
         delete this.protocol.lastError;
         this.onStatus({ kind: 'reconnected' });
         break;

@@ -55,7 +55,8 @@ export class ServerTransport extends NodeTransport {
     // With null, the client uses TLS only if the server requires it. With undefined, it also uses TLS if the server
     // offers it.
     await super.connect(endpoint, { ...options, tls: options.tls ?? null });
-    // A greeting with an unexpected value, such as "tls_available":1, passes the client's own check without TLS.
+    // Fail if TLS is required but the socket is unencrypted. A greeting with an unexpected value, such as
+    // "tls_available":1, passes the client's own check without TLS.
     if (options.tls && !this.isEncrypted()) {
       this.destroy();
       throw new NatsError('tls', ErrorCode.ServerOptionNotAvailable);

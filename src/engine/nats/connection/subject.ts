@@ -49,7 +49,11 @@ export interface SubjectPrefixes {
   inbox: Subject;
 }
 
-/** @throws BackupError `invalidContext` */
+/**
+ * Validates and returns a context's JetStream API prefix and inbox prefix.
+ *
+ * @throws BackupError `invalidContext` if either is not a valid subject.
+ */
 export function parseSubjectPrefixes({ context, apiPrefix, inboxPrefix }: ConnectionSettings): SubjectPrefixes {
   const prefix = (description: string, text: string) => {
     try {

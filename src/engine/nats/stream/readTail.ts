@@ -12,7 +12,10 @@ const [minWindow, maxWindow] = [16, 1024];
  * behind.
  */
 const maxWindowBytes = 8 * 1024 * 1024;
-/** Number of rounds that must reach the end of the stream if each of them skipped messages. See {@link readTail}. */
+/**
+ * Maximum number of request batches that must report the end of the stream before it is accepted, if each batch skipped
+ * sequences. See {@link readTail}.
+ */
 const maxConfirmationRounds = 3;
 
 export interface TailRequest {
@@ -59,7 +62,8 @@ export async function* readTail(request: TailRequest, signal: AbortSignal): Asyn
       (advancedSequences === messages.length || ++roundsAtEnd === maxConfirmationRounds)
     )
       return;
-    // The window has to span what is published during one round trip, or it never reaches the end.
+    // Resize the batch to cover the messages published during one round trip. Otherwise the read never reaches the end
+    // of the stream.
     window = Math.max(
       minWindow,
       Math.min(2 * advancedSequences, maxWindow, Math.floor(maxWindowBytes / largestMessageBytes)),

@@ -5,7 +5,11 @@ import { parseSubject, appendSubjectTokens } from '../connection/subject';
 /** Reports the streams for which a restore chunk has been seen since monitoring started. */
 export interface RestoreMonitor {
   isInProgress(stream: string): boolean;
-  /** @throws BackupError `permissionDenied` if the user may not subscribe, in which case the results are meaningless */
+  /**
+   * Checks that the subscriptions to restore chunks were permitted.
+   *
+   * @throws BackupError `permissionDenied` if the user may not subscribe, in which case `isInProgress` is meaningless.
+   */
   assertSubscribed(): void;
   stop(): void;
 }

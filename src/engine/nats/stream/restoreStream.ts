@@ -15,7 +15,7 @@ export interface RestoreUpload {
   stream: string;
   /** Configuration of the restored stream. */
   config: JsonObject;
-  /** Stream state announced by the snapshot. Servers use it only to mark a restore. */
+  /** Stream state announced by the snapshot. Servers use it only to recognize the request as a restore. */
   state: JsonObject;
   /** Timeout for an acknowledgment while chunks are in flight, in milliseconds. Default: 30,000. */
   idleTimeoutMs?: number;
@@ -82,8 +82,8 @@ const defaultIdleTimeoutMs = 30_000;
 /** Default timeout for the reply to an abort. The server detects an abandoned upload by itself after 5 s. */
 const defaultAbortReplyTimeoutMs = 1000;
 /**
- * Maximum wait for the lock after an early restore request. After a longer wait the request is repeated, because the
- * server drops an idle restore after 5 s.
+ * Maximum time in milliseconds to wait for the restore lock after the restore request was sent. After a longer wait the
+ * request is repeated, because the server drops an idle restore after 5 s.
  */
 const maxEarlyRequestAgeMs = 2500;
 
@@ -314,7 +314,7 @@ class FailureTracker {
     this.addCleanup(onAbort(signal, () => this.fail(new BackupError('cancelled', `${operation} was canceled.`))));
     this.addCleanup(
       connection.onPermissionError((rejection, subject) => {
-        // Other transfers may share the connection.
+        // Ignore permission errors of other transfers that share the connection.
         if (!this.watchedSubjects.has(subject)) return;
         this.fail(new BackupError('permissionDenied', `${operation}: ${rejection.message}`, { cause: rejection }));
       }),

@@ -49,8 +49,8 @@ export interface SnapshotSink extends ChunkReceiverState {
 }
 
 /**
- * Timeout for the first reply. It allows for a busy server, and is several minutes longer if the server verifies the
- * records first.
+ * Timeout in milliseconds for the reply to the snapshot request. It allows for a busy server.
+ * {@link checkMessagesTimeoutMs} applies instead if the server verifies the records first.
  */
 const firstReplyTimeoutMs = 60_000;
 const checkMessagesTimeoutMs = 15 * 60_000;
@@ -134,7 +134,7 @@ class SnapshotReceiver {
     // A request or acknowledgment that is denied gets no reply. The server reports the permission error separately.
     const ownSubjects: string[] = [request, reply, deliver];
     const removeRejectionListener = this.connection.onPermissionError((rejection, subject) => {
-      // Other transfers may share the connection.
+      // Ignore permission errors of other transfers that share the connection.
       const isOwn = ownSubjects.includes(subject) || (this.ackPrefix !== '' && subject.startsWith(this.ackPrefix));
       if (isOwn) this.fail(this.toPermissionError(rejection));
     });
@@ -278,7 +278,10 @@ class SnapshotReceiver {
     return this.request.imported === true && hasSentFewChunks && this.ackPacer.secondsBehind < 2;
   }
 
-  /** Returns the likely cause of late acknowledgments, based on local observations. */
+  /**
+   * Returns a user-facing explanation of why acknowledgments were late: a suspended computer, a stalled disk or a slow
+   * network.
+   */
   private explainLateAcks(): string {
     const suspensionNote = this.explainSuspension();
     if (suspensionNote !== undefined) return suspensionNote;

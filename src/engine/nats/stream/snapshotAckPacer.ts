@@ -1,7 +1,7 @@
 import type { Subject } from '../connection/subject';
 import { clampChunkSize, clampWindowSize, type ServerRules } from '../api/serverRules';
 
-/** The buffer state of the component that processes the chunks, which controls the pace. */
+/** Buffer state of the consumer of snapshot chunks. It determines how fast chunks are acknowledged. */
 export interface ChunkReceiverState {
   /** Bytes received but not yet processed. */
   readonly waiting: number;

@@ -15,9 +15,9 @@ export interface UploadLimit extends Pick<RestoreWindow, 'chunks' | 'bytes'> {
 /** Time to wait for the server's error about an earlier chunk after it has stopped accepting chunks. */
 const errorReplyGraceMs = 2000;
 /**
- * Probe timing. A probe is resent `afterRefusalMs` after a "no responders" status, or after `afterSilenceMs` without a
- * reply. A server waits `waitsMs` for its first chunk, so if the window allows only two chunks, the second probe is
- * delayed until `latestMs`.
+ * Timing for probe chunks, which test whether the upload subject is reachable in a cluster. A probe is resent
+ * `afterRefusalMs` after a "no responders" status, or after `afterSilenceMs` without a reply. A server waits `waitsMs`
+ * for its first chunk, so if the window allows only two chunks, the second probe is delayed until `latestMs`.
  */
 const probeTiming = { afterRefusalMs: 20, afterSilenceMs: 1000, latestMs: 3500, waitsMs: 5000 };
 
@@ -165,8 +165,8 @@ export class UploadWindow {
   }
 
   /**
-   * Discards earlier probes. The restoring server replies in order, so any probe before one that has a reply was
-   * dropped.
+   * Discards the pending probe chunks that were sent before the one with `token`. The restoring server replies in
+   * order, so those probes were dropped.
    */
   private discardEarlierProbes(token: string): void {
     for (const each of this.pendingChunks.keys()) if (Number(each) < Number(token)) this.removePendingChunk(each);
