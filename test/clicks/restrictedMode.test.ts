@@ -40,7 +40,7 @@ describe('Restricted Mode @full', () => {
     // The second row is the configuration folder of "mine".
     await eventually(async () => assert.equal((await vscode.treeRows('Backups')).length, 2));
 
-    // In a trusted workspace, the folder name would make this CodeLens "Apply to mine".
+    // The CodeLens must prompt for a context. In a trusted workspace, the folder name would make it "Apply to mine".
     await vscode.page.keyboard.press('F1');
     await vscode.quickInput.locator('input.input').fill('stream_THEIRS.json');
     await vscode.quickPickRow('stream_THEIRS.json').click();

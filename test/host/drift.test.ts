@@ -163,7 +163,8 @@ describe('configuration drift in the Contexts tree', () => {
     tree.drift.onDidChange(({ names }) =>
       changedNames.push(...names.map(({ stream, consumer }) => consumer ?? stream)),
     );
-    // A stream's info response contains more server metadata than its entry in a listing.
+    // Expand ORDERS to fetch its stream info, which contains more server metadata than its entry in a listing. That
+    // difference must not count as a change.
     await tree.readMarkedLabels('ORDERS');
     await eventually(() => assert.ok(changedNames.length > 0));
     assert.deepEqual(changedNames, ['DISPATCH', 'NEW']);

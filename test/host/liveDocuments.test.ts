@@ -56,7 +56,8 @@ describe('a live document @full', () => {
       writeContext('live-pasted', { url: server.url, nkey: key.value, user_seed: key.value });
       await commands.executeCommand('jetstream.refresh', {});
       const document = await workspace.openTextDocument(liveUri({ context: 'live-pasted', stream: key.kind }));
-      // VS Code may report the context change late, which aborts a read. A visible document is then read again.
+      // Show the document. VS Code may report the context change late, which aborts a read, and only a visible document
+      // is read again.
       await window.showTextDocument(document);
       await eventually(() =>
         assert.match(document.getText(), /cannot be read\.\n\/\/ .*"nkey" contains a key instead of a file path/),
@@ -125,7 +126,7 @@ describe('a live document @full', () => {
     await eventually(() => assert.equal(document.getText(), line));
     const file = await window.showTextDocument(Uri.file(path));
     await eventually(() => assert.equal(file.document.getText(), line.replace('as it was', 'as the file says')));
-    // Unsaved edits count too.
+    // The live document also follows the formatting of unsaved edits in the reference file.
     await file.edit((edit) => edit.insert(new Position(0, 1), '  '));
     await eventually(() => assert.equal(document.getText(), line.replace('{', '{  ')));
     await commands.executeCommand('workbench.action.files.revert');

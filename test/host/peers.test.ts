@@ -38,7 +38,7 @@ describe('the cluster commands', () => {
     const scaleDownOptions = { stream: 'ORDERS', replicas: 1 };
     await assert.rejects(run('scaleReplicas', scaleDownOptions), matchesRejection('confirmationRequired', 'confirm'));
     const { from, to } = await run<StepDownResult>('stepDown', { stream: 'ORDERS', peer: 'n3' }).catch(() =>
-      // n3 may already be the leader.
+      // If n3 is already the leader, the request fails, so retry without a preferred peer.
       run<StepDownResult>('stepDown', { stream: 'ORDERS' }),
     );
     assert.notEqual(to, undefined, from);

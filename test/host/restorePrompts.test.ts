@@ -124,7 +124,7 @@ describe('the prompts of a restore', () => {
   it('open and focus a single plan when the configuration of streams from two backups is restored', async () => {
     const command = prompts.run('restoreConfiguration', streamRow(newer, 'KV_CONF'), streamRow(older, 'CACHE'));
     await prompts.pick('spare');
-    // The diffs open next to the plan, which then gets the focus back.
+    // Wait until the diffs have opened next to the plan and the plan has regained the focus.
     const text = await eventually(() => {
       assert.match(tabLabels(), /live ↔ after Apply/);
       assert.equal(window.tabGroups.activeTabGroup.activeTab?.label, 'Plan for spare');
