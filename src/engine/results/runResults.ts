@@ -203,8 +203,8 @@ export interface StreamRestoreResult {
   /** Outcome for the existing stream. Present if a stream with this name was to be replaced. */
   replaced?: ReplacedStream;
   /**
-   * Warnings from the restore plan for a stream that was restored, for example that a copy still publishes messages to
-   * other subjects. Absent if there are none.
+   * Warnings from the restore plan for a stream that was restored, for example that a copy still has active push
+   * consumers, `republish` or message schedules. Absent if there are none.
    */
   warnings?: string[];
   error?: PlainError;

@@ -1,7 +1,7 @@
 import type { Subject } from '../connection/subject';
 import { clampChunkSize, clampWindowSize, type ServerRules } from '../api/serverRules';
 
-/** Buffer state of the consumer of snapshot chunks. It determines how fast chunks are acknowledged. */
+/** Buffer state of the component that processes snapshot chunks. It determines how fast chunks are acknowledged. */
 export interface ChunkReceiverState {
   /** Bytes received but not yet processed. */
   readonly waiting: number;
