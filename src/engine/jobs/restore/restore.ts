@@ -53,7 +53,8 @@ async function executePlan(
   for (const batch of splitIntoBatches(plan.streams)) {
     const [first] = batch;
     if (first?.action !== 'replace') {
-      // These streams do not exist yet, so any later backup of them is later than this time.
+      // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will
+      // be newer.
       const time = Date.now();
       const results = (
         await forwardRunEvents(uploadStreams(request, { ...plan, server, streams: batch }, signal), emit)

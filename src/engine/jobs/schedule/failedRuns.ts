@@ -15,7 +15,7 @@ export interface FailedRun {
 
 type ScheduleLocation = Pick<BackupSchedule, 'directory' | 'context'>;
 
-/** Number of records that are kept in one context folder. */
+/** Maximum number of failed-run records that are kept in one context's backup folder. */
 export const maxFailedRuns = 50;
 const failedRunsFolderName = 'failed-runs';
 const maxRecordBytes = 64 * 1024;

@@ -11,7 +11,7 @@ export interface BackupSchedule {
   data: boolean;
   /** Local time such as `02:30`. If undefined, the interval counts from the last backup. */
   timeOfDay?: string;
-  /** Rule that is applied after each successful scheduled backup. If undefined, nothing is deleted. */
+  /** Retention rule that is applied after each successful scheduled backup. If undefined, nothing is deleted. */
   retention?: RetentionRule;
 }
 
@@ -32,7 +32,10 @@ export interface NextBackup {
   due: number;
   /** The last attempt. Undefined if a set was created after it. */
   attempt?: BackupAttempt;
-  /** Time at which the missing backup was due. Only set if that was more than an hour ago and an earlier backup exists. */
+  /**
+   * Time at which the pending backup was due. Set only if that time is more than an hour ago and an earlier backup
+   * exists.
+   */
   overdueSince?: number;
   /** Error of the latest run that failed since the last successful backup. Set by `ScheduledBackup`. */
   problem?: string;

@@ -29,10 +29,14 @@ export class ScheduledBackup {
   private readonly lockPath: string;
   private readonly attemptFile: string;
   private readonly contextFolder: string;
-  /** Caches manifests, because the catalog is read every minute. */
+  /** Catalog reader that caches manifests, because the catalog is read every minute. */
   private readonly reader = new CatalogReader();
 
-  /** @param stateFolder Absolute path of a folder that all processes share to avoid duplicate backups. */
+  /**
+   * Creates a schedule without accessing the disk.
+   *
+   * @param stateFolder Absolute path of a folder that all processes share to avoid duplicate backups.
+   */
   constructor(
     readonly schedule: BackupSchedule,
     stateFolder: string,
@@ -79,7 +83,8 @@ export class ScheduledBackup {
         await recordFailedRun(this.schedule, { ended: outcome.ended, problem: outcome.problem });
       }
       await this.saveAttempt(outcome);
-      // The signal is aborted if the user has changed or ended the schedule, so its rule may no longer apply.
+      // The signal is aborted if the user has changed or ended the schedule, in which case its retention rule may no
+      // longer apply.
       return isAccepted && !signal.aborted ? { ...report, ...(await this.applyRetention(prune)) } : report;
     } finally {
       await releaseLock();

@@ -22,7 +22,10 @@ export interface SetDeletionImpact {
   bytes: number;
   /** Streams for which this set is the only remaining verified backup among all known sets. */
   lastOf: string[];
-  /** Streams for which this set is the last good backup before an open reset. */
+  /**
+   * Streams that lost their messages in a reset that the user has neither restored nor accepted, and for which this set
+   * is the last good backup before that reset.
+   */
   beforeResetOf: string[];
 }
 

@@ -11,14 +11,14 @@ import { createOperationLookup } from '../operations/record/findOperations';
 
 export interface PruneRequest {
   /**
-   * Absolute paths of the folders. Each is pruned separately, so a copy in another folder does not fill a retention
-   * slot.
+   * Absolute paths of the folders to prune. Each is pruned separately, so a copy in another folder does not count
+   * toward the backups that the retention rule keeps.
    */
   folders: readonly string[];
   /** Context to prune. Default: every context, each one separately. */
   context?: string;
   rule: RetentionRule;
-  /** A reader whose cache can be reused. */
+  /** Catalog reader whose cached manifests can be reused. Default: a new reader. */
   reader?: CatalogReader;
   /** The current time in milliseconds since 1970. Default: the system clock. */
   now?: number;
@@ -29,7 +29,7 @@ export interface PrunePlan {
   sets: PrunedSet[];
   /** One catalog for each folder and context. */
   catalogs: Catalog[];
-  /** The restore points that are kept on the assumption that they are good. */
+  /** The restore points that the plan keeps and assumes to be intact, without having hashed their files. */
   reliedOn: RestorePoint[];
 }
 
@@ -48,7 +48,8 @@ export async function readCatalogs(request: PruneRequest, signal?: AbortSignal):
   const { reader = new CatalogReader(), now } = request;
   const catalogs: Catalog[] = [];
   for (const folder of new Set(request.folders.map((each) => resolve(each)))) {
-    // A linked set belongs to another location, whose prune can delete it. It is never removed here and replaces no other set.
+    // A set reached through a symbolic link belongs to another location, whose prune can delete it. Such a set is never
+    // removed here and does not count as a replacement for another set.
     for (const [context, directories] of await reader.findSetsByContext([folder], signal, { skipsLinks: true })) {
       if (request.context !== undefined && context !== request.context) continue;
       catalogs.push(await reader.readSets(directories, context, { signal, now, checksAllSets: true }));
@@ -65,7 +66,8 @@ export async function planPruningFromCatalogs({ rule }: PruneRequest, catalogs: 
     const plan = await applyRetention(catalog, rule);
     reliedOn = [...reliedOn, ...plan.assumedGoodPoints];
     for (const [set, decision] of [...plan.decisions].sort(([a], [b]) => b.started - a.started)) {
-      // One folder can be inside another. A set is kept if either of them needs it.
+      // One folder can be inside another, so a set can be evaluated twice. Keep it if the plan for either folder keeps
+      // it.
       if (sets.get(set.directory)?.action === 'keep') continue;
       const finalDecision = decision.isKept ? decision : ((await findRemovalObstacle(set, findOperation)) ?? decision);
       sets.set(set.directory, toPrunedSet(set, finalDecision));
@@ -74,7 +76,10 @@ export async function planPruningFromCatalogs({ rule }: PruneRequest, catalogs: 
   return { sets: [...sets.values()], catalogs, reliedOn };
 }
 
-/** Returns a decision to keep a set that cannot be removed at present. */
+/**
+ * Returns a decision to keep a set if it is a symbolic link, is needed by an unfinished operation or cannot be checked.
+ * Otherwise returns undefined.
+ */
 async function findRemovalObstacle(
   { directory }: CatalogSet,
   findOperation: ReturnType<typeof createOperationLookup>,

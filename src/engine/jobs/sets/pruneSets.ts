@@ -30,8 +30,9 @@ type Emit = (event: RunEvent<PruneBackupsResult>) => void;
 type ReleaseLock = () => Promise<void>;
 
 /**
- * Removes the sets that a retention rule does not keep. It first hashes the restore points that replace them, and keeps
- * more sets if one turns out to be damaged. Prunes of the same folder run one after the other, in any process.
+ * Removes the sets that a retention rule does not keep. First hashes the kept restore points that supersede those sets,
+ * and keeps more sets if one of these restore points is damaged. Prunes of the same folder run one after the other,
+ * across all processes.
  *
  * @throws BackupError `cancelled` or `fileAccess` before anything is removed
  */
@@ -79,7 +80,10 @@ async function prune(
   return sets;
 }
 
-/** Plans and hashes until the plan relies only on restore points that were just hashed. Their sets stay locked. */
+/**
+ * Plans the prune and hashes the kept restore points that supersede the removed ones, repeating until all are intact.
+ * The sets of the hashed restore points stay read-locked.
+ */
 async function planWithVerifiedPoints(
   request: PruneRequestWithReader,
   shouldRemove: (set: PrunedSet) => boolean,
@@ -103,7 +107,7 @@ async function planWithVerifiedPoints(
   }
 }
 
-/** Returns the restore points that the plan relies on to replace those that it removes. */
+/** Returns the kept restore points that supersede the restore points that the plan removes. */
 function findReplacementPoints(
   { sets, catalogs, reliedOn: reliedOnPoints }: PrunePlan,
   shouldRemove: (set: PrunedSet) => boolean,
@@ -131,8 +135,8 @@ async function removePrunedSet(
 }
 
 /**
- * Updates the catalog's files after a prune. Two restore points can look like a reset once the steps between them are
- * removed, so such apparent resets are accepted.
+ * Updates the catalog's files after a prune. Removing the backups between two restore points can make a stream appear
+ * to have been reset, so such apparent resets are recorded as accepted.
  */
 async function cleanUpAfterPrune(
   catalog: Catalog,

@@ -11,8 +11,9 @@ import { countOf } from '../../util/countOf';
 
 /**
  * Checks that an intact archive matches the manifest of its set. The manifest's values were computed by the same
- * checks, so they must match exactly. Message statistics are skipped if `exact` is false, because limits leave no trace
- * in such an archive and a later version may count differently.
+ * checks, so they must match exactly. Message statistics are skipped if `summary.exact` is false, because such an
+ * archive does not record which messages limits removed, and a later version of this product may count them
+ * differently.
  *
  * @throws BackupError `archiveMismatch`, listing each value that differs.
  */
@@ -96,7 +97,7 @@ export function checkMalformedMessages({ name, sha256 }: SourceStream, { oddMess
 }
 
 /**
- * Returns a phrase that completes "The archive …".
+ * Describes an archive's malformed messages, as a phrase that completes "The archive …".
  *
  * @param oddMessages Number of malformed messages, at least 1.
  */

@@ -6,6 +6,9 @@ export interface VerifyRequest {
   /** Maximum number of archives read concurrently, at least 1. */
   parallel: number;
   workerFile: string;
-  /** Receives the outcome for a set. Pass one to keep results that a read-only location cannot store. */
+  /**
+   * Log that records the verification outcome of a set. Pass a log to keep results in memory if a read-only location
+   * cannot store them.
+   */
   verifications?: VerificationLog;
 }

@@ -42,7 +42,7 @@ export interface Replacement {
   /** Name of the stream in the backup. */
   stream: string;
   overrides: RestoreOverrides;
-  /** True if the stream is restored as an inactive copy, without the settings that send its messages elsewhere. */
+  /** True if the stream is restored with its push consumers, `republish` and message schedules disabled. */
   inactive?: boolean;
 }
 

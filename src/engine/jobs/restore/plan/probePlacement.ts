@@ -18,7 +18,8 @@ export async function probePlacement(api: JetStreamApi, { name, upload }: Planne
   const probeName = `placement-check-${crypto.randomUUID()}`;
   const probe: StreamConfig = {
     ...{ name: probeName, subjects: [probeName], num_replicas: replicas, storage },
-    // Some accounts require max_bytes. The real value is still reserved by the existing stream.
+    // Some accounts require `max_bytes`. Use a small value, because the existing stream still reserves its own
+    // `max_bytes`.
     max_bytes: 1024,
     description: `Temporary stream that JetStream Backup uses to check the placement of ${name}. Safe to delete.`,
     ...(placement && { placement }),

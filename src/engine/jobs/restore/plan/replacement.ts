@@ -47,7 +47,8 @@ export async function planReplacement(
 ): Promise<PlannedStream> {
   const { upload } = planned;
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
-  // The plans that check a safety backup or resolve an interrupted operation handle intake themselves.
+  // Plans that check a safety backup or resolve an interrupted operation need no check for a placeholder subject and no
+  // warnings about blocked publishers. Their callers handle both.
   const isInternal = askServer === false && safetyFolder === undefined;
   if (!isInternal && isPaused(live.config)) return rejectPlannedStream(planned, pausedStreamError(live.config.name));
   const isPlacementVerified = !api.clustered || fitsExistingPlacement(live, upload.config);

@@ -19,8 +19,8 @@ export interface RestoreRequest {
   /** Names of the streams to restore. Default: all streams of the source. */
   streams?: string[];
   /**
-   * Streams of other plans that run together with this one, from other sources. The streams that they restore are
-   * treated as existing.
+   * Planned streams from other sources that are restored earlier in the same run. This plan treats the streams that are
+   * restored as existing.
    */
   before?: readonly PlannedStream[];
   /**
@@ -83,7 +83,10 @@ export interface PlannedStream {
   needsPlacementProbe?: true;
   /** Set if a replace deletes messages that the backup lacks, or moves or deletes a consumer. */
   hasCosts?: true;
-  /** State of the outputs of a copy or an inactive stream. Absent if it has no push consumer, `republish` or schedules. */
+  /**
+   * Whether the push consumers, `republish` and message schedules of a renamed copy or an inactive stream are enabled.
+   * Absent if the stream has none of these.
+   */
   outputs?: 'active' | 'inactive';
   expected: StreamFigures;
   /** Warnings that the user should see before the restore. */
@@ -221,8 +224,8 @@ function describeUnreadableManifest(problem: BackupError): string {
 }
 
 /**
- * Returns the warning for streams that have no data. `nats backup` wrote the data of all streams to the same file, so
- * only the last stream's data remains.
+ * Returns the warning for streams whose backup has a configuration but no data. This happens because `nats backup`
+ * wrote the data of all streams to the same file, so only the last stream's data remains.
  */
 function describeMissingData(streams: readonly string[]): string[] {
   if (streams.length === 0) return [];

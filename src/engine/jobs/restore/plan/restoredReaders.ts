@@ -35,7 +35,7 @@ export function buildRestoredReaderWarnings(
   return findSourcesReadingOrigin(reader.config, origin).flatMap((source) => {
     const position = findArchivedSourcePosition(reader.summary, source);
     if (position === undefined || position.seq <= pair.end) return [];
-    // A V1 archive restores the origin with the same identity that the reader recorded.
+    // A V1 archive restores the origin with the same identity that the sourcing stream recorded.
     const isSameOrigin = position.identity === streamIdentity(origin.summary.created ?? '');
     if (mayRecopySource(rules, reader.summary, source) && !isSameOrigin) return [];
     if (!rules.sourcesSkipReadSequences) return [describeReaderResumeRisk(pair, position.seq)];
@@ -65,8 +65,9 @@ export function buildUnrestoredOriginWarnings(
 
 /**
  * Returns whether the server may copy a source from its first message again after a restore, unless a start sequence is
- * set. From 2.15 on, this happens if the origin's identity differs from the one recorded in the last message sourced
- * from it. It also happens if a V2 archive has no such message, or has one in the 2.9 format (measured on 2.15.2).
+ * set. From 2.15 on, this happens if the origin's identity, which is derived from its creation time, differs from the
+ * identity recorded in the last message sourced from that origin. It also happens if a V2 archive has no such message,
+ * or has one in the 2.9 format (measured on 2.15.2).
  */
 export function mayRecopySource(rules: ServerRules, summary: ArchiveSummary, source: JsonObject): boolean {
   // A source with a dedicated consumer keeps its position.

@@ -27,7 +27,10 @@ interface RestoreComparison {
   actual: StreamFigures;
   differences: Difference[];
   explained: Explained[];
-  /** True if the state in the restore reply already differed from the archive without explanation. */
+  /**
+   * True if the stream state in the server's restore reply already differed from the archive, and no known cause
+   * explains the difference.
+   */
   lost: boolean;
   /** Recreated consumers that are still unused and start at an earlier sequence than expected. */
   earlyConsumers: ConsumerSnapshot[];
@@ -44,7 +47,8 @@ export async function compareRestoredStream(
   let deadline = Infinity;
   let startedAt = 0;
   const read = () => {
-    // A listing waits 4 seconds for a consumer that has no leader yet, so the result is dated by its start time.
+    // Listing consumers waits 4 seconds for a consumer that has no leader yet, so compare the deadline with the start
+    // of the read, not its end.
     startedAt = performance.now();
     return readAndCompareOnce(api, expected, upload, reply);
   };
@@ -135,7 +139,7 @@ function compareMessages(stream: RestoredStream, expected: StreamFigures, replyS
   if (because !== undefined) {
     return { lost, differences: replyDifferences, explained: statistics.map((each) => ({ ...each, because })) };
   }
-  // For an inexact archive, the byte count and first sequence are only approximate.
+  // If the archive does not record all deletions, its byte count and first sequence are only approximate.
   const known = currentComparison.same && !stream.summary.exact ? [] : statistics;
   return { lost, differences: [...known, ...(known.length === 0 ? replyDifferences : [])], explained: [] };
 }

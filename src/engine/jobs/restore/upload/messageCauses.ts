@@ -71,7 +71,8 @@ function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessag
     ...oldestFirstLimits.sort((a, b) => b.maxRemoved - a.maxRemoved).slice(0, 1),
     ...perSubject,
     estimateConsumerRemovals(stream),
-    // An overdue schedule fires during the restore, and the message that it stores replaces it.
+    // An overdue message schedule fires during the restore, and the published message replaces the schedule's own
+    // message.
     {
       maxRemoved: sent['allow_msg_schedules'] === true ? Math.max(0, newMessageCount) : 0,
       cause: 'message schedules fired',

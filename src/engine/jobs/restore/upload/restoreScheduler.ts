@@ -11,8 +11,8 @@ import type { PlannedStream } from '../plan/restorePlan';
  */
 const maxInFlightBytes = 1024 * 1024;
 /**
- * Maximum number of small streams that are being prepared or compared while uploads run sequentially. Larger streams
- * lower this number.
+ * Maximum number of small streams that are being prepared or compared while uploads run sequentially. Fewer are allowed
+ * if their archives together exceed `maxInFlightBytes`.
  */
 const maxPreparedStreams = 16;
 
@@ -29,6 +29,8 @@ export class RestoreScheduler {
   });
 
   /**
+   * Creates a scheduler for one restore run.
+   *
    * @param parallel Maximum number of large streams that are restored concurrently.
    * @param isSequential Whether only one stream is uploaded at a time.
    */

@@ -262,8 +262,8 @@ function canceledError(stream: string): PlainError {
 }
 
 /**
- * Returns the error for a stream that the server restored successfully but that differs from the archive. This does not
- * justify deleting the stream.
+ * Returns the error for a stream that the server restored successfully but that differs from the archive. Such a stream
+ * is not deleted automatically.
  */
 function restoredDiffersError(stream: string, { messages, lastSeq }: StreamState, expected: StreamFigures): PlainError {
   const message =

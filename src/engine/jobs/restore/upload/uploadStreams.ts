@@ -116,8 +116,8 @@ async function restoreAll(
 }
 
 /**
- * Restores a stream. If the restore cannot start because the server is unreachable or the run is canceled, returns that
- * as the stream's result.
+ * Restores a stream. If the restore cannot start because the server is unreachable or the run is canceled, returns a
+ * failed or canceled result for the stream.
  */
 async function restoreIfReachable(
   planned: PlannedStream,
