@@ -22,7 +22,7 @@ export interface ReadOptions {
   /** Number of chunks to read ahead. Default: 3. */
   readAhead?: number;
   signal?: AbortSignal;
-  /** Identity that the file must still have. */
+  /** Previously recorded identity of the file. The read fails if the file no longer matches it. */
   identity?: FileIdentity;
   /**
    * Whether to reuse chunk buffers. If true, a chunk is valid only until the next one is requested, and a few buffers
@@ -35,7 +35,11 @@ export interface ReadOptions {
   range?: { begin: number; end: number };
 }
 
-/** @throws BackupError `fileAccess` */
+/**
+ * Reads the size, modification time, device and inode of a regular file.
+ *
+ * @throws BackupError `fileAccess`
+ */
 export async function readFileIdentity(path: string): Promise<FileIdentity> {
   return await withFileErrors('read the archive', path, async () =>
     identityOf(path, await stat(path, { bigint: true })),

@@ -10,13 +10,13 @@ import { ifExists } from './readJson';
 /** Interval between attempts to acquire the lock. */
 const pollIntervalMs = 200;
 /**
- * Maximum age of a valid waiter marker. A waiter refreshes the marker on every attempt, so an older one belongs to a
- * process that has exited or acquired the lock.
+ * Maximum age of the marker folder that signals a process waiting for the lock. A waiting process refreshes the marker
+ * on every attempt, so an older marker belongs to a process that has exited or acquired the lock.
  */
 const waiterTimeoutMs = 3 * pollIntervalMs;
 /**
- * Time after which a removal marker is stale. Removing a folder never takes this long, so the process that started it
- * has exited.
+ * Age at which the marker folder that guards the removal of an abandoned lock is stale. A removal never takes this
+ * long, so the process that created the marker has exited.
  */
 const removalTimeoutMs = 30_000;
 
@@ -88,8 +88,8 @@ async function tryCreateFolder(folder: string): Promise<boolean> {
 }
 
 /**
- * Removes an abandoned lock. A second lock serializes removals, and the state is checked again under it. Otherwise one
- * process could remove the lock that another has just acquired.
+ * Removes an abandoned lock. A second lock serializes removals, and the abandonment check is repeated while that second
+ * lock is held. Otherwise one process could remove a lock that another process has just acquired.
  */
 async function removeAbandonedLock(folder: string): Promise<void> {
   const removalMarker = `${folder}.removal`;

@@ -30,8 +30,8 @@ export interface Heartbeat {
    */
   beat(): Promise<void>;
   /**
-   * Stops the timer and writes a final heartbeat. Await it before other disk operations on the set, to detect a hung
-   * disk first.
+   * Stops the timer and writes a final heartbeat. Await this call before other disk operations on the backup set, so
+   * that a hung disk is detected first.
    */
   stop(): Promise<void>;
 }

@@ -22,7 +22,10 @@ export const privateFolderMode = 0o700;
 /** Flags that create a file for writing, and fail if the path exists, even as a symbolic link. */
 export const exclusiveCreateFlags = constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY;
 
-/** Creates an owner-only folder and any missing parents. Returns the topmost folder that was created. */
+/**
+ * Creates an owner-only folder and any missing parents. Returns the topmost folder that was created, or undefined if
+ * the folder already existed.
+ */
 export async function createPrivateFolder(path: string): Promise<string | undefined> {
   const action = 'create the folder';
   return await withFileErrors(action, path, async () => {

@@ -16,7 +16,7 @@ import { renameWithRetry } from './renameWithRetry';
 export async function replaceFile(path: string, text: string): Promise<void> {
   await withFileErrors('write the file', path, async () => {
     const target = (await ifExists(realpath(path))) ?? path;
-    // Do not derive this from the target's name, which may already have the maximum length.
+    // Do not derive the temporary name from the target's name, which may already have the maximum length.
     const temporaryPath = join(dirname(target), `.${randomBytes(6).toString('hex')}.tmp`);
     try {
       await writeAndFlush(temporaryPath, text);

@@ -24,8 +24,8 @@ export interface FolderUsage {
   /** Other processes that have a file in the folder open, formatted as `nats-server (process 123)`. */
   openBy: string[];
   /**
-   * Sentence that explains why a server may be using the folder anyway. A server without streams has no open files
-   * there.
+   * Sentence that explains why a server may be using the folder even if `openBy` is empty. For example, a server
+   * without streams has no open files in its data directory.
    */
   uncertainty?: string;
 }

@@ -33,7 +33,11 @@ interface StoredStream {
   indexVersion?: number;
 }
 
-/** @throws BackupError `invalidOption` if the data directory contains only other accounts; `fileAccess` */
+/**
+ * Reads the stream configurations, encryption status and index version of an account in a data directory.
+ *
+ * @throws BackupError `invalidOption` if the data directory contains only other accounts; `fileAccess`
+ */
 export async function readAccount(store: ServerStore, account: string): Promise<StoredAccount> {
   const folder = join(store.path, account, streamsFolder);
   assertAccount(store, account);
@@ -51,8 +55,8 @@ export async function readAccount(store: ServerStore, account: string): Promise<
 }
 
 /**
- * Validates the account name. An account without streams has no folder, so any valid name is accepted if no account has
- * one.
+ * Checks that the account name is a valid folder name and exists in the data directory. An account without streams has
+ * no folder, so any valid name is accepted if the directory has no account folders.
  */
 function assertAccount({ path, accounts }: ServerStore, account: string): void {
   const details = { option: 'account' };

@@ -51,10 +51,12 @@ export async function openArchiveStream(
 }
 
 /**
- * Reads an archive for a restore, transformed by {@link adaptArchiveForServer} and {@link renameArchive}.
+ * Reads an archive for a restore, transformed by {@link adaptArchiveForServer} and, if needed, by {@link renameArchive}
+ * or {@link redirectArchiveConsumers}.
  *
- * @param hash Updated with the bytes that were verified, which may differ from those that are sent.
- * @throws as {@link openArchiveStream}
+ * @param hash Updated with the archive's bytes before they are transformed, so that it can be compared with the
+ * verified hash.
+ * @throws The same errors as {@link openArchiveStream}.
  */
 export async function openArchiveForRestore(
   { archivePath, identity, stream, format, changes, renamed: isRenamed }: RestoreTask,
@@ -83,7 +85,7 @@ export async function* hashChunks(
 /** Reads a small file into one buffer, with the checks of {@link readChunks}. */
 async function readEntireFile(path: string, identity: FileIdentity, signal: AbortSignal): Promise<Buffer> {
   const chunks = [];
-  // Opening a named pipe at this path would block indefinitely.
+  // Check the file type first, because opening a named pipe would block indefinitely.
   await withFileErrors('read the archive', path, () => statRegularFile(path));
   for await (const chunk of readChunks(path, { signal, identity })) chunks.push(chunk);
   return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);

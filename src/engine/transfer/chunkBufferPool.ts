@@ -18,8 +18,8 @@ export class ChunkBufferPool {
   };
 
   /**
-   * Yields the chunks unchanged and tracks their offsets, so they must be the complete upload. A chunk that was sliced
-   * or rewritten after it was read is not reused.
+   * Yields the chunks unchanged and records the upload offset of each, so `chunks` must cover the complete upload. The
+   * buffer of a chunk that was sliced or rewritten after it was read is not reused.
    */
   async *track(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
     let end = 0;

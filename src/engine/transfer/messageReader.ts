@@ -8,7 +8,7 @@ import { openArchiveStream } from './archiveStream';
 import type { MessagesTask, MessagesTaskResult, VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
 
-/** Number of most recently read archives whose indexes are cached. */
+/** Maximum number of cached message indexes. The least recently used index is evicted first. */
 const maxCachedIndexes = 4;
 
 interface IndexedArchive {
@@ -26,7 +26,11 @@ type EmitProgress = (progress: TransferProgress) => void;
 export class MessageReader {
   private readonly cache = new Map<string, IndexedArchive>();
 
-  /** @throws BackupError as {@link transferVerify} */
+  /**
+   * Reads one page of messages from an archive, using its cached index if the file is unchanged.
+   *
+   * @throws The same errors as {@link transferVerify}.
+   */
   async read(
     { archive, stream, query }: MessagesTask,
     emit: EmitProgress,

@@ -1,15 +1,18 @@
 /** Size of the read-ahead buffer, which bridges slow reads. */
 const readAheadBytes = 8 * 1024 * 1024;
-/** Time without new data after which a piece is taken from the reserve. The server aborts a restore after 5 s. */
+/**
+ * Time without new data from the disk after which a small piece of the held-back bytes is sent. The server aborts a
+ * restore after 5 s without a chunk.
+ */
 const reserveReleaseDelayMs = 1500;
 /** Bytes held back until the end of the file, and released in small pieces if the disk is slow. */
 const reserveBytes = 256 * 1024;
 const reservePieceBytes = 1024;
 
 /**
- * Reads ahead of an upload. The server drops a restore after 5 s without a chunk, so the last buffered bytes are held
- * back until the end of the file is reached. If the disk stalls, they are released one KiB at a time, which bridges
- * more than six minutes.
+ * Buffers a file ahead of an upload. The server aborts a restore after 5 s without a chunk, so the last buffered bytes
+ * are held back until the end of the file is reached. If the disk stalls, those bytes are released one KiB at a time,
+ * which keeps the restore alive for more than six minutes.
  */
 export class ReadAhead {
   private readonly pieces: Uint8Array[] = [];
@@ -67,7 +70,7 @@ export class ReadAhead {
     return piece;
   }
 
-  /** Returns whether the current read finishes in time. */
+  /** Waits up to `reserveReleaseDelayMs` for the current read, and returns whether it finished. */
   private async waitForRead(): Promise<boolean> {
     let timer: NodeJS.Timeout | undefined;
     const timeout = new Promise<false>((resolve) => {

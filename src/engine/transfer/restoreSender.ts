@@ -23,8 +23,8 @@ type FailureDetails = Omit<RestoreTaskFailure, 'error'>;
  */
 export class RestoreSender {
   /**
-   * Serializes the requests of exclusive restores. The next one is requested as soon as the previous one sends its last
-   * chunk.
+   * Lock that serializes the requests of restores that must not run concurrently on a server. The next restore is
+   * requested as soon as the previous restore sends its last chunk.
    */
   private readonly requestLock = new Semaphore(1);
 
@@ -33,7 +33,7 @@ export class RestoreSender {
   /**
    * Restores one stream. A failure is returned as a result that includes the step that was reached.
    *
-   * @param waitForLock Resolves when a task with `alone` set may continue.
+   * @param waitForLock Resolves when the task has acquired the server lock. Used only if `task.alone` is set.
    */
   async send(
     task: RestoreTask,
@@ -67,8 +67,8 @@ export class RestoreSender {
     const upload = new UploadTracker(task, emit);
     let releaseLock: () => void = () => undefined;
     try {
-      // Buffer data before the request: the server aborts after 5 s without a chunk, and a cluster keeps the name of
-      // such a restore reserved.
+      // Buffer data before sending the request: the server aborts a restore after 5 s without a chunk, and a cluster
+      // then keeps the stream's name reserved.
       await source.fill();
       if (task.alone === true) releaseLock = await this.acquireRequestLock(task.stream, signal);
       upload.begin();
@@ -166,7 +166,10 @@ class HashedSource implements UploadSource {
     private readonly readAhead: ReadAhead,
   ) {}
 
-  /** The S2 stream header, which may be repeated at any chunk boundary. */
+  /**
+   * Bytes that can be sent as a probe without changing the archive's content: the S2 stream header, which may be
+   * repeated at any chunk boundary. Undefined for a standalone server.
+   */
   get probe(): Uint8Array | undefined {
     return this.task.clustered === true ? s2Header : undefined;
   }

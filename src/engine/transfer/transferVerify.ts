@@ -16,7 +16,10 @@ import { createThreadedHash, createInlineHash, type Sha256 } from './threads/has
 import type { VerifyTask, VerifyTaskResult } from './threads/transferTasks';
 import { progressIntervalMs } from './threads/workerProtocol';
 
-/** Minimum archive size for a hash thread. Hashing this much takes much longer than starting the thread. */
+/**
+ * Minimum archive size in bytes for hashing on a separate thread. At this size, hashing takes much longer than starting
+ * the thread.
+ */
 const minThreadedHashBytes = 256 * 1024 * 1024;
 
 interface VerifyOptions {
@@ -102,7 +105,8 @@ class YieldTimer {
 
 /** Rejects configurations in the archive that a server would parse differently than this code does, or not at all. */
 function checkConfigurations({ format, config, consumers }: ArchiveSummary): void {
-  // V1 archives were last written by 2.14, so all of their enum values are known.
+  // Allow unknown enum values only in V2 archives. Server 2.14 was the last to write V1, so every enum value in a V1
+  // archive is known.
   if (config !== undefined) checkConfiguration('stream', config, 'stream', format === 'v2');
   for (const consumer of consumers) {
     checkConfiguration('consumer', consumer.config, `consumer ${consumer.name}`, format === 'v2');

@@ -3,7 +3,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError } from '../errors';
 import { settledWithin } from './withTimeout';
 
-/** @throws BackupError `cancelled` if the signal is aborted. */
+/**
+ * Throws if the signal is aborted. `operation` names the canceled operation in the error message.
+ *
+ * @throws BackupError `cancelled`
+ */
 export function throwIfAborted(signal: AbortSignal | undefined, operation: string): void {
   if (signal?.aborted) throw new BackupError('cancelled', `${operation} was canceled.`);
 }
@@ -46,8 +50,8 @@ export async function raceWithAbort<T>(
 }
 
 /**
- * Interval and timeout of the liveness probe. Including the remaining cleanup, a run on a hung disk returns within 2
- * seconds.
+ * Interval and timeout of the probe that detects a hung resource after an abort. With these values, a canceled run on a
+ * hung disk returns within 2 seconds, including its cleanup.
  */
 const [probeIntervalMs, probeTimeoutMs] = [1000, 300];
 

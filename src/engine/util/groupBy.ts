@@ -1,5 +1,5 @@
 /**
- * Groups items by key, in their order. `Map.groupBy` needs Node 21.
+ * Groups items by key, preserving their order. Substitutes for `Map.groupBy`, which requires Node.js 21.
  *
  * @param groups Existing groups to add the items to.
  */

@@ -4,14 +4,23 @@ import { raceWithAbort } from './abort';
 interface DelayOptions {
   /** Pause before the next attempt, in milliseconds, or a function of the number of attempts so far. */
   delayMs: number | ((attempts: number) => number);
-  /** Ends a pause with the error `cancelled`. `what` names the operation in its message. */
+  /**
+   * Signal that interrupts the delay between attempts with a `cancelled` error. `what` names the operation in the error
+   * message.
+   */
   abort?: { signal: AbortSignal; what: string };
-  /** Ends a pause early without an error, for a caller that reports its last result after a cancellation. */
+  /**
+   * Signal that ends the delay between attempts early without an error, for a caller that reports its last result after
+   * a cancellation.
+   */
   wake?: AbortSignal;
 }
 
 export interface PollOptions<T> extends DelayOptions {
-  /** Returns whether to stop with this result, because it is the awaited one or the time is up. */
+  /**
+   * Returns whether polling stops with this result, either because it is the expected result or because the caller's
+   * deadline has passed.
+   */
   isDone: (result: T) => boolean;
 }
 
@@ -20,7 +29,10 @@ export interface RetryOptions extends DelayOptions {
   shouldRetry: (error: unknown, attempts: number) => boolean | Promise<boolean>;
 }
 
-/** Calls `read` at least once, until its result is final, and returns that result. An error ends the polling. */
+/**
+ * Calls `read` repeatedly until `isDone` accepts its result, and returns that result. An error from `read` ends the
+ * polling.
+ */
 export async function poll<T>(read: () => Promise<T>, options: PollOptions<T>): Promise<T> {
   for (let attempts = 1; ; attempts += 1) {
     const result = await read();

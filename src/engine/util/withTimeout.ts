@@ -1,5 +1,6 @@
 /**
- * Rejects with the error from `timeout` unless `work` settles within `milliseconds`. The work itself is not stopped.
+ * Settles like `work`, or rejects with the error that `timeout` creates if `work` is still pending after
+ * `milliseconds`. The work itself is not stopped.
  */
 export async function withTimeout<T>(work: Promise<T>, milliseconds: number, timeout: () => Error): Promise<T> {
   let timer: NodeJS.Timeout | undefined;

@@ -82,7 +82,11 @@ export class TarRewriter {
     this.tar.write(bytes);
   }
 
-  /** @throws BackupError `archiveTruncated` */
+  /**
+   * Writes any buffered `index.db`, the added consumers and the end marker of the tar.
+   *
+   * @throws BackupError `archiveTruncated`
+   */
   finish(): void {
     this.tar.end();
     this.flushStreamIndex();
@@ -97,7 +101,7 @@ export class TarRewriter {
     if (path !== archivedPath) normalizeSlashes(headers);
     const [, block, kind] = /^msgs\/(\d+)\.(blk|idx|fss)$/.exec(path) ?? [];
     if (kind === 'blk') return this.openBlock(Number(block), headers, size);
-    // Drop the file. The server rebuilds it, and would reject one that was written for another stream name.
+    // Drop the `N.fss` file. The server rebuilds it, and would reject a file that was written for another stream name.
     if (kind === 'fss') return createDiscardingSink(size, limits.blockIndex);
     if (kind === 'idx') {
       return createBufferingSink(size, limits.blockIndex, (bytes) => (this.blockIndex = { headers, bytes }));
@@ -228,7 +232,10 @@ export class TarRewriter {
     };
   }
 
-  /** Updates the block checksum in an index if it matched before the rewrite. An index that was stale remains stale. */
+  /**
+   * Replaces the block checksum in an index with the recomputed checksum, if the index matched the block before the
+   * rewrite. An index that was stale remains stale.
+   */
   private updateBlockChecksum(index: Uint8Array, at: number): void {
     if (this.lastBlockChecksum?.oldChecksum.every((byte, i) => byte === index[at + i]) === true)
       index.set(this.lastBlockChecksum.newChecksum, at);

@@ -6,8 +6,8 @@ import { StateWriter } from './stateWriter';
 const headerSize = 2;
 
 /**
- * A list of messages in a consumer state. Each entry is an offset from the ack floor, followed by `more` further
- * numbers.
+ * Location of the pending or redelivered list in a consumer's `o.dat`. Each entry is a sequence offset from the ack
+ * floor, followed by `more` further numbers.
  */
 interface StateEntryList {
   at: number;

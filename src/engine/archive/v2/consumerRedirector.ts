@@ -21,15 +21,19 @@ export class ConsumerRedirector {
   private remainingConsumers: number | undefined;
 
   /**
-   * @param redirect returns a consumer's new deliver subject, or undefined to keep it
-   * @param write receives the new content, in memory that may change afterwards
+   * @param redirect Returns a consumer's new deliver subject, or undefined to keep the current subject.
+   * @param write Receives the output, in memory that may be reused after the call.
    */
   constructor(
     private readonly redirect: (config: ConsumerConfig) => string | undefined,
     private readonly write: (bytes: Uint8Array) => void,
   ) {}
 
-  /** @throws BackupError `archiveDamaged`, `limitExceeded` */
+  /**
+   * Consumes the next uncompressed bytes of the archive.
+   *
+   * @throws BackupError `archiveDamaged`, `limitExceeded`
+   */
   take(bytes: Uint8Array): void {
     if (this.remainingConsumers === 0) return this.write(bytes);
     this.parts.push(Buffer.from(bytes));
@@ -44,7 +48,11 @@ export class ConsumerRedirector {
     this.write(buffered);
   }
 
-  /** @throws BackupError `archiveTruncated` */
+  /**
+   * Checks that every consumer entry has been processed.
+   *
+   * @throws BackupError `archiveTruncated`
+   */
   finish(): void {
     if (this.remainingConsumers !== 0) throw archiveTruncatedError('it ends before its last consumer');
   }

@@ -45,13 +45,14 @@ interface EntryHeader {
   /** Encoded size of the five header numbers in bytes. */
   size: number;
   nameSize: number;
-  /** Whether the entry has no sequence and no headers, as required. */
+  /** Whether the entry has no sequence and no headers, as is required of `state.json` and consumer entries. */
   isPlain: boolean;
   payloadSize: number;
 }
 
 /**
- * Fields of the archived state that must match the accompanying `backup.json`. Other fields may differ after an edit.
+ * Fields of `state.json` that must match the state in the accompanying `backup.json`. Other fields may differ if the
+ * backup was edited.
  */
 const declaredFields = ['messages', 'bytes', 'last_seq', 'first_ts', 'last_ts'] as const;
 
@@ -87,7 +88,7 @@ export class NatsArchiveReader {
   private firstSeq: bigint | undefined;
   private lastSeqHigh = 0;
   private lastSeqLow = 0;
-  /** The declared last sequence, as two 32-bit halves. */
+  /** Last sequence that `state.json` declares, as two 32-bit halves. */
   private declaredLastSeqHigh = 0;
   private declaredLastSeqLow = 0;
   private readonly wasm = loadWasm();
@@ -104,12 +105,20 @@ export class NatsArchiveReader {
     this.sources = restoreConfig?.sources === undefined ? undefined : new SourceTally();
   }
 
-  /** @throws BackupError at the first problem. */
+  /**
+   * Verifies the next uncompressed bytes of the archive.
+   *
+   * @throws BackupError at the first problem.
+   */
   write(bytes: Uint8Array): void {
     this.items.write(bytes);
   }
 
-  /** @throws BackupError `archiveTruncated` if the end marker was not reached. */
+  /**
+   * Finishes verification and returns the summary of the archive's contents.
+   *
+   * @throws BackupError `archiveTruncated` if the end marker was not reached.
+   */
   end(): ContentSummary {
     if (this.expectedItem !== 'nothing') {
       const endDescription = this.items.hasPartialItem ? 'inside an entry' : 'without an end marker';
@@ -285,7 +294,7 @@ export class NatsArchiveReader {
     const firstSeq = parseUint64(json.first_seq, '"first_seq" in state.json');
     const lastSeq = parseUint64(json.last_seq, '"last_seq" in state.json');
     const bytes = parseUint64(json.bytes, '"bytes" in state.json');
-    // The server reserves this much space before it reads the first message.
+    // Limit the declared size, because the server reserves that much space before it reads the first message.
     requireWithinLimit(Number(bytes), Number.MAX_SAFE_INTEGER, '"bytes" in state.json');
     for (const name of ['num_subjects', 'num_deleted']) {
       requireWithinLimit(Number(json[name] ?? 0), Number.MAX_SAFE_INTEGER, `"${name}" in state.json`);

@@ -44,7 +44,10 @@ class EntryParser {
   private hasReadMagic = false;
   private readonly numbers = new VarintReader();
 
-  /** Follows the contract of `ReadItem`: returns the size of the item, or minus the number of bytes that it needs. */
+  /**
+   * Parses the magic string or the next entry. Like every `ReadItem`, returns the size of the item, or the required
+   * number of bytes as a negative number if the item is incomplete.
+   */
   read(bytes: Uint8Array, start: number, end: number): number {
     if (this.hasEnded) throw archiveDamagedError('there are bytes after its end marker');
     if (!this.hasReadMagic) return this.readMagic(bytes, start, end);

@@ -11,7 +11,11 @@ export class RejectionRiskTracker {
   private largestMessageSeqLow = 0;
   private unreadableTtl: ArchiveSummary['unreadableTtl'];
 
-  /** @param size Combined size of the headers and body in bytes. */
+  /**
+   * Records a message if it is the largest so far.
+   *
+   * @param size Combined size of the headers and body in bytes.
+   */
   trackSize(high: number, low: number, size: number): void {
     if (size <= this.largestMessageSize) return;
     this.largestMessageSize = size;

@@ -6,7 +6,8 @@ import type { ArchiveEntry, EntryBatches } from '../v2/readEntries';
 /**
  * Computes the fields of a stream state that depend on the messages, for `state.json` and `backup.json`.
  *
- * @param last the last message that the stream stored, even if it has been removed, so that no sequence is used twice
+ * @param last The last message that the stream stored, even if it has since been removed. It determines `last_seq`, so
+ * that the restored stream does not reuse a sequence.
  */
 export async function computeStreamState(
   messages: EntryBatches,
@@ -38,7 +39,10 @@ export async function computeStreamState(
   };
 }
 
-/** Returns the size that the server counts against limits, which includes the record overhead of its store. */
+/**
+ * Returns the size of a message as the server counts it against stream limits, including the record overhead of the
+ * storage type.
+ */
 function computeStoredSize({ name, headers, body }: ArchiveEntry, storage: StreamConfig['storage']): number {
   const overhead = storage === 'memory' ? 16 : headers.length > 0 ? 34 : 30;
   return overhead + name.length + headers.length + body.length;

@@ -1,7 +1,10 @@
 import { BackupError } from '../../errors';
 import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 
-/** Stores the server's announcement of a snapshot until the snapshot ends. */
+/**
+ * Base class for snapshot sinks. Stores the announcement, which is the server's reply to the snapshot request, until
+ * the snapshot ends.
+ */
 export class AnnouncementSink {
   private announcement: SnapshotAnnouncement | undefined;
 

@@ -22,13 +22,16 @@ type EmitProgress = (progress: TransferProgress) => void;
  * thread verifies and writes it, so that a disk that stalls for seconds does not abort the backup.
  */
 export class BackupReceiver {
-  /** Limits the spool thread to one streamed archive at a time. */
+  /** Semaphore that limits the spool thread to one streamed archive at a time. */
   private readonly spoolSemaphore = new Semaphore(1);
-  /** Limits the queued in-memory archives, so that cancellation has few writes to wait for. */
+  /**
+   * Semaphore that limits the number of queued in-memory archives, so that a cancellation has few writes to wait for.
+   */
   private readonly writeSemaphore = new Semaphore(maxQueuedWrites);
   /**
-   * Streams that have grown beyond the small size. They are remembered because their task is retried if the server
-   * rejects a new snapshot while it is still ending the aborted one.
+   * Names of the streams that were expected to be small but outgrew the in-memory buffer. A retried task for such a
+   * stream goes straight to disk. A retry happens if the server rejects the new snapshot while it is still ending the
+   * aborted snapshot.
    */
   private readonly overflowedStreams = new Set<string>();
 
@@ -86,7 +89,12 @@ export class BackupReceiver {
     await this.connections.use(task.settings, signal, snapshotOverConnection);
   }
 
-  /** @param fillSink Writes the complete archive to the sink. */
+  /**
+   * Streams one archive to the spool thread, which verifies it and writes it to disk. Removes the partial file after a
+   * failure.
+   *
+   * @param fillSink Writes the complete archive to the sink.
+   */
   private async spoolArchive(
     task: BackupTask,
     ringBytes: number,

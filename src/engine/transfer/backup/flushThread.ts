@@ -8,7 +8,7 @@ import type { BackupError } from '../../errors';
 /** Bytes written between background flushes. A smaller amount is flushed quickly enough when the file is finished. */
 const bytesPerFlush = 64 * 1024 * 1024;
 
-/** States of a flush request. A negative value is also final: it is the system's error number. */
+/** States of a flush request. A request that failed holds the negative system error number instead. */
 const [flushDone, flushRequested, flushStarted] = [0, 1, 2];
 
 interface FlushRequest {
@@ -87,8 +87,8 @@ export class FlushThread {
 
   private start(): Worker {
     const worker = startThread(this.workerFile, 'flush');
-    // Ignore errors: without the thread, the file is still flushed at the end. An unhandled error event would terminate
-    // this thread too.
+    // Ignore errors, because the file is still flushed at the end if the flush thread fails. An unhandled error event
+    // would also terminate the calling thread.
     return worker.on('error', () => undefined);
   }
 }

@@ -11,7 +11,7 @@ const maxBufferedBytes = 1024 * 1024;
  */
 export class InMemoryArchiveSink extends AnnouncementSink implements SnapshotSink {
   readonly failed = new Promise<BackupError>(() => undefined);
-  /** Always 0, because chunks are processed as they arrive. */
+  /** Number of bytes waiting to be written. Always 0, because chunks are stored in memory as they arrive. */
   readonly waiting = 0;
   private readonly chunks: Uint8Array<ArrayBuffer>[] = [];
   /** Whether the stream has grown too large since it was listed, and must be streamed to disk instead. */
@@ -49,7 +49,11 @@ export class InMemoryArchiveSink extends AnnouncementSink implements SnapshotSin
     this.onAnnounced();
   }
 
-  /** @throws BackupError if the archive becomes too large; see {@link hasOverflowed} */
+  /**
+   * Buffers a copy of the next chunk.
+   *
+   * @throws BackupError if the archive becomes too large; see {@link hasOverflowed}
+   */
   chunk(bytes: Uint8Array): void {
     this.bytes += bytes.length;
     this.hasOverflowed = this.bytes > maxBufferedBytes;

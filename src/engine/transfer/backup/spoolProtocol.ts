@@ -35,9 +35,12 @@ export type SpoolProgress = Omit<TransferProgress, 'chunks'>;
 
 export type ToSpoolMessage =
   | { type: 'begin'; order: SpoolRequest }
-  /** Sent after the ring has ended, with the hash of all data that passed through it. */
+  /**
+   * Request to finish the archive. Sent after the last byte was written to the ring buffer, with the hash of all the
+   * data.
+   */
   | { type: 'finish'; announced: SnapshotAnnouncement; sha256: string }
-  /** Sent after the ring was dropped. The archive is discarded. */
+  /** Request to discard the archive. Sent after the contents of the ring buffer were dropped. */
   | { type: 'abort' }
   /** An in-memory archive to write. Several may be queued. */
   | { type: 'whole'; id: number; archive: BufferedArchive };

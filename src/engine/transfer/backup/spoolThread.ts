@@ -21,12 +21,14 @@ import { BufferedArchiveWriter } from './bufferedArchiveWriter';
  * thread.
  */
 const abortGraceMs = 500;
-/** Timeout for free space in the ring. By then the server has aborted the snapshot anyway. */
+/**
+ * Maximum time to wait for free space in the ring buffer. After this long, the server has aborted the snapshot anyway.
+ */
 const fullRingTimeoutMs = 60_000;
 
 /**
- * Manages the spool thread of a transfer thread. It is started for the first archive, reused for all others, and
- * replaced if it hangs.
+ * Manages the spool thread, which verifies and writes archives for a transfer thread. The spool thread is started for
+ * the first archive, reused for later archives, and replaced if it hangs.
  */
 export class SpoolThread {
   private worker: Worker | undefined;
@@ -60,7 +62,10 @@ export class SpoolThread {
     }
   }
 
-  /** Starts the thread unless it is running. Startup takes as long as connecting, so both are started concurrently. */
+  /**
+   * Starts the spool thread unless it is already running, and returns it. Call this before connecting to the server:
+   * both take about equally long and can overlap.
+   */
   start(): Worker {
     if (this.worker !== undefined) return this.worker;
     const worker = startThread(this.workerFile, 'spool');
@@ -85,7 +90,7 @@ export class Spool {
   /** A promise that resolves with the error as soon as the spool thread fails. */
   readonly failed: Promise<BackupError>;
   private readonly ring: ByteRing;
-  /** Hash of the received data. It is computed here because the spool thread is the busier one. */
+  /** Hash of the received data. The transfer thread computes it, because the spool thread is busier. */
   private readonly hash = createHash('sha256');
   private readonly done: Promise<SpooledArchive>;
   private readonly aborted: Promise<void>;

@@ -19,10 +19,11 @@ import { rewriteArchive, type RewrittenArchive } from './rewriteArchive';
 import { assertSameStream, spoolTail } from './spoolTail';
 
 /**
- * Adds the messages that follow a V2 snapshot to its archive. Until the new archive has been written and verified, a failure
- * leaves the snapshot as it was and is returned as `error`.
+ * Adds the messages that were published after a V2 snapshot to its archive. A failure before the new archive has been
+ * written and verified leaves the snapshot unchanged and is returned as `error`.
  *
- * @throws BackupError `cancelled`; `diskFull` or `fileAccess` if the files could not be exchanged, which leaves the folder unusable
+ * @throws BackupError `cancelled`; `diskFull` or `fileAccess` if the snapshot's files could not be replaced, which
+ * leaves the folder unusable
  */
 export async function appendTail(
   task: TailTask,
@@ -47,7 +48,10 @@ export async function appendTail(
   }
 }
 
-/** Returns undefined if no message follows the snapshot. */
+/**
+ * Builds a temporary archive that merges the snapshot with the messages published after it. Returns undefined if there
+ * are no such messages.
+ */
 async function buildArchive(
   task: TailTask,
   connection: ServerConnection,
@@ -73,9 +77,9 @@ async function buildArchive(
 }
 
 /**
- * Checks the merged archive against the stream's limits. The merge cannot see messages that were consumed or deleted
- * after the server had read them. If they push the archive above a limit, a restore drops the oldest messages, which is
- * correct only for a stream that does the same.
+ * Checks the merged archive against the stream's limits. The merge cannot detect messages that were consumed or deleted
+ * after the server had read them. If those messages push the archive above a limit, a restore drops the oldest
+ * messages, which is correct only for a stream with limits retention that discards old messages.
  */
 function assertWithinLimits(config: StreamConfig, state: JsonObject): void {
   if ((config.retention ?? 'limits') === 'limits' && config['discard'] !== 'new') return;

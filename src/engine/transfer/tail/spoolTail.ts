@@ -9,7 +9,10 @@ import { readTail } from '../../nats/stream/readTail';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 import type { TailTask } from '../threads/transferTasks';
 
-/** Reply timeout. It is long because a reply may be queued behind all others of its round. */
+/**
+ * Timeout for the reply to a message request. It is long because requests are sent in batches, and a reply may be
+ * queued behind all other replies of its batch.
+ */
 const replyTimeoutMs = 30_000;
 
 /**
@@ -37,7 +40,11 @@ export async function spoolTail(
   return last;
 }
 
-/** @throws BackupError if the stream was deleted or recreated, so that the server's replies describe another stream */
+/**
+ * Checks that the stream on the server is still the stream that the snapshot was taken from.
+ *
+ * @throws BackupError if the stream was deleted or recreated
+ */
 export async function assertSameStream({ stream, created }: TailTask, connection: ServerConnection): Promise<void> {
   const info = await apiRequest(connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`);
   if (info['created'] === created) return;

@@ -1,4 +1,4 @@
-/** Indexes into the shared header. */
+/** Positions of the change counter, the used byte count and the state in the ring buffer's shared header. */
 const [changeCounterIndex, usedBytesIndex, stateIndex] = [0, 1, 2];
 const headerBytes = 16;
 
@@ -109,8 +109,8 @@ export class ByteRing {
   }
 
   /**
-   * Blocks until a condition is true or the wait times out. Every change is signaled after it is made, so none is
-   * missed between the check and the wait.
+   * Blocks until `condition` is true or the wait times out, and returns the final value of the condition. Every change
+   * increments a counter after it is made, so no change is missed between the check and the wait.
    */
   private waitUntil(condition: () => boolean, timeoutMs: number): boolean {
     for (;;) {

@@ -7,8 +7,8 @@ import { startThread } from './startThread';
 
 const ringBytes = 4 * 1024 * 1024;
 /**
- * Timeout for free space in the ring. The hash thread only waits for the ring, so if it reads nothing for this long, it
- * has exited.
+ * Maximum time to wait for free space in the ring buffer. The hash thread blocks on nothing but that buffer, so if it
+ * reads nothing for this long, it has exited.
  */
 const fullRingTimeoutMs = 60_000;
 

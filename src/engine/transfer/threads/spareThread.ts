@@ -7,7 +7,8 @@ import type { ToWorkerMessage } from './workerProtocol';
 const idleTimeoutMs = 60_000;
 
 /**
- * Spare threads by worker file. None of them has ever had a connection, so no state leaks from one run into another.
+ * Idle threads that were started in advance, by worker file. None of them has ever had a connection, so no state leaks
+ * from one run into another.
  */
 const spareThreads = new Map<string, { thread: Worker; end: NodeJS.Timeout }>();
 
@@ -48,7 +49,8 @@ function registerSpareThread(workerFile: string, thread: Worker) {
   const discardThread = () => {
     if (spareThreads.get(workerFile)?.thread === thread) void takeSpareThread(workerFile)?.terminate();
   };
-  // Ignore the error. The run reports it if its own thread fails too.
+  // Discard a spare thread that fails, without reporting the error. If the cause persists, the next run reports it when
+  // its own thread fails.
   thread.on('error', discardThread).on('exit', discardThread).unref();
   const spare = { thread, end: setTimeout(discardThread, idleTimeoutMs).unref() };
   spareThreads.set(workerFile, spare);

@@ -19,7 +19,10 @@ interface PoolEntry {
 export class TransferConnectionPool {
   private readonly entries = new Set<PoolEntry>();
 
-  /** Connects ahead of the first stream. A failure is ignored here and reported when that stream connects again. */
+  /**
+   * Opens a connection before the first transfer needs it. A failure is ignored here; the first transfer connects again
+   * and reports the error.
+   */
   prepare(settings: ConnectionSettings): void {
     this.findOrDial(settings);
   }
@@ -27,7 +30,7 @@ export class TransferConnectionPool {
   /**
    * Runs `body` with a pooled connection.
    *
-   * @throws BackupError as `connectServer`; any error of `body`
+   * @throws The same errors as `connectServer`, and any error from `body`.
    */
   async use<T>(
     settings: ConnectionSettings,

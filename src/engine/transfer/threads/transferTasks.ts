@@ -52,7 +52,7 @@ export interface TailTask {
   stream: string;
   /** The creation time of the stream, which distinguishes it from a later stream with the same name. */
   created: string;
-  /** The contents of `backup.json`. */
+  /** Stream configuration from `backup.json`. `state` is the stream state from the same file. */
   config: StreamConfig;
   state: JsonObject;
   /** The stream's data folder, and the archive in it. */
@@ -79,11 +79,14 @@ export interface VerifyTask {
   stream: string;
   /** Whether `stream` is only a guess, so that the archive may contain any stream. */
   anyStream?: boolean;
-  /** See `VerifierOptions.sent`. */
+  /** Known fields of the stream configuration that a restore will send. See `VerifierOptions.sent`. */
   sent?: Partial<StreamConfig>;
   /** Expected hash from the manifest. An intact archive with a different hash is not the one that was backed up. */
   sha256?: string;
-  /** Whether the task runs concurrently with other small ones, because it mostly waits for the disk. */
+  /**
+   * Whether the archive is small enough to be verified concurrently with other small archives on one thread. Such a
+   * task mostly waits for the disk.
+   */
   isSmall?: boolean;
 }
 
@@ -114,7 +117,7 @@ export interface RestoreTask {
   renamed?: true;
   idleTimeoutMs?: number;
   abortReplyTimeoutMs?: number;
-  /** Whether the task runs concurrently with other small ones over one connection. */
+  /** Whether the archive is small enough to be uploaded concurrently with other small archives over one connection. */
   isSmall?: boolean;
   /** Whether no other restore may run on the server concurrently, so that the task must request the server lock. */
   alone?: boolean;
@@ -125,8 +128,8 @@ export interface RestoreTask {
 export type RestoreTaskResult = RestoreTaskSuccess | RestoreTaskFailure;
 
 /**
- * A failed restore with the server's responses, which are the only way to determine whether an existing stream was
- * created by it.
+ * Result of a failed restore. It includes the server's responses, which are the only way to determine whether the
+ * failed restore created a stream that now exists.
  */
 export interface RestoreTaskFailure {
   error: PlainError;
@@ -202,7 +205,7 @@ export interface MessagesTaskResult {
   bytesRead: number;
 }
 
-/** Hashes files of a backup set and compares them with its manifest. */
+/** A task that hashes the files of a backup set and compares them with its manifest. */
 export interface HashTask {
   kind: 'hash';
   /** Display name of the set. */

@@ -16,8 +16,8 @@ import type { FromWorkerMessage, ToWorkerMessage } from './workerProtocol';
  */
 const abortGraceMs = 1000;
 /**
- * Additional grace period for a restore, after the timeout for the server's reply to the abort. That reply shows
- * whether the restore created the stream.
+ * Grace period for an aborted restore, in addition to the timeout for the server's reply to the abort. The pool waits
+ * for that reply because it shows whether the restore created the stream.
  */
 const restoreAbortGraceMs = 500;
 /** Grace period for a thread to terminate. A thread that is blocked on the disk exits only when the disk responds. */
@@ -26,7 +26,8 @@ const terminateGraceMs = 300;
 /** Maximum number of small streams that one worker receives or sends concurrently. */
 export const maxSmallTransfersPerWorker = 64;
 /**
- * Maximum number of small archives that one worker verifies concurrently. More would only keep work from idle workers.
+ * Maximum number of small archives that one worker verifies concurrently. A higher limit would queue work on a busy
+ * worker while other workers are idle.
  */
 export const maxVerificationsPerWorker = 8;
 
@@ -45,8 +46,8 @@ interface PendingTask {
 export class WorkerPool {
   private readonly workers = new Set<TransferWorker>();
   /**
-   * Yields to the event loop between results. Node delivers up to a thousand messages of a thread in one batch,
-   * including the work that each triggers.
+   * Yielder that lets the event loop run between task results. Node.js delivers up to a thousand messages from a thread
+   * in one batch, and runs the work that each message triggers without a pause.
    */
   private readonly yielder = new EventLoopYielder();
 
@@ -79,7 +80,10 @@ export class WorkerPool {
     if (this.workers.size === 0) this.spawn().post({ type: 'prepare', kind });
   }
 
-  /** Makes the thread that {@link prepare} started connect while the run is still querying the server. */
+  /**
+   * Tells the pool's threads to open their server connections early, while the run is still querying the server. Call
+   * this after {@link prepare}.
+   */
   connect(settings: ConnectionSettings): void {
     for (const worker of this.workers) worker.post({ type: 'connect', settings });
   }
@@ -130,8 +134,8 @@ class TransferWorker {
   private readonly pending = new Map<number, PendingTask>();
   private lastTaskId = 0;
   /**
-   * Whether this is a spare thread that has only run verifications. Such a thread is kept for the restore that follows
-   * a plan.
+   * Whether this thread was started in advance as a spare and has only run verifications. Such a thread is kept after a
+   * restore plan, for use by the restore that follows.
    */
   private isSpare: boolean;
 
@@ -237,8 +241,8 @@ class TransferWorker {
 }
 
 /**
- * Returns whether a task can share a thread with similar tasks. Message reads always do, because the thread holds their
- * indexes.
+ * Returns whether a task can share a thread with similar tasks. Tasks for small archives can, and so can message reads,
+ * because the thread caches the archives' message indexes.
  */
 function canShareWorker(task: TransferTask): boolean {
   return task.kind === 'messages' || ('isSmall' in task && task.isSmall === true);

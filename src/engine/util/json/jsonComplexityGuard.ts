@@ -27,7 +27,11 @@ export class JsonComplexityGuard {
   /** @param size Length of the entire text in characters or bytes. */
   constructor(private readonly size: number) {}
 
-  /** @throws SyntaxError with a message that completes "is damaged:". */
+  /**
+   * Scans the next piece of the text and enforces the limits on nesting depth and item counts.
+   *
+   * @throws SyntaxError with a message that completes "is damaged:".
+   */
   scan(piece: string): void {
     for (let at = 0; at < piece.length; at++) {
       const character = piece.charCodeAt(at);

@@ -5,7 +5,8 @@ import { parseReplyJson, stringifyJson } from './losslessJson';
 import { foldName, RepeatedNameCheck, RepeatedNameError } from './repeatedName';
 
 /**
- * Number of bytes parsed in one step. Takes a few milliseconds, even if integers above 2^53 require the slow parser.
+ * Number of bytes parsed between yields to the event loop. Parsing this much takes a few milliseconds, even if integers
+ * above 2^53 require the slow parser.
  */
 const sliceBytes = 64 * 1024;
 /** Number of bytes scanned for value boundaries before yielding to the event loop. */

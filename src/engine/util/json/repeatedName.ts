@@ -68,7 +68,11 @@ export class RepeatedNameCheck {
     private member = '',
   ) {}
 
-  /** @throws RepeatedNameError */
+  /**
+   * Scans the text for duplicate property names.
+   *
+   * @throws RepeatedNameError for the first duplicate.
+   */
   run(): void {
     const { text } = this;
     for (; this.position < text.length; this.position++) {
