@@ -81,7 +81,7 @@ export class WorkerPool {
   }
 
   /**
-   * Tells the pool's threads to open their server connections early, while the run is still querying the server. Call
+   * Makes the pool's threads open their server connections early, while the run is still querying the server. Call
    * this after {@link prepare}.
    */
   connect(settings: ConnectionSettings): void {
