@@ -16,7 +16,7 @@ const require = createRequire(import.meta.url);
 const engine = /** @type {typeof import('../../src/engine/index.js')} */ (
   require(join(root, 'out', 'src', 'engine', 'index.js'))
 );
-// In VS Code, the command has already loaded the client to list the server's streams.
+// Load the NATS client in advance, because in VS Code the command has already loaded it to list the server's streams.
 require(join(root, 'out', 'src', 'engine', 'nats', 'connection', 'dial.js'));
 const workerFile = join(root, 'dist', 'worker.js');
 const neverAbortedSignal = new AbortController().signal;

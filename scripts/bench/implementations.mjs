@@ -49,7 +49,8 @@ export function createEngineImplementation(parallel, shouldRestartProcess) {
     idleMemory ??= currentMemory;
     const cpuSecondsBefore = readCpuSeconds([engine.pid]);
     if (task.what !== 'verify') {
-      // As in VS Code, the first thread starts while the user answers the prompt. Its memory and CPU time are counted.
+      // As in VS Code, the first worker thread starts while the user answers the prompt. Its memory and CPU time are
+      // counted.
       engine.send({ what: 'prepare', kind: task.what });
       await once(engine, 'message');
     }

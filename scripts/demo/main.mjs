@@ -87,8 +87,8 @@ async function startServer(folder) {
 }
 
 /**
- * Returns the demo's preferred server version, or any other available one. If there is none, throws the error for the
- * preferred version.
+ * Returns the version and path of the demo's preferred nats-server, or of any other available version. If there is
+ * none, throws the error for the preferred version.
  */
 async function getAnyNatsServer() {
   const otherVersions = versions.natsServer.toReversed().filter((version) => version !== versions.demoServer);

@@ -8,7 +8,10 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 /** Path of the English bundle, which is the source for translations. */
 export const bundlePath = join(root, 'l10n', 'bundle.l10n.json');
 
-/** Extracts the sorted bundle from the source code, along with a list of the strings that cannot be translated. */
+/**
+ * Returns the sorted localization bundle extracted from the extension's source code, and a list of the strings that
+ * cannot be translated.
+ */
 export function bundleOfSource() {
   const texts = readdirSync(join(root, 'src', 'extension'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))

@@ -6,7 +6,10 @@ import ts from 'typescript';
  * @property {string[]} problems Problems that prevent translation, each with its file and line.
  */
 
-/** The only file that may build a message dynamically, from the engine's formatted count. */
+/**
+ * Path of the only source file that may pass a computed message to `t`. It builds messages from counts that the engine
+ * formats.
+ */
 const countFormatterPath = 'src/extension/ui/format.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { availableParallelism, cpus } from 'node:os';
 import { setImmediate } from 'node:timers';
 
-/** Minimum idle CPU fraction since the last poll that allows another job to start. */
+/** Minimum fraction of CPU time that must have been idle since the last poll for an additional job to start. */
 const minIdleFraction = 0.2;
 
 /**
@@ -58,7 +58,10 @@ export class Lanes {
     });
   }
 
-  /** Starts at most one job if the CPUs are idle enough, because its load shows only at the next poll. */
+  /**
+   * Starts one queued job if the CPUs are idle enough. Only one job starts per poll, because its load is not measurable
+   * until the next poll.
+   */
   poll() {
     if (this.idle() >= minIdleFraction) this.startNextJob();
     if (this.waiting.length === 0) this.stopPolling();

@@ -12,7 +12,9 @@ import { parseArgs } from 'node:util';
  * @property {boolean} screenshots Whether click tests save screenshots.
  */
 
-/** Matches the titles of the quick tier: those without the tag `@full`. */
+/**
+ * Regular expression that selects the tests that `npm test` runs by default: those whose title lacks the tag `@full`.
+ */
 const quickTierPattern = '^(?!.*@full)';
 
 /**

@@ -11,7 +11,7 @@ import { killStartedPrograms } from '../tools/runProgram.mjs';
 export function useScratchFolder() {
   // The name is short because VS Code creates sockets below it, and macOS limits their paths to 103 characters.
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'js')));
-  // apt downloads as an unprivileged user.
+  // Let other users traverse the folder, because apt downloads into it as an unprivileged user.
   chmodSync(folder, 0o711);
   for (const variable of ['TMPDIR', 'TMP', 'TEMP']) process.env[variable] = folder;
   process.on('exit', () => {

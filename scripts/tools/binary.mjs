@@ -54,7 +54,7 @@ export async function getBinary(binary) {
   const cached = join(folder, fileName(binary));
   if (existsSync(cached)) return await verifyBinaryVersion(binary, cached, 'in the cache');
   await alone(`${binary.name}-${binary.version}`, async () => {
-    // Another clone may have installed it while this process waited for the lock.
+    // Another process may have installed the program while this process waited for the lock.
     if (!existsSync(cached)) await install(binary, folder);
   });
   if (existsSync(cached)) return cached;

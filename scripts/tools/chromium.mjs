@@ -44,7 +44,10 @@ async function findOrInstallChromium() {
   );
 }
 
-/** Finds a browser that runs. An interrupted installation can leave the executable without its libraries. */
+/**
+ * Returns the path in the CHROMIUM variable or of a working browser, or undefined if there is none. Candidates are run
+ * first, because an interrupted installation can leave an executable without its libraries.
+ */
 async function findChromium() {
   const overridePath = process.env['CHROMIUM'];
   if (overridePath) return overridePath;

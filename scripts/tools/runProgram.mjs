@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { killGroup, killTree } from './processTree.mjs';
 
 /**
- * Default timeout in milliseconds. It is generous because a one-minute build can take ten minutes on a busy machine.
+ * Default timeout in milliseconds after which a program is killed. It is generous because a one-minute build can take
+ * ten minutes on a busy machine.
  */
 const hangTimeoutMs = 40 * 60_000;
 

@@ -21,7 +21,7 @@ export async function getVscodeServer() {
   const server = join(folder, 'lib', 'vscode');
   const serverExists = () => existsSync(join(server, 'out', 'server-main.js'));
   const installIfMissing = async () => {
-    // Another clone may have installed it while this process waited for the lock.
+    // Another process may have installed VS Code Server while this process waited for the lock.
     if (!serverExists()) await fillCacheFolder(folder, install);
   };
   if (!serverExists())

@@ -6,7 +6,7 @@ import { describeTime } from '../ui/format';
 import { t } from '../ui/l10n';
 import { prettyPrintJson } from './prettyPrintJson';
 
-/** Maximum number of bytes shown of a binary body. */
+/** Maximum number of bytes of a message body that are shown in a hex dump. */
 const maxHexBytes = 1024;
 
 /**

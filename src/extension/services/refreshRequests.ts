@@ -3,7 +3,7 @@ import { EventEmitter, type Disposable, type Event } from 'vscode';
 /** The scope of a refresh: a stream, a context, or everything. */
 export interface RefreshRequest {
   context?: string;
-  /** A stream of the context. */
+  /** Name of the stream to refresh within `context`. If omitted, the entire context is refreshed. */
   stream?: string;
 }
 

@@ -18,7 +18,7 @@ export class Settings {
     return getConfigurationSection().get<string>('progress') === 'log' ? 'log' : 'notification';
   }
 
-  /** Returns whether plans have the server validate their creations and updates. */
+  /** Returns whether the server is asked to validate the creations and updates in a plan before the plan is applied. */
   askServer(): boolean {
     return getConfigurationSection().get<boolean>('askServer') !== false;
   }

@@ -5,7 +5,7 @@ import { sanitizeLine } from '../ui/sanitize';
 
 export type TooltipLine = readonly [name: string, value: string | undefined];
 
-/** A sentence that is shown above the lines. */
+/** A sentence with an icon, shown in a tooltip between the title and the name-value lines. */
 export interface TooltipNote {
   text: string;
   /** Codicon name. Default: `warning`. */

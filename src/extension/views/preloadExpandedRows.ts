@@ -2,7 +2,7 @@ import { mapYielding, EventLoopYielder } from '../../engine/helpers';
 import type { Row } from './row';
 
 /**
- * Loads the children of each row whose earlier counterpart had its children loaded and has not been collapsed since.
+ * Recursively loads the children of the new rows that replace expanded rows in `earlier`.
  *
  * @returns Whether all rows are unchanged, with the same order and text.
  */

@@ -19,7 +19,7 @@ export abstract class Row implements CommandTarget {
   /** Returns the view's selection. Set by the view that renders the row. */
   selectedWith?: () => readonly Row[];
   private loaded: Promise<readonly Row[]> | undefined;
-  /** The appearance that was last passed to VS Code. */
+  /** Serialized label, description, icon, context value and resource URI that were last passed to VS Code. */
   private lastRendered: string | undefined;
   /** The tooltip text and when it was created. VS Code keeps showing that text until the row is rendered again. */
   private shownTooltip: { text: string; at: number } | undefined;
@@ -43,7 +43,7 @@ export abstract class Row implements CommandTarget {
   }
 
   /**
-   * Returns the tooltip for VS Code, which requests it only once.
+   * Creates the tooltip and records its text. VS Code requests it only once each time the row is rendered.
    *
    * @param at Current time, from `performance.now()`.
    */

@@ -43,7 +43,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   private pendingReloads: Promise<unknown> = Promise.resolve();
   /** The root rows that were last passed to VS Code. */
   private renderedRows: readonly Row[] = [];
-  /** The root rows to pass next, if they were loaded before VS Code requested them. */
+  /** Root rows that were loaded in advance, to be returned the next time VS Code requests them. */
   private preloadedRoots: readonly Row[] | undefined;
   /** The rows that are selected in the view. */
   selected: readonly Row[] = [];
@@ -73,7 +73,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
       this.preloadedRoots = rows;
       this.changes.fire(undefined);
     });
-    // If another refresh is in progress, it also covers this one.
+    // Also wait for earlier reloads, because one that is in progress may perform this reload too.
     this.pendingReloads = Promise.allSettled([this.pendingReloads, run]).then(() => undefined);
     await Promise.all([run, this.pendingReloads]);
   }

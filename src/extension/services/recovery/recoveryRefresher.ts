@@ -3,7 +3,10 @@ import type { Contexts } from '../contexts/contexts';
 import type { LiveUpdates } from '../contexts/liveUpdates';
 import type { Recoveries } from './recoveries';
 
-/** Number of streams per refresh interval. A larger account is assessed proportionally less often. */
+/**
+ * Largest number of streams for which an account is assessed at every refresh interval. A larger account is assessed
+ * proportionally less often.
+ */
 const streamsPerInterval = 256;
 
 /**
@@ -16,7 +19,10 @@ export class RecoveryRefresher implements Disposable {
   private trackedContext: { context: string; end: Disposable } | undefined;
   private intervalsSinceAssessment = 0;
 
-  /** @param live An instance for this view only, because it pauses while the view is hidden. */
+  /**
+   * @param live Refresh scheduler. It must not be shared with another view, because it pauses while this view is
+   * hidden.
+   */
   constructor(
     private readonly recoveries: Recoveries,
     private readonly contexts: Contexts,

@@ -10,13 +10,19 @@ import type { BackupSets } from '../backups/backupSets';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Recoveries } from './recoveries';
 
-/** The streams of a context that have an open reset, and the assessment that found them. */
+/**
+ * The streams of a context that have lost messages since a backup (a reset) without the user accepting the loss, and
+ * the assessment that found them.
+ */
 export interface OpenResets {
   report: RecoveryReport;
   streams: SavedStream[];
 }
 
-/** Finds and accepts the resets of streams. */
+/**
+ * Finds streams that were reset, meaning that they lost messages since a backup, and records the user's acceptance of
+ * the loss.
+ */
 export class Resets {
   constructor(
     private readonly recoveries: Recoveries,
@@ -24,13 +30,20 @@ export class Resets {
     private readonly requests: RefreshRequests,
   ) {}
 
-  /** @throws BackupError if the account cannot be assessed */
+  /**
+   * Assesses a context and returns the streams with a reset that the user has not accepted.
+   *
+   * @throws BackupError if the account cannot be assessed.
+   */
   async find(context: string, token?: CancellationToken): Promise<OpenResets> {
     const report = await this.recoveries.assess(context, undefined, token);
     return { report, streams: findOpenResets(report) };
   }
 
-  /** Accepts the resets of these streams. Streams without an open reset are ignored. */
+  /**
+   * Records that the user accepts the message loss of the named streams. Streams without an unaccepted reset are
+   * ignored.
+   */
   async accept({ report, streams }: OpenResets, names: readonly string[]): Promise<AcceptResetResult> {
     const requested = new Set(names);
     const accepted = streams.map(({ name }) => name).filter((name) => requested.has(name));

@@ -18,9 +18,9 @@ export class RestoreCleanUps {
   ) {}
 
   /**
-   * Finds leftovers without changing anything.
+   * Finds streams that failed restores left behind, without changing anything.
    *
-   * @param streams Default: all streams of the context.
+   * @param streams Names of the streams to check. Default: all streams of the context.
    * @throws BackupError If the account cannot be inspected.
    */
   async find(

@@ -33,11 +33,14 @@ const retryDelayMs = 1000;
 export interface RunbookPage {
   uri: Uri;
   context: string;
-  /** Undefined until the first successful assessment. */
+  /** The recovery steps and the report that they are based on. Undefined until the first successful assessment. */
   runbook?: Runbook;
   /** Time of the first failed assessment since the last successful one. */
   missed?: Date | undefined;
-  /** Set while the account cannot be assessed. */
+  /**
+   * Start time and error of an outage, and recovery steps based on the backups on disk. Set only while the account
+   * cannot be assessed.
+   */
   offline?: { since: Date; error: BackupError; steps: RunbookStep[] } | undefined;
 }
 
@@ -55,8 +58,8 @@ export class Runbooks implements Disposable {
   ) {}
 
   /**
-   * Returns the runbook for a URI. Returns undefined if it was not opened in this window, because the user has then not
-   * asked to connect to its context.
+   * Returns the runbook for a URI, or undefined if the runbook was not opened in this window. A tab restored from an
+   * earlier window must not connect to the context without the user's request.
    */
   find(uri: Uri): RunbookPage | undefined {
     return this.pages.get(uri.toString());
@@ -126,7 +129,7 @@ export class Runbooks implements Disposable {
       return { runbook: await buildRunbook(report, runbook), missed: undefined, offline: undefined };
     } catch (thrown) {
       const since = missed ?? new Date();
-      // A single assessment can fail during a leader election.
+      // Do not report the first failure as an outage, because a single assessment can fail during a leader election.
       if (runbook !== undefined && missed === undefined) return { missed: since };
       const backups = await this.recoveries.verifiedBackups(context, token).catch(() => new Map<string, never>());
       const last = runbook === undefined ? {} : { last: runbook.report };

@@ -36,8 +36,8 @@ export class SharedCancellationToken implements CancellationToken {
 }
 
 /**
- * Runs an action on each item sequentially. `run` must pass the token on. No further item starts after a cancellation,
- * but a failure does not stop the remaining items.
+ * Calls `run` for each item sequentially, with a shared token that `run` must pass to the operations it starts. No
+ * further item starts after a cancellation, but a failure does not stop the remaining items.
  *
  * @throws BackupError with the failures, after all items have been processed.
  */

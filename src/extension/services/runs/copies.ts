@@ -67,8 +67,8 @@ export class Copies {
   }
 
   /**
-   * Backs up streams, passes the backup to `use`, and deletes it afterward. The backup is kept if a replace still needs
-   * it, because a stream that was deleted may exist nowhere else.
+   * Backs up streams, passes the backup to `use`, and deletes the backup afterward. The backup is kept if it holds a
+   * replaced stream or a replacement is unfinished, because the deleted stream may exist nowhere else.
    */
   async withTemporaryBackup<T extends RestoreResult | undefined>(
     { from: context, streams }: Pick<CopyRequest, 'from' | 'streams'>,

@@ -3,7 +3,7 @@ import type { FailedRestore, RestoreResult } from '../../../engine';
 
 const storageKey = 'failedRestores';
 
-/** Maximum number of entries across all contexts. The oldest are dropped first. */
+/** Maximum number of failed restores recorded across all contexts. The oldest are dropped first. */
 const maxEntries = 200;
 
 interface FailedRestoreEntry extends FailedRestore {

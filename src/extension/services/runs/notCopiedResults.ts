@@ -8,8 +8,8 @@ import {
 import { t } from '../../ui/l10n';
 
 /**
- * Returns a result with the reason for each stream whose copy ended at the backup stage. A canceled run keeps nothing,
- * not even the streams that were already complete.
+ * Returns a failed or canceled restore result for each stream that could not be copied because it was not backed up. A
+ * canceled backup keeps no streams, not even those that were complete.
  *
  * @param from The source context.
  */

@@ -21,10 +21,13 @@ import type { UndoFolders } from './undoFolders';
 /** Interval in milliseconds between checks of a running operation, to detect when its process exits. */
 const pollIntervalMs = 5000;
 
-/** The interrupted replaces and deletions that are recorded next to this window's safety backups. */
+/**
+ * Tracks and resolves stream replacements and deletions that were interrupted. Their records are stored in the folder
+ * for safety backups, which are taken before a stream is replaced or deleted.
+ */
 export class Operations implements Disposable {
   interrupted: readonly UnfinishedOperation[] = [];
-  /** One error for each record that cannot be read. */
+  /** One error for each operation record that cannot be read. */
   problems: readonly BackupError[] = [];
   private readonly changeEmitter = new EventEmitter<void>();
   readonly onDidChange: Event<void> = this.changeEmitter.event;
@@ -44,7 +47,7 @@ export class Operations implements Disposable {
     this.subscription = requests.onDidRequest(() => void this.reload());
   }
 
-  /** Reads the records again. Connects to no server and never throws. */
+  /** Reads the records of unfinished operations from disk again. Connects to no server and never throws. */
   reload(): Promise<void> {
     return (this.pendingRead = this.pendingRead.then(() => this.read()));
   }
@@ -76,12 +79,12 @@ export class Operations implements Disposable {
   }
 
   /**
-   * Removes the record without changing anything on the server.
+   * Removes the record of an unfinished operation without changing anything on the server.
    *
-   * @throws BackupError if the subjects are still swapped.
+   * @throws BackupError if the stream's subjects are still replaced by a placeholder subject.
    */
   async dismiss(operation: UnfinishedOperation): Promise<void> {
-    // The context may have been removed since.
+    // The context may have been removed since the operation was interrupted.
     const settings = await this.resolveContext(operation.context).catch(() => undefined);
     await dismissOperation(operation.folder, settings);
     await this.reload();

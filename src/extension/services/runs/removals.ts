@@ -37,7 +37,11 @@ export class Removals {
     return await this.connections.use(context, (api) => planRemoval(api, { ...options, safetyFolder }));
   }
 
-  /** @throws BackupError if the deletion cannot start. */
+  /**
+   * Deletes the requested streams, consumers or messages.
+   *
+   * @throws BackupError if the deletion cannot start.
+   */
   async remove({ context }: WritePermit, options: RemovalOptions, token?: CancellationToken): Promise<RemoveResult> {
     const { workerFile, version: toolVersion } = this.installation;
     const request = {

@@ -8,7 +8,7 @@ import { endBackNavigation } from '../../ui/questions/backNavigation';
 import { SharedCancellationToken, signalOf } from './cancellation';
 import type { Settings } from '../settings';
 
-/** A run in progress. */
+/** An engine operation in progress, such as a backup or restore. */
 export interface Run {
   title: string;
   cancel: () => void;

@@ -57,7 +57,11 @@ export class Transfers {
     prepareThread(this.installation.workerFile, kind);
   }
 
-  /** @throws BackupError if the backup cannot start. */
+  /**
+   * Backs up streams of one context and refreshes the views.
+   *
+   * @throws BackupError if the backup cannot start.
+   */
   async backup(
     requested: ContextRequest<BackupRequest>,
     title: string,
@@ -89,7 +93,11 @@ export class Transfers {
     return { ...result, accounts: [...(result.accounts ?? []), ...unresolved] };
   }
 
-  /** @throws BackupError if the plan cannot be created. */
+  /**
+   * Verifies a backup and plans its restore, without changing anything on the server.
+   *
+   * @throws BackupError if the plan cannot be created.
+   */
   async planRestore(requested: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
     const request = { ...(await this.buildRestoreRequest(requested)), safetyFolder: this.undoFolders.safetyFolder() };
     const title = t('Verifying the backup to restore into {0}', requested.context);

@@ -32,8 +32,8 @@ export class UndoFolders {
   }
 
   /**
-   * Returns the absolute path of the folder in which streams are backed up before they are replaced. There is always
-   * one.
+   * Returns the absolute path of the folder in which streams are backed up before they are replaced or deleted. Falls
+   * back to the extension's storage folder if the backup folder is relative and no workspace folder is open.
    */
   safetyFolder(): string {
     const folder = workspace.workspaceFolders?.find(({ uri }) => uri.scheme === 'file');
@@ -42,7 +42,10 @@ export class UndoFolders {
     return folder === undefined ? join(this.storage, 'replaced') : join(folder.uri.fsPath, path);
   }
 
-  /** Returns the absolute paths that backups of a context are written to: one per workspace folder, and that of its schedule. */
+  /**
+   * Returns the absolute paths that backups of a context are written to: the backup folder of each workspace folder,
+   * and the directory of the context's schedule.
+   */
   backupLocations(context: string): string[] {
     const folders = (workspace.workspaceFolders ?? []).filter(({ uri }) => uri.scheme === 'file');
     const scheduled = this.settings.scheduleDirectoryOf(context);
@@ -52,7 +55,10 @@ export class UndoFolders {
     ];
   }
 
-  /** Like {@link find}, but falls back to the extension's storage folder, for callers that cannot prompt. */
+  /**
+   * Finds the folder in which to save a configuration before it is changed, falling back to the extension's storage
+   * folder. For callers that cannot prompt the user.
+   */
   async findOrDefault(context: string, sources: readonly string[]): Promise<string> {
     return (await this.find(context, sources)) ?? undoFolderOf(this.storage, context);
   }

@@ -46,7 +46,7 @@ export class ScheduleRunner implements Disposable {
   private lastPromptedAt = 0;
   /** Whether the user has confirmed the backup. Valid only for the next check. */
   private isAllowed = false;
-  /** A failure that could not be recorded on disk. */
+  /** The last backup failure that could not be recorded on disk, and the time at which to retry. */
   private unrecordedFailure: { due: number; problem: string } | undefined;
 
   constructor(

@@ -12,7 +12,7 @@ export const scheduleSettingKey = 'jetstream.schedules';
 /** Maximum backup interval in hours (one year). */
 export const maxIntervalHours = 8760;
 
-/** Largest count in a retention rule. */
+/** Maximum value of `keepLast`, `daily`, `weekly` or `monthly` in a retention rule. */
 export const maxRetentionCount = 9999;
 
 /** Returns the user's schedules and the names of the contexts whose entries are invalid. */
@@ -48,7 +48,10 @@ function parseSchedule(context: string, entry: Record<string, unknown>): BackupS
   return schedule;
 }
 
-/** Returns whether a value is a retention rule. Unknown keys are rejected, because ignoring a misspelled key would delete more. */
+/**
+ * Returns whether a value is a valid retention rule. Unknown keys are rejected, because ignoring a misspelled key would
+ * delete backups that the user meant to keep.
+ */
 export function isRetentionRule(value: unknown): value is RetentionRule {
   const counts = isObject(value) ? Object.entries(value) : [];
   const isCount = (count: unknown) =>

@@ -163,7 +163,8 @@ class NonSetBackupRow extends BackupRow<Exclude<CompleteBackup, { kind: 'set' }>
     const { backup } = this;
     if (backup.kind === 'accountFolder') return countOf(backup.streamFolders, 'stream');
     if (backup.kind === 'flatFolder') {
-      // `nats backup --data` kept only the data of the last stream.
+      // `nats backup --data` kept only the data of the last stream, so a folder can have more configurations than
+      // archives.
       const { archives, configurations } = backup;
       const more = configurations > archives ? t('configuration of {0}', groupDigits(configurations)) : '';
       return more === '' ? countOf(archives, 'stream') : t('data of {0}, {1}', countOf(archives, 'stream'), more);

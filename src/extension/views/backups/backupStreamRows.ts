@@ -118,7 +118,10 @@ class StreamWithDataRow extends Row {
     return problem === undefined ? rows : [new ErrorRow(this, problem), ...rows];
   }
 
-  /** Checks the stream's files if they were not read when its set was opened. */
+  /**
+   * Reads the stream's files and returns any problem with them. Applies only to a large set, whose streams were listed
+   * from the manifest alone.
+   */
   private async findUnreportedProblem(): Promise<BackupError | undefined> {
     const { path, manifest, isOutline } = this.backup;
     const entry = this.content.manifestEntry;
@@ -132,7 +135,10 @@ class StreamWithDataRow extends Row {
   }
 }
 
-/** A requested stream for which the backup has at most the configuration, so there is no data to restore. */
+/**
+ * A row for a stream whose messages are not in the backup, because only its configuration was saved or its backup
+ * failed or was canceled.
+ */
 class StreamWithoutDataRow extends Row {
   override readonly source: string;
   override readonly path: string;

@@ -13,7 +13,10 @@ const maxRowsInOneStep = 1000;
 const firstRowCount = 256;
 const remainingRowsDelayMs = 200;
 
-/** The rows of the Backups view. When a backup with many streams is first expanded, its first rows are shown before the rest. */
+/**
+ * Tree data provider of the Backups view. When a backup with many streams is first expanded, its first rows are shown
+ * before the rest.
+ */
 export class BackupsTree extends RowTree {
   /** Item IDs of the large backups that were expanded before. VS Code keeps showing their rows while it reloads them. */
   private readonly expandedItemIds = new Set<string | undefined>();

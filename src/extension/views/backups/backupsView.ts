@@ -12,8 +12,8 @@ import { FolderRow } from './folderRow';
 import { watchListedBackups } from './watchListedBackups';
 
 /**
- * Refresh interval. Backup ages change over time, and the owner of a temporary folder can exit without causing a file
- * event.
+ * Interval between periodic refreshes of the Backups view. Backup ages change, and the process that writes a partial
+ * backup can exit, without causing a file event.
  */
 const refreshIntervalMs = 60_000;
 
@@ -29,7 +29,7 @@ export function createBackupsView(sets: BackupSets): Disposable {
   const view = owned.add(createRowView(viewIds.backups, tree));
   owned.add(sets.onDidChange(() => (view.visible ? void tree.reload() : tree.redraw())));
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));
-  // Folder rows are never marked as closed: their contents are listed anyway, and VS Code can reveal only rows it has
+  // Never mark folder rows as collapsed: their contents are listed anyway, and VS Code can reveal only rows that it has
   // received.
   owned.add(view.onDidCollapseElement(({ element }) => (element.isCollapsed = !(element instanceof FolderRow))));
   owned.add(

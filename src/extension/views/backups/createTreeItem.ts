@@ -40,7 +40,10 @@ export function createTreeItem(owner: Row & { readonly path: string }, row: RowI
   return item;
 }
 
-/** Returns a row's top-level ancestor. It is part of the ID because nested folders can list the same backup twice. */
+/**
+ * Returns a row's top-level ancestor. The ancestor's path is part of each item ID, because nested folders can list the
+ * same backup twice.
+ */
 function findRootRow(row: Row): Row {
   return row.parent === undefined ? row : findRootRow(row.parent);
 }

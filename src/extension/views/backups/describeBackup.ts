@@ -62,8 +62,8 @@ export function describeStreamCounts(stream: SourceStream): string {
   if (streamCounts === undefined)
     return stream.archiveBytes > 0 ? t('{0} archive', formatBytes(stream.archiveBytes)) : '';
   const { announced = 0, compared, error } = stream.manifestEntry ?? {};
-  // Messages published during the backup can make the count exceed the announced one. Show both counts only for a
-  // shortfall.
+  // Show the message count that the server reported at the start of the backup only if the backup has fewer messages.
+  // It can have more, because clients may publish during the backup.
   const messages =
     announced > streamCounts.messages
       ? t('{0} of {1}', groupDigits(streamCounts.messages), countOf(announced, 'message'))

@@ -8,7 +8,7 @@ import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { icons, createTreeItem } from './createTreeItem';
 
-/** A set that is being written or was abandoned. */
+/** A row for an incomplete backup set that is still being written, or whose writing process has exited. */
 export class PartialRow extends Row {
   override readonly path: string;
 

@@ -26,7 +26,7 @@ export class AccountRows {
   private resolveFirstRows: (rows: readonly Row[]) => void = () => undefined;
   /** Rows to show for a large account while the rest is being listed. Never resolves for a small account. */
   readonly firstRows = new Promise<readonly Row[]>((resolve) => (this.resolveFirstRows = resolve));
-  /** Whether `firstRows` has resolved. */
+  /** Whether the first page of a large account's streams has been provided through `firstRows`. */
   hasFirstRows = false;
   private readonly reader = new AccountReader();
   private account: Row | undefined;
@@ -156,7 +156,9 @@ function listInfosByName({ streams, missing }: StreamListing): [string, StreamIn
   return [...infos, ...unresponsiveStreams].sort(([a], [b]) => compareNames(a, b));
 }
 
-/** Returns the error of a failed request, ignoring permission errors. */
+/**
+ * Returns the error of a failed request, or undefined if the request succeeded, was not sent or was denied permission.
+ */
 function nonPermissionErrorOf(result: PromiseSettledResult<unknown> | undefined): BackupError | undefined {
   if (result?.status !== 'rejected') return undefined;
   const error = toBackupError(result.reason);

@@ -38,13 +38,13 @@ export class ContextRow extends Row {
   readonly files: ConfigurationFilesRow;
   private readonly connections: Connections;
   private account: AccountRows | undefined;
-  /** Error that prevented listing. */
+  /** Error that prevented the account and its streams from being loaded. */
   private listingError: BackupError | undefined;
   /** Error of the last refresh, which means that the rows may be out of date. */
   private refreshError: BackupError | undefined;
   /**
-   * Whether the streams were listed before. If so, a reload shows no partial list, which would lose the user's
-   * position; VS Code keeps the old rows until it finishes.
+   * Whether the streams have been listed before. If so, a reload keeps the old rows until it finishes, because showing
+   * a partial list would lose the user's scroll position.
    */
   private wasListed = false;
 
@@ -74,7 +74,8 @@ export class ContextRow extends Row {
     item.iconPath = hasWarning ? warningIcon : rowAppearance.icon;
     item.description = joinWithDots(
       this.selected ? t('selected') : '',
-      // The warning replaces the lock icon, and its reason must be visible in a narrow view.
+      // The warning icon replaces the lock icon, so add "protected" as text. Put the warning first, so that a narrow
+      // view shows it.
       hasWarning ? nextBackupText : '',
       hasWarning && this.protection === 'protected' ? t('protected') : protectionNames[this.protection],
       state,

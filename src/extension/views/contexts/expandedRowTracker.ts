@@ -22,7 +22,7 @@ interface OpenContext {
   streams: Set<string>;
   /** Subscription that refreshes the context while it is expanded. */
   following?: Disposable | undefined;
-  /** Hold that keeps the connection open while the context is expanded and visible. */
+  /** Disposable that keeps the connection open while the context is expanded and the view is visible. */
   hold?: Disposable | undefined;
 }
 

@@ -157,7 +157,7 @@ export class FileOnlyRow extends Row {
   }
 }
 
-/** A file that cannot be compared. */
+/** A row for a configuration file that cannot be compared with the server because it is unreadable or invalid. */
 class UnusableFileRow extends Row {
   override readonly path: string;
 
@@ -213,8 +213,8 @@ function findFileOnlyConfigurations({ onlyInFiles }: DriftReport): SourceConfigu
 }
 
 /**
- * Returns the names that have no file, such as `EVENTS`. A consumer (`DISPATCH of ORDERS`) is listed only if its stream
- * has a file.
+ * Returns the names of the streams and consumers that have no configuration file, such as `EVENTS`. A consumer
+ * (`DISPATCH of ORDERS`) is listed only if its stream has a file.
  */
 function findNamesWithoutFile({ states }: DriftReport): string[] {
   const names = [...states].flatMap(([key, { kind }]) => (kind === 'withoutFile' ? [parseDriftKey(key)] : []));

@@ -156,7 +156,8 @@ export class StreamRow extends Row {
 
   private get backup(): VerifiedBackup | undefined {
     const backup = this.services.lastBackups.of(this.context, this.stream);
-    // A lagging replica may have answered, or another process may have taken a backup since.
+    // Do not compare the backup with stream info that may be stale: without a leader, a lagging replica may have
+    // responded, and the backup may be newer than the info.
     const isLeaderless = this.info?.cluster !== undefined && this.info.cluster.leader === undefined;
     const isUncertain = isLeaderless || this.readAt < Date.parse(latestBackupOf(backup)?.takenAt ?? '');
     return this.info === undefined || isUncertain ? backup : applyLiveState(backup, streamExtentOf(this.info));
@@ -180,7 +181,7 @@ export class StreamRow extends Row {
   }
 
   protected override createFailureRow(error: BackupError): Row {
-    // The stream was listed, so its name is in use.
+    // The listing included this name, so "not found" means that a failed or running restore has reserved it.
     if (this.info === undefined && error.code === 'streamNotFound') return new InfoRow(this, nameWithoutStreamText);
     this.hasFailed = true;
     return new ErrorRow(this, error, { context: this.context, stream: this.stream });

@@ -10,7 +10,7 @@ import type { RowMark } from './decorations';
 /** Warnings and drift details that are shown at the top of a tooltip. */
 export interface TooltipRemarks {
   notes: readonly (TooltipNote | undefined)[];
-  /** The fields that differ from the files. */
+  /** Tooltip lines for the fields whose live value differs from the configuration file. */
   changes: readonly TooltipLine[];
 }
 
@@ -26,7 +26,10 @@ export function formatBackupLines(backup: VerifiedBackup | undefined): TooltipLi
   ];
 }
 
-/** Returns the mark of a stream that has an open reset. */
+/**
+ * Returns the row decoration for a stream that has lost messages since its backup (a reset), or undefined if there is
+ * no reset or the user has accepted it.
+ */
 export function createResetMark(backup: VerifiedBackup | undefined): RowMark | undefined {
   if (backup?.reset === undefined) return undefined;
   const [time, messages] = [describeTime(Date.parse(backup.takenAt)), countOf(backup.messages, 'message')];

@@ -8,7 +8,10 @@ import { Row } from '../row';
 import { safetyLabel } from '../../ui/safetyLabel';
 import { recoveryStatusIcons } from './recoveryStatusIcons';
 
-/** Maximum number of streams for which the row starts expanded. More would push the existing streams out of view. */
+/**
+ * Maximum number of streams for which the "Only in backups" row starts expanded. More would push the existing streams
+ * out of view.
+ */
 const maxExpandedStreams = 5;
 
 /**
