@@ -6,13 +6,13 @@
  * one must not quote its value.
  */
 export function redact(text: string): string {
-  let clean = text;
+  let redacted = text;
   for (const { value, pattern } of getKnownSecrets()) {
-    if (clean.includes(value)) clean = clean.replace(pattern, '…');
+    if (redacted.includes(value)) redacted = redacted.replace(pattern, '…');
   }
-  clean = redactName(clean);
-  if (clean.includes('@')) clean = clean.replace(/\S+/g, redactAddresses);
-  return /[:=]/.test(clean) ? clean.replace(secretAssignmentPattern, '$1…') : clean;
+  redacted = redactName(redacted);
+  if (redacted.includes('@')) redacted = redacted.replace(/\S+/g, redactAddresses);
+  return /[:=]/.test(redacted) ? redacted.replace(secretAssignmentPattern, '$1…') : redacted;
 }
 
 /**
@@ -21,7 +21,8 @@ export function redact(text: string): string {
  */
 export function redactName(name: string): string {
   return keyPatterns.reduce(
-    (clean, { hint, shape, replacement }) => (clean.includes(hint) ? clean.replace(shape, replacement) : clean),
+    (redacted, { hint, shape, replacement }) =>
+      redacted.includes(hint) ? redacted.replace(shape, replacement) : redacted,
     name,
   );
 }
@@ -167,8 +168,8 @@ function redactAddresses(word: string): string {
   const last = word.lastIndexOf('@');
   if (last < 0) return word;
   if (word.length > maxSearchedLength) return `…${word.slice(last)}`;
-  const clean = word.replace(urlPattern, (_, scheme: string, rest: string) => scheme + redactUserInfo(rest));
-  return clean.replace(bareUserInfoPattern, '…@');
+  const redacted = word.replace(urlPattern, (_, scheme: string, rest: string) => scheme + redactUserInfo(rest));
+  return redacted.replace(bareUserInfoPattern, '…@');
 }
 
 /**

@@ -41,7 +41,7 @@ import { Promotions } from './services/runs/promotions';
 import { Runner } from './services/runs/runner';
 import { Removals } from './services/runs/removals';
 import { Transfers } from './services/runs/transfers';
-import { UndoFolders } from './services/runs/undoFolders';
+import { BackupDestinations } from './services/runs/undoFolders';
 import { Schedules } from './services/schedules/schedules';
 import { Settings } from './services/settings';
 import { t } from './ui/l10n';
@@ -82,7 +82,7 @@ export function createServices(context: ExtensionContext): Services {
   const live = new LiveUpdates(contexts, connections, settings, log);
   const access = new ContextAccess(contexts, connections);
 
-  const undoFolders = new UndoFolders(settings, context.globalStorageUri.fsPath);
+  const undoFolders = new BackupDestinations(settings, context.globalStorageUri.fsPath);
   const failedRestores = new FailedRestores(context.globalState);
   const transfers = new Transfers(settings, runner, requests, settingsOf, installation, undoFolders, failedRestores);
   const removals = new Removals(settings, runner, requests, settingsOf, installation, undoFolders, connections);

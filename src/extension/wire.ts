@@ -39,7 +39,7 @@ export function wire(context: ExtensionContext): RunningExtension {
       { ...rows, resolveOperation: (selection) => operations.chooseAndResolve(selection) },
       services,
     ),
-    operations.announce(),
+    operations.watchInterruptedOperations(),
 
     createContextsView(services.contexts, services, services.requests),
     createBackupsView(services.backupSets),

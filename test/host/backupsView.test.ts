@@ -71,7 +71,7 @@ describe('the rows of the Backups view', () => {
   const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
   let outsideFolder: string;
   let requests: RefreshRequests;
-  let opened: OpenedFolders;
+  let openedFolders: OpenedFolders;
   let sets: BackupSets;
   let tree: RowTree;
 
@@ -79,12 +79,12 @@ describe('the rows of the Backups view', () => {
     rmSync(backupFolder, { recursive: true, force: true });
     outsideFolder = mkdtempSync(join(tmpdir(), 'elsewhere-'));
     requests = new RefreshRequests();
-    opened = new OpenedFolders(createInMemoryMemento());
-    sets = new BackupSets(new Settings(), opened, requests);
+    openedFolders = new OpenedFolders(createInMemoryMemento());
+    sets = new BackupSets(new Settings(), openedFolders, requests);
     tree = createBackupsTree(sets);
   });
   afterEach(() => {
-    for (const each of [tree, sets, opened, requests]) each.dispose();
+    for (const each of [tree, sets, openedFolders, requests]) each.dispose();
     for (const folder of [outsideFolder, backupFolder]) rmSync(folder, { recursive: true, force: true });
   });
 
@@ -302,7 +302,7 @@ describe('the rows of the Backups view', () => {
     writeFileSync(join(flat, 'backup.json'), '{"config":{"name":"ORDERS"},"state":{"messages":3,"bytes":120}}');
     writeFileSync(join(flat, 'stream_ORDERS.json'), '{"name":"ORDERS"}');
     const parentFolder = join(backupFolder, '..');
-    for (const folder of [path, join(backupFolder, 'local'), parentFolder]) await opened.add(folder);
+    for (const folder of [path, join(backupFolder, 'local'), parentFolder]) await openedFolders.add(folder);
     const all: Row[] = [];
     const collect = async (rows: Row[]) => {
       all.push(...rows);

@@ -27,7 +27,11 @@ function matchesWhenClause(when: string, keys: Record<string, string>): boolean 
 }
 
 /** Asserts that the context menu of a row contains each of the commands. */
-function assertOffers(view: string, row: Row | undefined, commandNames: (ApiCommandName | RowCommandName)[]): void {
+function assertMenuContains(
+  view: string,
+  row: Row | undefined,
+  commandNames: (ApiCommandName | RowCommandName)[],
+): void {
   const manifest = extensions.getExtension('jetstream-backup.jetstream-backup')?.packageJSON as Manifest;
   const entries = manifest.contributes.menus['view/item/context'].filter(({ group }) => !group.startsWith('inline'));
   const viewItem = row?.item().contextValue ?? assert.fail('the row does not exist');
@@ -39,19 +43,19 @@ function assertOffers(view: string, row: Row | undefined, commandNames: (ApiComm
 }
 
 describe('context menus', () => {
-  let owned: Disposables;
+  let disposables: Disposables;
   beforeEach(() => {
-    owned = new Disposables();
+    disposables = new Disposables();
   });
-  afterEach(() => owned.dispose());
+  afterEach(() => disposables.dispose());
   const sample = useSampleContext(context);
 
   it('offer the backup, restore and compare commands on a context and its streams', async () => {
-    const { tree } = createContextsTree(owned);
+    const { tree } = createContextsTree(disposables);
     const row = (await tree.getChildren()).find((each) => each.context === context);
-    assertOffers(viewIds.contexts, row, ['backupConfiguration', 'compareWithLive', 'restoreStream']);
+    assertMenuContains(viewIds.contexts, row, ['backupConfiguration', 'compareWithLive', 'restoreStream']);
     const orders = (await tree.getChildren(row)).find(({ stream }) => stream === 'ORDERS');
-    assertOffers(viewIds.contexts, orders, ['backupStream', 'changeStreams', 'compareWithLive']);
+    assertMenuContains(viewIds.contexts, orders, ['backupStream', 'changeStreams', 'compareWithLive']);
   });
 
   it('offer the restore and compare commands on a backup set', async () => {
@@ -59,14 +63,14 @@ describe('context menus', () => {
       context,
       data: true,
     });
-    const { tree } = await createTestBackupsTree(owned, sample.path());
+    const { tree } = await createTestBackupsTree(disposables, sample.path());
     const findSet = async (parent?: Row): Promise<Row | undefined> => {
       const rows = await tree.getChildren(parent);
       const set = rows.find(({ source }) => source === directory);
       return set ?? (await Promise.all(rows.filter(({ source }) => !source).map(findSet))).find(Boolean);
     };
     await eventually(async () =>
-      assertOffers(viewIds.backups, await findSet(), ['compareBackups', 'compareWithLive', 'restoreStream']),
+      assertMenuContains(viewIds.backups, await findSet(), ['compareBackups', 'compareWithLive', 'restoreStream']),
     );
   });
 });

@@ -25,12 +25,12 @@ const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'je
 
 /** A Contexts tree with its own services. */
 class DriftTreeDriver {
-  private readonly owned = new Disposables();
+  private readonly disposables = new Disposables();
   readonly drift: DriftTracker;
   private readonly tree: ContextsTree;
 
   constructor(private readonly context: string) {
-    ({ tree: this.tree, drift: this.drift } = createContextsTree(this.owned));
+    ({ tree: this.tree, drift: this.drift } = createContextsTree(this.disposables));
   }
 
   async row(...names: string[]): Promise<Row> {
@@ -45,7 +45,7 @@ class DriftTreeDriver {
   }
 
   /** Returns the children of a row with their decorations, such as `ORDERS differs`. */
-  async readMarkedLabels(...names: string[]): Promise<string[]> {
+  async readDecoratedLabels(...names: string[]): Promise<string[]> {
     const rows = await this.tree.getChildren(await this.row(...names));
     return rows.map((row) => `${labelOf(row)} ${row.item().resourceUri?.query ?? ''}`.trim());
   }
@@ -55,7 +55,7 @@ class DriftTreeDriver {
   }
 
   dispose(): void {
-    this.owned.dispose();
+    this.disposables.dispose();
   }
 }
 
@@ -92,20 +92,20 @@ describe('configuration drift in the Contexts tree', () => {
   const backUp = () => commands.executeCommand('jetstream.backupConfiguration', { context: 'drifting' });
 
   it('is shown only while the context has a configuration folder', async () => {
-    assert.deepEqual(await tree.readMarkedLabels(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']);
+    assert.deepEqual(await tree.readDecoratedLabels(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']);
     await backUp();
     await eventually(async () => assert.equal(await tree.readFilesSummary(), 'in sync'));
-    assert.deepEqual(await tree.readMarkedLabels(), [
+    assert.deepEqual(await tree.readDecoratedLabels(), [
       'Account',
       'Configuration files',
       'EVENTS',
       'KV_settings',
       'ORDERS',
     ]);
-    assert.deepEqual(await tree.readMarkedLabels('Configuration files'), ['No file differs from the server']);
+    assert.deepEqual(await tree.readDecoratedLabels('Configuration files'), ['No file differs from the server']);
     rmSync(config, { recursive: true });
     await eventually(async () =>
-      assert.deepEqual(await tree.readMarkedLabels(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']),
+      assert.deepEqual(await tree.readDecoratedLabels(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']),
     );
   });
 
@@ -113,7 +113,7 @@ describe('configuration drift in the Contexts tree', () => {
     await backUp();
     const { subjects, connection } = await watchRequests(server.url);
     await eventually(async () => assert.equal(await tree.readFilesSummary(), 'in sync'));
-    assert.deepEqual(await tree.readMarkedLabels('ORDERS'), ['DISPATCH', 'NEW']);
+    assert.deepEqual(await tree.readDecoratedLabels('ORDERS'), ['DISPATCH', 'NEW']);
     const expectedRequests = ['INFO', 'STREAM.LIST', 'STREAM.INFO.ORDERS', 'CONSUMER.LIST.ORDERS'].sort();
     await eventually(() => assert.deepEqual([...subjects].sort(), expectedRequests));
 
@@ -133,7 +133,7 @@ describe('configuration drift in the Contexts tree', () => {
       const expected = '2 differ · 2 without a file · 2 not on the server · 1 file unusable';
       assert.equal(await tree.readFilesSummary(), expected);
     });
-    assert.deepEqual(await tree.readMarkedLabels(), [
+    assert.deepEqual(await tree.readDecoratedLabels(), [
       'Account',
       'Configuration files',
       'EVENTS withoutFile',
@@ -142,8 +142,8 @@ describe('configuration drift in the Contexts tree', () => {
     ]);
     assert.match((await tree.row('EVENTS')).tooltip()?.value ?? '', /Not in the configuration files/);
     const ordersDrift = ['DISPATCH withoutFile', 'NEW differs', 'LOST onlyInFiles'];
-    await eventually(async () => assert.deepEqual(await tree.readMarkedLabels('ORDERS'), ordersDrift));
-    assert.deepEqual(await tree.readMarkedLabels('Configuration files'), [
+    await eventually(async () => assert.deepEqual(await tree.readDecoratedLabels('ORDERS'), ordersDrift));
+    assert.deepEqual(await tree.readDecoratedLabels('Configuration files'), [
       'ORDERS differs',
       'NEW differs',
       'GONE onlyInFiles',
@@ -165,7 +165,7 @@ describe('configuration drift in the Contexts tree', () => {
     );
     // Expand ORDERS to fetch its stream info, which contains more server metadata than its entry in a listing. That
     // difference must not count as a change.
-    await tree.readMarkedLabels('ORDERS');
+    await tree.readDecoratedLabels('ORDERS');
     await eventually(() => assert.ok(changedNames.length > 0));
     assert.deepEqual(changedNames, ['DISPATCH', 'NEW']);
   });
@@ -180,11 +180,11 @@ describe('configuration drift in the Contexts tree', () => {
     await deleteStream(server.url, 'EVENTS');
     (await tree.row()).clearChildren();
     await eventually(async () => {
-      await tree.readMarkedLabels();
+      await tree.readDecoratedLabels();
       assert.equal(await tree.readFilesSummary(), '1 without a file · 1 not on the server');
     });
     // A consumer is compared when its stream is expanded, so its decoration appears slightly later.
-    await eventually(async () => assert.deepEqual(await tree.readMarkedLabels('NEWER'), ['D withoutFile']));
+    await eventually(async () => assert.deepEqual(await tree.readDecoratedLabels('NEWER'), ['D withoutFile']));
     const [gone] = (await (await tree.row('Configuration files')).children()).filter(
       ({ stream }) => stream === 'EVENTS',
     );

@@ -13,10 +13,10 @@ const streams = Array.from({ length: 1200 }, (_, index) => `S${index}`);
 
 describe('the Backups view with many streams or sets', () => {
   const temp = useTempDir();
-  let owned: Disposables;
-  beforeEach(() => (owned = new Disposables()));
+  let disposables: Disposables;
+  beforeEach(() => (disposables = new Disposables()));
   afterEach(() => {
-    owned.dispose();
+    disposables.dispose();
     mock.restoreAll();
   });
 
@@ -34,7 +34,7 @@ describe('the Backups view with many streams or sets', () => {
   async function showLargeSet() {
     const path = temp('large');
     await writeUnflushedSet(path, streams);
-    const { tree } = await createTestBackupsTree(owned, path);
+    const { tree } = await createTestBackupsTree(disposables, path);
     const findSet = async () => (await tree.getChildren()).find((row) => row.path === path) ?? assert.fail('no set');
     return { path, tree, findSet };
   }
@@ -54,7 +54,7 @@ describe('the Backups view with many streams or sets', () => {
   it("shows the first page of a large set's streams while the rest are loading", async () => {
     const { tree, findSet } = await showLargeSet();
     const set = await findSet();
-    const redrawn = new Promise((resolve) => owned.add(tree.onDidChangeTreeData(resolve)));
+    const redrawn = new Promise((resolve) => disposables.add(tree.onDidChangeTreeData(resolve)));
     const first = await tree.getChildren(set);
     assert.deepEqual([first.length, first.at(-1)?.item().label], [257, 'Loading 944 more…']);
     await Promise.all(first.map((row) => tree.getTreeItem(row)));
@@ -87,7 +87,7 @@ describe('the Backups view with many streams or sets', () => {
     // every set.
     for (const path of paths) fs.writeFileSync(join(path, 'notes.txt'), '');
     const opened = recordOpenedFiles();
-    const { tree, sets } = await createTestBackupsTree(owned, temp('location'));
+    const { tree, sets } = await createTestBackupsTree(disposables, temp('location'));
     const folder = (await tree.getChildren()).find((row) => row.path === temp('location'));
     assert.equal((await folder?.children())?.length, paths.length);
     await eventually(async () => assert.ok((await sets.list(temp('location'))).every(({ added }) => added === 1)));

@@ -18,7 +18,7 @@ const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'je
 const version = natsServerVersions.at(-2) ?? '';
 
 describe('the last verified backup in the Contexts tree', () => {
-  const owned = new Disposables();
+  const disposables = new Disposables();
   let server: NatsServer;
 
   before(async () => {
@@ -33,7 +33,7 @@ describe('the last verified backup in the Contexts tree', () => {
   });
   after(async () => {
     await setReminderDays(undefined);
-    owned.dispose();
+    disposables.dispose();
     await server.stop();
     rmSync(join(backupFolder, 'reminded'), { recursive: true, force: true });
   });
@@ -42,7 +42,7 @@ describe('the last verified backup in the Contexts tree', () => {
     await workspace.getConfiguration('jetstream').update('backupReminderDays', days, ConfigurationTarget.Global);
 
   it('is shown for every stream that has a backup on disk, and is marked overdue after the reminder period', async () => {
-    const { tree, lastBackups } = createContextsTree(owned);
+    const { tree, lastBackups } = createContextsTree(disposables);
     const context = (await tree.getChildren()).find((row) => row.context === 'reminded');
     const streams = async () => (await tree.getChildren(context)).filter(({ stream }) => stream !== undefined);
     /**
@@ -58,7 +58,7 @@ describe('the last verified backup in the Contexts tree', () => {
     const expectStatuses = async (...expected: string[]) =>
       await eventually(async () => assert.deepEqual(await readStatuses(), expected));
     const rendered: unknown[] = [];
-    owned.add(tree.onDidChangeTreeData((row) => void rendered.push(row?.stream)));
+    disposables.add(tree.onDidChangeTreeData((row) => void rendered.push(row?.stream)));
 
     await expectStatuses('CACHE', 'COPY', 'KV_settings', 'ORDERS');
     const backup = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {

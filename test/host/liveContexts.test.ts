@@ -19,7 +19,7 @@ const contextFolder = () => join(process.env['XDG_CONFIG_HOME'] ?? '', 'nats', '
 const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
 
 describe('live updates of the Contexts tree @full', () => {
-  const owned = new Disposables();
+  const disposables = new Disposables();
   let server: NatsServer;
   /**
    * Server whose rows are always visible, used as a timing reference. Once it has been polled again, every other server
@@ -38,13 +38,13 @@ describe('live updates of the Contexts tree @full', () => {
     await createSampleStreams(server.url);
     writeContext('live', { url: server.url });
     writeContext('witness', { url: controlServer.url });
-    await expandRow(createContextsTree(owned), 'witness');
-    visibleTree = createContextsTree(owned);
+    await expandRow(createContextsTree(disposables), 'witness');
+    visibleTree = createContextsTree(disposables);
   });
   after(async () => {
     await updateSetting('liveRefreshSeconds', undefined);
     await updateSetting('protectedContexts', undefined);
-    owned.dispose();
+    disposables.dispose();
     await controlServer.stop();
     await server.stop();
   });
@@ -80,7 +80,7 @@ describe('live updates of the Contexts tree @full', () => {
     const before = await expandRow(visibleTree, 'live');
     await eventually(async () => assert.match((await readRowTexts()).at(-1) ?? '', /^ORDERS 500 messages/));
     const rendered: (string | undefined)[] = [];
-    owned.add(visibleTree.tree.onDidChangeTreeData((row) => void rendered.push(row && labelOf(row))));
+    disposables.add(visibleTree.tree.onDidChangeTreeData((row) => void rendered.push(row && labelOf(row))));
     await withClient(server.url, async (nc) => void (await nc.jetstream().publish('orders.new', 'x')));
     await eventually(async () => assert.match((await readRowTexts()).at(-1) ?? '', /^ORDERS 501 messages/));
     await waitForPolls();

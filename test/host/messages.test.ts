@@ -46,7 +46,7 @@ describe('the message and deletion commands', () => {
     assert.equal(result?.outcome, 'removed', result?.error?.message);
     return result;
   };
-  const pageThrough = async (origin: object) => {
+  const assertMessagePaging = async (origin: object) => {
     const options = { ...origin, stream, limit: 2 };
     await expectSequences([6, 5], 'showMessages', options);
     await expectSequences([4, 3], 'showOlderMessages');
@@ -58,13 +58,13 @@ describe('the message and deletion commands', () => {
   };
 
   it('page through the messages of a live stream, and of its safety backup after the stream is deleted', async () => {
-    await pageThrough({ context });
+    await assertMessagePaging({ context });
     const { savedIn: source } = await remove('deleteStream', { streams: stream });
     await assert.rejects(readStreamState(), /not found/);
     const cancel = new CancellationTokenSource();
     cancel.cancel();
     await assert.rejects(run('showMessages', { source, stream, token: cancel.token }), { code: 'cancelled' });
-    await pageThrough({ source });
+    await assertMessagePaging({ source });
   });
 
   it('delete a single message, the messages of a subject, and a consumer', async () => {

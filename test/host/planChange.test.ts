@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { workspace } from 'vscode';
 import { emptySelection } from '../../src/extension/commands/options/selection';
-import { planChange } from '../../src/extension/commands/plan/planChange';
+import { createPlanChangeCommand } from '../../src/extension/commands/plan/planChange';
 import { eventually } from '../support/eventually';
 
 describe('planning a draft', () => {
@@ -17,7 +17,7 @@ describe('planning a draft', () => {
       if (isLatest()) shown.push(`plan ${number}`);
       return false;
     };
-    const run = planChange(drafts, { change: plan, restore: plan });
+    const run = createPlanChangeCommand(drafts, { change: plan, restore: plan });
     const selection = { ...emptySelection, draft: uri.toString() };
     const first = run(selection);
     const second = run(selection);

@@ -23,15 +23,15 @@ const context = 'scheduled';
 describe('backup schedules', () => {
   const prompts = useScriptedPrompts();
   let server: NatsServer;
-  let owned: Disposables;
+  let disposables: Disposables;
   beforeEach(async () => {
-    owned = new Disposables();
+    disposables = new Disposables();
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
     writeContext(context, { url: server.url });
     await commands.executeCommand('jetstream.refresh', {});
   });
   afterEach(async () => {
-    owned.dispose();
+    disposables.dispose();
     await writeSetting(undefined);
     await server.stop();
   });
@@ -53,11 +53,11 @@ describe('backup schedules', () => {
    * Simulates another VS Code window that never runs a backup itself. Returns a function that reads the warning icon,
    * badge and tooltip shown in that window.
    */
-  function openWindow() {
+  function simulateOtherWindow() {
     const services = { contexts: { canAutoConnect: () => false }, notifier: { warn: () => undefined } };
-    const requests = owned.add(new RefreshRequests());
-    const schedules = owned.add(new Schedules(services as unknown as ScheduleServices, requests, temp('state')));
-    const { tree } = createContextsTree(owned, schedules);
+    const requests = disposables.add(new RefreshRequests());
+    const schedules = disposables.add(new Schedules(services as unknown as ScheduleServices, requests, temp('state')));
+    const { tree } = createContextsTree(disposables, schedules);
     return async () => {
       requests.request();
       const row = (await tree.getChildren()).find((each) => each.context === context) ?? assert.fail('no row');
@@ -74,7 +74,7 @@ describe('backup schedules', () => {
     // The backup of an account without streams fails.
     await schedule({});
     await eventually(assertOneFailedRun);
-    const readWarningState = openWindow();
+    const readWarningState = simulateOtherWindow();
     await eventually(async () => {
       const { isWarned, badge, tooltip } = await readWarningState();
       assert.deepEqual([isWarned, badge], [true, 1]);
@@ -95,7 +95,7 @@ describe('backup schedules', () => {
     await settings.update('protectedContexts', [context], ConfigurationTarget.Global);
     try {
       await schedule({});
-      const readWarningState = openWindow();
+      const readWarningState = simulateOtherWindow();
       await eventually(async () => {
         const { isWarned, badge, tooltip } = await readWarningState();
         assert.deepEqual([isWarned, badge], [true, 1]);

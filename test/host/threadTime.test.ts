@@ -51,7 +51,7 @@ describe('the extension host thread @full', () => {
     await createBigStream(server.url, { name: 'BIG', megabytes: 200, mixed: true });
     writeContext('thread', { url: server.url });
     const directory = join(folder, 'backups');
-    const roundTrip = async () => {
+    const backUpVerifyAndRestore = async () => {
       const options = { context: 'thread', data: true, directory };
       const backup = await commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
       const source = backup.directory ?? '';
@@ -64,7 +64,7 @@ describe('the extension host thread @full', () => {
       });
       assert.deepEqual([back.streams[0]?.outcome, back.streams[0]?.differences], ['restored', []]);
     };
-    await assertNonBlocking('a transfer', roundTrip, maxCpuShare);
+    await assertNonBlocking('a transfer', backUpVerifyAndRestore, maxCpuShare);
     await deleteStream(server.url, 'BIG');
   });
 

@@ -23,14 +23,14 @@ export interface BusyBucketOptions {
 export async function runBusyBucket({ seed, origin, target, folder }: BusyBucketOptions): Promise<ModelReport> {
   const random = new Random(seed);
   const [stream, prefix] = [`KV_B${seed}`, `$KV.B${seed}`];
-  const shape = {
+  const workload = {
     keys: random.between(3000, 12_000),
     hotKeys: random.pick(1, 10, 50),
     history: random.pick(1, 1, 1, 2, 5),
     rollupPercent: random.pick(0, 0, 50),
     writeIntervalMs: random.pick(0, 1, 5),
   };
-  const [client, reader] = [await PlainClient.connect(origin.url), await PlainClient.connect(target.url)];
+  const [client, targetClient] = [await PlainClient.connect(origin.url), await PlainClient.connect(target.url)];
   const writtenBySeq = new Map<number, string>();
   const latestSeqBySubject = new Map<string, number>();
   const put = async (key: number, isRollup = false) => {
@@ -43,16 +43,21 @@ export async function runBusyBucket({ seed, origin, target, folder }: BusyBucket
     latestSeqBySubject.set(subject, seq);
   };
   try {
-    const limits = { max_msgs_per_subject: shape.history, discard: 'new', allow_rollup_hdrs: true, deny_delete: true };
+    const limits = {
+      max_msgs_per_subject: workload.history,
+      discard: 'new',
+      allow_rollup_hdrs: true,
+      deny_delete: true,
+    };
     await client.requestOrThrow(`STREAM.CREATE.${stream}`, { name: stream, subjects: [`${prefix}.>`], ...limits });
-    await inParallel([...Array(shape.keys).keys()], 64, (key) => put(key));
+    await inParallel([...Array(workload.keys).keys()], 64, (key) => put(key));
     const before = new Map(latestSeqBySubject);
 
     let isRunning = true;
     const rewriteHotKeys = async () => {
       while (isRunning) {
-        await put(random.between(0, shape.hotKeys - 1), random.chancePercent(shape.rollupPercent));
-        if (shape.writeIntervalMs > 0) await delay(shape.writeIntervalMs);
+        await put(random.between(0, workload.hotKeys - 1), random.chancePercent(workload.rollupPercent));
+        if (workload.writeIntervalMs > 0) await delay(workload.writeIntervalMs);
       }
     };
     const backup = runBackup(backupRequest(plainSettings(origin.url), folder, { streams: [stream] }));
@@ -60,7 +65,7 @@ export async function runBusyBucket({ seed, origin, target, folder }: BusyBucket
     const problems = result.streams.flatMap(({ error }) => (error ? [`backup is incomplete: ${error.message}`] : []));
 
     if (result.directory !== undefined) await runRestore(restoreRequest(plainSettings(target.url), result.directory));
-    const messages = [...((await readObservedStream(reader, stream))?.messages.values() ?? [])];
+    const messages = [...((await readObservedStream(targetClient, stream))?.messages.values() ?? [])];
     const restored = new Map(messages.map(({ subject, seq }) => [subject, seq]));
     const failures = {
       'keys are missing': [...before.keys()].filter((subject) => !restored.has(subject)),
@@ -72,11 +77,11 @@ export async function runBusyBucket({ seed, origin, target, folder }: BusyBucket
     for (const [what, { length }] of Object.entries(failures)) if (length > 0) problems.push(`${length} ${what}`);
 
     await client.sendRequest(`STREAM.DELETE.${stream}`);
-    await reader.sendRequest(`STREAM.DELETE.${stream}`);
-    const fault = { where: `${stream} on ${origin.version}`, what: problems, history: [JSON.stringify(shape)] };
-    const counts = { steps: writtenBySeq.size - shape.keys, backups: 1, live: 1, restores: 1, refused: 0 };
+    await targetClient.sendRequest(`STREAM.DELETE.${stream}`);
+    const fault = { where: `${stream} on ${origin.version}`, what: problems, history: [JSON.stringify(workload)] };
+    const counts = { steps: writtenBySeq.size - workload.keys, backups: 1, live: 1, restores: 1, refused: 0 };
     return { ...counts, faults: problems.length === 0 ? [] : [fault] };
   } finally {
-    await Promise.all([client.close(), reader.close()]);
+    await Promise.all([client.close(), targetClient.close()]);
   }
 }

@@ -6,7 +6,7 @@ import type { ObservedConsumer, ObservedMessage, ObservedStream } from './observ
  * A stream's backup result, with the stream's state before and after the backup. The backup reflects a moment between
  * the two.
  */
-export interface BackupObservation {
+export interface StreamBackupStates {
   before: ObservedStream;
   after: ObservedStream;
   /** Whether clients used the stream during the backup. */
@@ -15,12 +15,12 @@ export interface BackupObservation {
 }
 
 /** Returns whether the stream was unchanged during the backup, in which case the backup must match it exactly. */
-export function wasIdleDuringBackup({ before, after, inUse }: BackupObservation): boolean {
+export function wasIdleDuringBackup({ before, after, inUse }: StreamBackupStates): boolean {
   return !inUse && isDeepStrictEqual({ ...before, at: after.at }, after);
 }
 
 /** Checks a backup result against the server's state, and returns the problems. */
-export function checkModelBackup(backedUp: BackupObservation): string[] {
+export function checkModelBackup(backedUp: StreamBackupStates): string[] {
   const { before, result } = backedUp;
   const { outcome, verified, compared, messages, error } = result;
   if (outcome !== 'backedUp') return [`backup ${outcome}: ${error?.message}`];
@@ -34,7 +34,7 @@ export function checkModelBackup(backedUp: BackupObservation): string[] {
 }
 
 /** Returns the ways in which a restored stream differs from the backed-up one: extra, missing or changed data. */
-export function findRestoreDifferences(backedUp: BackupObservation, restored: ObservedStream): string[] {
+export function findRestoreDifferences(backedUp: StreamBackupStates, restored: ObservedStream): string[] {
   return [
     ...compareSequences(backedUp, restored),
     ...compareMessages(backedUp, restored),
@@ -42,12 +42,12 @@ export function findRestoreDifferences(backedUp: BackupObservation, restored: Ob
   ];
 }
 
-function compareSequences({ before, after }: BackupObservation, restored: ObservedStream): string[] {
+function compareSequences({ before, after }: StreamBackupStates, restored: ObservedStream): string[] {
   const isBetween = restored.lastSeq >= before.lastSeq && restored.lastSeq <= after.lastSeq;
   return isBetween ? [] : [`last sequence ${restored.lastSeq}, was ${before.lastSeq} to ${after.lastSeq}`];
 }
 
-function compareMessages({ before, after }: BackupObservation, restored: ObservedStream): string[] {
+function compareMessages({ before, after }: StreamBackupStates, restored: ObservedStream): string[] {
   const differences: string[] = [];
   for (const [seq, message] of restored.messages) {
     const original = before.messages.get(seq) ?? after.messages.get(seq);
@@ -65,7 +65,7 @@ function compareMessages({ before, after }: BackupObservation, restored: Observe
   return differences;
 }
 
-function compareConsumers({ before, after, inUse, result }: BackupObservation, restored: ObservedStream): string[] {
+function compareConsumers({ before, after, inUse, result }: StreamBackupStates, restored: ObservedStream): string[] {
   const names = new Set([...before.consumers.keys(), ...restored.consumers.keys()]);
   // Messages can expire between two requests, which changes the pending counts of consumers.
   const mayHaveExpiredMessages = [...before.messages.values()].some((message) => mayHaveExpired(message, restored));

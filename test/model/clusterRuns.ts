@@ -16,7 +16,7 @@ import {
 import { eventually } from '../support/eventually';
 import type { NatsServer } from '../support/servers/natsServer';
 import type { ModelReport } from './modelRun';
-import { changeMessages, type OperationTarget } from './operations';
+import { applyRandomMessageChange, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
 import { Random } from './random';
 import { randomLimits } from './randomConfigs';
@@ -140,7 +140,8 @@ async function withClusterStream(
  */
 async function applyRandomChanges(clusterStream: ClusterStream): Promise<void> {
   const { client, stream, random, history } = clusterStream;
-  for (let steps = random.between(3, 15); steps > 0; steps -= 1) history.push(await changeMessages(clusterStream));
+  for (let steps = random.between(3, 15); steps > 0; steps -= 1)
+    history.push(await applyRandomMessageChange(clusterStream));
   await client.publish(`${stream}.a`, random.bytes(20));
 }
 

@@ -2,14 +2,14 @@ import type { PlannedStream } from '../../src/engine/jobs/restore/plan/restorePl
 import type { StreamRestoreResult } from '../../src/engine/results/runResults';
 import type { NatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2 } from '../support/servers/tools';
-import { mayHaveExpired, type BackupObservation } from './checkResults';
+import { mayHaveExpired, type StreamBackupStates } from './checkResults';
 import type { ObservedConsumer, ObservedMessage, ObservedStream } from './observedStream';
 
 /** Servers, results and stream states that determine whether a known server limitation explains a difference. */
 export interface DifferenceContext {
   origin: NatsServer;
   target?: NatsServer;
-  backedUp: BackupObservation;
+  backedUp: StreamBackupStates;
   planned?: PlannedStream;
   reported?: StreamRestoreResult;
   restored?: ObservedStream;

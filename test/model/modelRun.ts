@@ -8,7 +8,7 @@ import {
   wasIdleDuringBackup,
   checkModelBackup,
   checkModelRestore,
-  type BackupObservation,
+  type StreamBackupStates,
 } from './checkResults';
 import { findKnownLimitation } from './knownLimitations';
 import { applyRandomOperation, type OperationTarget } from './operations';
@@ -106,7 +106,7 @@ async function backUp(
   folder: string,
   inUse: boolean,
   report: ModelReport,
-): Promise<{ backedUp: Map<string, BackupObservation>; directory: string | undefined }> {
+): Promise<{ backedUp: Map<string, StreamBackupStates>; directory: string | undefined }> {
   const readStates = () => Promise.all(streams.map(({ client, stream }) => readObservedStream(client, stream)));
   const names = streams.map(({ stream }) => stream);
   const before = await readStates();
@@ -123,7 +123,7 @@ async function backUp(
   const { result } = await backup.finally(() => (running = false));
   await backgroundLoad;
   const after = await readStates();
-  const backedUp = new Map<string, BackupObservation>();
+  const backedUp = new Map<string, StreamBackupStates>();
   for (const [index, stream] of streams.entries()) {
     const reported = result.streams.find(({ name }) => name === stream.stream);
     const [stateBefore, stateAfter] = [before[index], after[index]];
@@ -146,7 +146,7 @@ async function restoreAndCompare(
   target: NatsServer,
   origin: NatsServer,
   directory: string | undefined,
-  backedUp: ReadonlyMap<string, BackupObservation>,
+  backedUp: ReadonlyMap<string, StreamBackupStates>,
   streams: readonly ModelStream[],
   report: ModelReport,
 ): Promise<void> {

@@ -31,7 +31,7 @@ export async function applyRandomOperation(subject: OperationTarget): Promise<st
 }
 
 /** Publishes, deletes or purges messages at random, and returns a description of the change. */
-export async function changeMessages(subject: OperationTarget): Promise<string> {
+export async function applyRandomMessageChange(subject: OperationTarget): Promise<string> {
   return await subject.random.pick<Operation>(publish, publish, publish, publish, deleteMessage, purge)(subject);
 }
 

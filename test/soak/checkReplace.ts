@@ -4,9 +4,14 @@ import type { RestoreResult } from '../../src/engine/results/runResults';
 import { withNatsServer } from '../support/servers/natsServer';
 import { readAccount, type StreamContents } from './streamContents';
 import type { Finding } from './finding';
-import { compareStreamCopy, restoreWithNatsCli, type AccountContents, type AccountObservation } from './checkStreams';
+import {
+  compareStreamCopy,
+  restoreWithNatsCli,
+  type AccountContents,
+  type AccountBeforeAndAfter,
+} from './checkStreams';
 
-export interface ReplaceObservation extends AccountObservation {
+export interface ReplaceObservation extends AccountBeforeAndAfter {
   /** State of the account when the backup being restored was taken. */
   backedUp: AccountContents;
   /** Folder that holds the safety backups of the context. */

@@ -8,7 +8,7 @@ import type { Finding } from './finding';
 export type AccountContents = ReadonlyMap<string, StreamContents | undefined>;
 
 /** The observed state of the account before and after a run. */
-export interface AccountObservation {
+export interface AccountBeforeAndAfter {
   before: AccountContents;
   after: AccountContents;
   /** Whether a server was killed, which can lose the latest consumer state. */
@@ -24,7 +24,7 @@ export interface AccountObservation {
 export async function checkSoakBackup(
   version: string,
   result: BackupResult,
-  observed: AccountObservation,
+  observed: AccountBeforeAndAfter,
 ): Promise<Finding[]> {
   const saved = result.streams.filter(({ outcome }) => outcome === 'backedUp');
   const { directory } = result;
@@ -97,7 +97,7 @@ export async function restoreWithNatsCli(url: string, folder: string, attempts =
  */
 export function checkSoakRestore(
   result: RestoreResult,
-  observed: AccountObservation,
+  observed: AccountBeforeAndAfter,
   isForeign: (stream: StreamRestoreResult) => boolean,
 ): Finding[] {
   return result.streams.flatMap((stream) => {
@@ -110,7 +110,7 @@ export function checkSoakRestore(
 
 function findRestoreProblem(
   result: StreamRestoreResult,
-  observed: AccountObservation,
+  observed: AccountBeforeAndAfter,
   isForeign: boolean,
 ): string | undefined {
   const { name, outcome, leftBehind, compared } = result;
@@ -132,7 +132,7 @@ function findRestoreProblem(
  */
 export function compareStreamCopy(
   copy: StreamContents | undefined,
-  { before, after, serverKilled }: AccountObservation,
+  { before, after, serverKilled }: AccountBeforeAndAfter,
   name: string,
   mayBeMissing: readonly string[],
 ): string | undefined {

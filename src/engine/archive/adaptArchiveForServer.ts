@@ -31,7 +31,7 @@ export async function* adaptArchiveForServer(
   { index, ahead = [] }: ArchiveAdjustments,
   indexVersion: number,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const files: ChangedFile[] = ahead.map(createFileReplacement);
+  const files: ChangedFile[] = ahead.map(createOverwrittenFile);
   // Servers before 2.10 do not use `index.db` at all. The restore plan reports the consequences.
   if (index !== undefined && indexVersion > 0 && index.version > indexVersion) {
     const downgrader = new IndexDowngrader(index.size, index.version, indexVersion, stream);
@@ -40,7 +40,7 @@ export async function* adaptArchiveForServer(
   yield* files.length === 0 ? chunks : rewriteFiles(chunks, files);
 }
 
-function createFileReplacement({ bytes: content, ...place }: ReplacedFile): ChangedFile {
+function createOverwrittenFile({ bytes: content, ...place }: ReplacedFile): ChangedFile {
   let written = 0;
   const write = (bytes: Uint8Array) => {
     bytes.fill(0).set(content.subarray(written, written + bytes.length));
@@ -57,7 +57,7 @@ async function* rewriteFiles(
     (earliest, { place }) => (place.begin < earliest.begin ? place : earliest),
     files[0]!.place,
   );
-  const last = files.reduce((maxEnd, { place }) => Math.max(maxEnd, place.end), 0);
+  const lastChunkEnd = files.reduce((maxEnd, { place }) => Math.max(maxEnd, place.end), 0);
   const storedChunks: Uint8Array[] = [];
   let plainBytes = first.from;
   const decoder = new S2Decoder((plain) => {
@@ -73,7 +73,7 @@ async function* rewriteFiles(
   let position = 0;
   for await (const chunk of chunks) {
     const clampOffset = (at: number) => Math.max(0, Math.min(chunk.length, at - position));
-    const [begin, end] = [clampOffset(first.begin), clampOffset(last)];
+    const [begin, end] = [clampOffset(first.begin), clampOffset(lastChunkEnd)];
     position += chunk.length;
     if (begin > 0) yield chunk.subarray(0, begin);
     for (const slice of splitIntoSlices(chunk.subarray(begin, end))) {

@@ -134,13 +134,13 @@ class Verifier implements ArchiveVerifier {
   private describeError(error: BackupError): BackupError {
     const { stream } = this.options;
     const archiveLabel = stream === undefined ? 'The archive' : `The archive of stream "${stream}"`;
-    const fault = {
+    const problemText = {
       archiveTruncated: 'is incomplete',
       archiveMismatch: 'belongs to a different stream',
       limitExceeded: 'exceeds a limit',
     }[error.code as string];
     const location = `chunk ${this.s2.chunkCount}, byte ${this.s2.compressedBytes} of the archive`;
-    const text = `${archiveLabel} ${fault ?? 'is damaged'}: ${error.message} (${location}). Use another backup, or create a new one.`;
+    const text = `${archiveLabel} ${problemText ?? 'is damaged'}: ${error.message} (${location}). Use another backup, or create a new one.`;
     return new BackupError(error.code, text, { cause: error });
   }
 }

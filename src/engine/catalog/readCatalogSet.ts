@@ -31,8 +31,10 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
     const folder = path.slice(0, path.lastIndexOf('/'));
     fileCounts.set(folder, (fileCounts.get(folder) ?? 0) + 1);
   });
-  const saved = manifest.streams.filter(({ outcome }) => outcome === 'backedUp' || outcome === 'configurationOnly');
-  set.points = await inParallel(saved, maxConcurrentReads, async (entry): Promise<RestorePoint> => {
+  const savedStreams = manifest.streams.filter(
+    ({ outcome }) => outcome === 'backedUp' || outcome === 'configurationOnly',
+  );
+  set.points = await inParallel(savedStreams, maxConcurrentReads, async (entry): Promise<RestorePoint> => {
     const { name: stream, takenAt = started, folder } = entry;
     const isListed = fileCounts.get(`${dataFolder}/${folder}`) === filesPerStream;
     return {

@@ -107,8 +107,14 @@ function evaluateSafetyBackup(point: RestorePoint, history: StreamHistory, catal
   if (point === onlyCopy) return 'onlyCopy';
   if (catalog.input.now - point.time < minSafetyAgeMs) return 'recentSafety';
   // The safety backup may contain messages that were published after the last backup and lost in the reset.
-  const mayBeLost = resets.some(({ before, seenAt }) => (before?.time ?? 0) < point.time && point.time < seenAt);
-  const isReplaced = latest !== undefined && latest.time > point.time && !mayBeLost && !isLostUnnoticed(point, history);
+  const canHoldLostMessages = resets.some(
+    ({ before, seenAt }) => (before?.time ?? 0) < point.time && point.time < seenAt,
+  );
+  const isReplaced =
+    latest !== undefined &&
+    latest.time > point.time &&
+    !canHoldLostMessages &&
+    !hasUnconfirmedMessageLoss(point, history);
   return isReplaced ? undefined : 'neededSafety';
 }
 
@@ -116,7 +122,7 @@ function evaluateSafetyBackup(point: RestorePoint, history: StreamHistory, catal
  * Returns whether the stream lost the messages of a safety backup without the user's consent and before any other
  * backup captured them.
  */
-function isLostUnnoticed({ set, stream, sample, time }: RestorePoint, { points }: StreamHistory): boolean {
+function hasUnconfirmedMessageLoss({ set, stream, sample, time }: RestorePoint, { points }: StreamHistory): boolean {
   if (set.safety === 'replace' || set.safety === 'delete' || set.safety === 'purge') return false;
   const first = points.filter(isDataRestorePoint).find((point) => point.set.safety === undefined);
   return (

@@ -36,13 +36,13 @@ export interface StreamHistory {
 }
 
 /** Consecutive restore points of a stream with no loss or rewind of messages between them. */
-interface Lineage {
+interface HistorySegment {
   points: DataRestorePoint[];
   /** The most recent stream state in this segment. The next state is compared with it to detect a reset. */
   tip?: StreamSample;
 }
 
-type EndedLineage = Lineage & Pick<Reset, 'after' | 'seenAt' | 'reason'>;
+type EndedHistorySegment = HistorySegment & Pick<Reset, 'after' | 'seenAt' | 'reason'>;
 
 interface HistoryStep {
   time: number;
@@ -63,7 +63,7 @@ export function buildHistory(
   const withData = points.filter(isDataRestorePoint);
   const regularPoints = withData.filter(({ set }) => set.safety === undefined);
   const isUsable = (point: DataRestorePoint) => point.isComplete && isGood(point);
-  const findLastGoodPoint = ({ points: lost }: Lineage) => {
+  const findLastGoodPoint = ({ points: lost }: HistorySegment) => {
     const candidates = lost.filter((point) => point.sample.messages > 0 && isGood(point));
     return selectLatestPoint(candidates.filter(isUsable)) ?? candidates.at(-1);
   };
@@ -73,7 +73,7 @@ export function buildHistory(
     findLastGoodPoint,
   );
   const resets = ended
-    .filter((lineage) => !isAccepted(lineage, log.acceptances))
+    .filter((segment) => !isAccepted(segment, log.acceptances))
     .map((each) => ({
       lost: each.points,
       before: findLastGoodPoint(each),
@@ -108,10 +108,10 @@ function mergeHistorySteps(
 function splitAtResets(
   stream: string,
   steps: readonly HistoryStep[],
-  findLastGoodPoint: (lineage: Lineage) => DataRestorePoint | undefined,
-): { current: Lineage; ended: EndedLineage[] } {
-  let current: Lineage = { points: [] };
-  const ended: { lineage: EndedLineage; before: DataRestorePoint | undefined }[] = [];
+  findLastGoodPoint: (segment: HistorySegment) => DataRestorePoint | undefined,
+): { current: HistorySegment; ended: EndedHistorySegment[] } {
+  let current: HistorySegment = { points: [] };
+  const ended: { lineage: EndedHistorySegment; before: DataRestorePoint | undefined }[] = [];
   for (const { time, sample, point, isConfirmed, isMissing } of steps) {
     const loss = isConfirmed || current.tip === undefined ? undefined : findReset(stream, current.tip, sample, time);
     const index = ended.findLastIndex(
@@ -126,10 +126,10 @@ function splitAtResets(
     current.tip = sample;
     if (point !== undefined) current.points.push(point);
   }
-  return { current, ended: ended.map(({ lineage }) => lineage) };
+  return { current, ended: ended.map(({ lineage: segment }) => segment) };
 }
 
-function isAccepted({ points }: Lineage, acceptances: readonly ResetAcceptance[]): boolean {
+function isAccepted({ points }: HistorySegment, acceptances: readonly ResetAcceptance[]): boolean {
   const time = points.at(-1)?.time ?? NaN;
   return acceptances.some(({ from, through }) => from <= time && time <= through);
 }

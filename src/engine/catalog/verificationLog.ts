@@ -57,20 +57,24 @@ export class VerificationLog {
   /**
    * Stores verification results, replacing earlier results for the same files.
    *
-   * @param isComplete Whether to discard the earlier results for all other files too.
+   * @param shouldReplaceAll Whether to discard the earlier results for all other files too.
    */
-  async record(set: string, results: readonly FileVerificationResult[], isComplete = false): Promise<void> {
+  async record(set: string, results: readonly FileVerificationResult[], shouldReplaceAll = false): Promise<void> {
     if (results.length === 0) return;
     // Each write starts from the previous one, so concurrent calls must not overlap.
-    await (this.lastWrite = this.lastWrite.then(() => this.write(set, results, isComplete)));
+    await (this.lastWrite = this.lastWrite.then(() => this.write(set, results, shouldReplaceAll)));
   }
 
-  private async write(set: string, results: readonly FileVerificationResult[], isComplete: boolean): Promise<void> {
+  private async write(
+    set: string,
+    results: readonly FileVerificationResult[],
+    shouldReplaceAll: boolean,
+  ): Promise<void> {
     const time = Date.now();
     const added = await inParallel(results, maxConcurrentStats, async (result) => {
       return { ...result, time, modified: await readModifiedTime(set, result.file) };
     });
-    const earlier = isComplete ? [] : await this.load(set);
+    const earlier = shouldReplaceAll ? [] : await this.load(set);
     const files = [...new Map([...earlier, ...added].map((each) => [each.file, each])).values()];
     this.unsaved.set(set, files);
     await writeCatalogFile(dirname(set), [folderName, `${basename(set)}.json`], { files }).then(

@@ -47,7 +47,7 @@ export async function transferVerify(
   // Fall back to inline hashing, because a thread that fails to start must not fail the verification.
   const hash = shouldUseThread ? await createThreadedHash(workerFile).catch(createInlineHash) : createInlineHash();
   try {
-    const summary = await readToEnd(task, { identity, hash, observer }, emit, signal);
+    const summary = await verifyAndHashArchive(task, { identity, hash, observer }, emit, signal);
     const sha256 = await hash.digest();
     checkHash(task, sha256);
     checkConfigurations(summary);
@@ -57,7 +57,7 @@ export async function transferVerify(
   }
 }
 
-async function readToEnd(
+async function verifyAndHashArchive(
   task: VerifyTask,
   { identity, hash, observer }: { identity: FileIdentity; hash: Sha256; observer: MessageObserver | undefined },
   emit: (progress: TransferProgress) => void,
@@ -79,7 +79,7 @@ async function readToEnd(
   for await (const bytes of archive.chunks) {
     for (let at = 0; at < bytes.length;) {
       at = verifier.writeChunk(bytes, at);
-      if (!yieldTimer.isDue()) continue;
+      if (!yieldTimer.checkAndResetIfDue()) continue;
       report();
       await setImmediate();
       throwIfAborted(signal, `Verifying ${task.archivePath}`);
@@ -95,7 +95,7 @@ async function readToEnd(
 class YieldTimer {
   private lastYieldTime = performance.now();
 
-  isDue(): boolean {
+  checkAndResetIfDue(): boolean {
     const now = performance.now();
     if (now - this.lastYieldTime < progressIntervalMs) return false;
     this.lastYieldTime = now;
@@ -116,15 +116,15 @@ function checkConfigurations({ format, config, consumers }: ArchiveSummary): voi
 function checkConfiguration(
   kind: ConfigurationKind,
   config: JsonObject,
-  subject: string,
+  ownerLabel: string,
   allowUnknownEnumValues: boolean,
 ): void {
   const misspelling = findMisspelling(kind, config);
   if (misspelling !== undefined)
-    throw new BackupError('archiveDamaged', `The archive's ${subject} ${misspelling.message}`);
+    throw new BackupError('archiveDamaged', `The archive's ${ownerLabel} ${misspelling.message}`);
   const field = findUnreadableValue(kind, config, allowUnknownEnumValues);
   if (field === undefined) return;
-  const text = `The archive's ${subject} has a value for "${field}" that no server can read. Use another backup.`;
+  const text = `The archive's ${ownerLabel} has a value for "${field}" that no server can read. Use another backup.`;
   throw new BackupError('archiveDamaged', text);
 }
 

@@ -69,7 +69,7 @@ export async function abandonIfHungAfterAbort<T>(
 ): Promise<T> {
   let isFinished = false;
   let stopListening: () => void = () => undefined;
-  const graceElapsed = new Promise<'hangs'>((resolve) => {
+  const hangDetected = new Promise<'hangs'>((resolve) => {
     stopListening = onAbort(signal, () => {
       void (async () => {
         do await delay(probeIntervalMs, undefined, { ref: false });
@@ -79,7 +79,7 @@ export async function abandonIfHungAfterAbort<T>(
     });
   });
   try {
-    const outcome = await Promise.race([work.then((result) => ({ result })), graceElapsed]);
+    const outcome = await Promise.race([work.then((result) => ({ result })), hangDetected]);
     return outcome === 'hangs' ? fallback() : outcome.result;
   } finally {
     isFinished = true;

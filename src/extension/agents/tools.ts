@@ -68,12 +68,12 @@ function createBackupsTool(sets: BackupSets): Tool {
       for (const each of new Set(backups.flatMap((backup) => backup.context ?? []))) {
         for (const entry of await (await sets.readCatalog(each)).selectRecoveryBackups()) entries.push(entry);
       }
-      const latest = groupBy(entries, ([, backup]) => latestBackupOf(backup)?.directory);
-      const beforeReset = groupBy(entries, ([, { reset, directory }]) => reset && directory);
+      const entriesByLatestDirectory = groupBy(entries, ([, backup]) => latestBackupOf(backup)?.directory);
+      const entriesByPreResetDirectory = groupBy(entries, ([, { reset, directory }]) => reset && directory);
       return backups.map((backup) => ({
         ...backup,
-        latestGoodOf: latest.get(backup.path)?.map(([stream]) => stream),
-        lastBeforeResetOf: beforeReset.get(backup.path)?.map(([stream]) => stream),
+        latestGoodOf: entriesByLatestDirectory.get(backup.path)?.map(([stream]) => stream),
+        lastBeforeResetOf: entriesByPreResetDirectory.get(backup.path)?.map(([stream]) => stream),
       }));
     },
   };

@@ -7,7 +7,7 @@ import type { Command } from './options/command';
  * Creates the command that cancels running operations, for users who see progress in the log instead of in a
  * notification.
  */
-export function cancel(runner: Runner): Command<'cancel'> {
+export function createCancelCommand(runner: Runner): Command<'cancel'> {
   const cancelAll = () => runner.cancelAll();
   return {
     run: () => Promise.resolve(cancelAll()),

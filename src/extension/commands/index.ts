@@ -29,67 +29,67 @@ import type { Removals } from '../services/runs/removals';
 import type { Transfers } from '../services/runs/transfers';
 import type { Log } from '../ui/log';
 import type { Notifier } from '../ui/notify';
-import { allowProgram } from './contexts/allowProgram';
-import { backupAccount } from './backup/backupAccount';
+import { createAllowProgramCommand } from './contexts/allowProgram';
+import { createBackupAccountCommand } from './backup/backupAccount';
 import { BackupPrompts } from './backup/backupPrompts';
-import { backupConfiguration } from './backup/backupConfiguration';
+import { createBackupConfigurationCommand } from './backup/backupConfiguration';
 import { createBackupRowCommands } from './backup/rowCommands';
-import { backupStream } from './backup/backupStream';
-import { copyBackup } from './sets/copyBackup';
-import { deleteBackup } from './sets/deleteBackup';
-import { pruneBackups } from './sets/pruneBackups';
-import { renameBackup } from './sets/renameBackup';
-import { cancel } from './cancel';
-import { changeStreams, createStreamChangePlanner } from './plan/changeStreams';
-import { planChange } from './plan/planChange';
+import { createBackupStreamCommand } from './backup/backupStream';
+import { createCopyBackupCommand } from './sets/copyBackup';
+import { createDeleteBackupCommand } from './sets/deleteBackup';
+import { createPruneBackupsCommand } from './sets/pruneBackups';
+import { createRenameBackupCommand } from './sets/renameBackup';
+import { createCancelCommand } from './cancel';
+import { createChangeStreamsCommand, createStreamChangePlanner } from './plan/changeStreams';
+import { createPlanChangeCommand } from './plan/planChange';
 import type { CommandTable, RowCommand } from './options/command';
-import { compareBackups } from './compare/compareBackups';
-import { compareWithLive } from './compare/compareWithLive';
+import { createCompareBackupsCommand } from './compare/compareBackups';
+import { createCompareWithLiveCommand } from './compare/compareWithLive';
 import { ComparisonPrompts } from './compare/comparisonPrompts';
 import { ConfigurationBackupPrompts } from './backup/configurationBackupPrompts';
 import { ConfigurationSources } from './plan/configurationSources';
 import { ConfigurationPrompts } from './plan/configurationPrompts';
 import { CopyPrompts } from './copy/copyPrompts';
-import { copyStream } from './copy/copyStream';
-import { promoteMirror } from './copy/promoteMirror';
+import { createCopyStreamCommand } from './copy/copyStream';
+import { createPromoteMirrorCommand } from './copy/promoteMirror';
 import { PromotionPrompts } from './copy/promotionPrompts';
-import { ContextConnection } from './contexts/contextConnection';
+import { ContextConnectionPrompts } from './contexts/contextConnection';
 import { ContextPrompts } from './contexts/contextPrompts';
 import { createDeleteCommands } from './delete/deleteCommands';
 import { DeletePrompts } from './delete/deletePrompts';
 import { MessageLossPrompts } from './plan/messageLossPrompts';
-import { exportTgz } from './restore/exportTgz';
-import { extractToStore } from './restore/extractToStore';
+import { createExportTgzCommand } from './restore/exportTgz';
+import { createExtractToStoreCommand } from './restore/extractToStore';
 import { ExistingStreamPrompts } from './restore/existingStreamPrompts';
-import { openBackupFolder } from './backup/openBackupFolder';
+import { createOpenBackupFolderCommand } from './backup/openBackupFolder';
 import { createMessagesCommands } from './messages/messagesCommands';
-import { showMessages } from './messages/showMessages';
+import { createShowMessagesCommand } from './messages/showMessages';
 import { createPlanCommands } from './plan/planCommands';
-import { cleanUpRestore } from './recovery/cleanUpRestore';
-import { acceptReset } from './recovery/acceptReset';
-import { assessRecovery } from './recovery/assessRecovery';
-import { openRunbook } from './recovery/openRunbook';
+import { createCleanUpRestoreCommand } from './recovery/cleanUpRestore';
+import { createAcceptResetCommand } from './recovery/acceptReset';
+import { createAssessRecoveryCommand } from './recovery/assessRecovery';
+import { createOpenRunbookCommand } from './recovery/openRunbook';
 import { createRecoveryRowCommands } from './recovery/recoveryRowCommands';
-import { removePeer } from './recovery/removePeer';
+import { createRemovePeerCommand } from './recovery/removePeer';
 import { PeerRemovalPrompts } from './recovery/peerRemovalPrompts';
-import { scaleReplicas } from './recovery/scaleReplicas';
-import { stepDown } from './recovery/stepDown';
+import { createScaleReplicasCommand } from './recovery/scaleReplicas';
+import { createStepDownCommand } from './recovery/stepDown';
 import { SystemContexts } from './recovery/systemContexts';
-import { refresh } from './refresh';
-import { removeContext } from './contexts/removeContext';
-import { restoreConfiguration } from './plan/restoreConfiguration';
+import { createRefreshCommand } from './refresh';
+import { createRemoveContextCommand } from './contexts/removeContext';
+import { createRestoreConfigurationCommand } from './plan/restoreConfiguration';
 import { createEditedRestorePlanner, RestoreChangePrompts } from './restore/restoreChangePrompts';
 import { RestorePrompts } from './restore/restorePrompts';
-import { restoreStream } from './restore/restoreStream';
-import { addContext, editContext } from './contexts/saveContext';
-import { scheduleBackups } from './schedules/scheduleBackups';
-import { selectContext } from './contexts/selectContext';
-import { showConfiguration, showInformation } from './contexts/showLive';
-import { testContext } from './contexts/testContext';
-import { showLog } from './showLog';
-import { verifyBackup } from './backup/verifyBackup';
+import { createRestoreStreamCommand } from './restore/restoreStream';
+import { createAddContextCommand, createEditContextCommand } from './contexts/saveContext';
+import { createScheduleBackupsCommand } from './schedules/scheduleBackups';
+import { createSelectContextCommand } from './contexts/selectContext';
+import { createShowConfigurationCommand, createShowInformationCommand } from './contexts/showLive';
+import { createTestContextCommand } from './contexts/testContext';
+import { createShowLogCommand } from './showLog';
+import { createVerifyBackupCommand } from './backup/verifyBackup';
 import { WritePrompts } from './contexts/writePrompts';
-import { connectContext } from './contexts/connectContext';
+import { createConnectContextCommand } from './contexts/connectContext';
 
 /** The services that commands depend on. Each command receives only those that it needs. */
 export interface CommandServices {
@@ -182,58 +182,58 @@ export function createCommands(services: CommandServices): {
     notifier,
   );
   const table: CommandTable = {
-    addContext: addContext(contextCommandServices),
-    editContext: editContext(contextCommandServices),
-    removeContext: removeContext(editor, contextPrompts),
-    selectContext: selectContext(editor, contextPrompts),
-    testContext: testContext(services.connections, connection, contextPrompts),
-    backupStream: backupStream(transfers, backupPrompts),
-    backupAccount: backupAccount(transfers, backupPrompts),
-    scheduleBackups: scheduleBackups(services, contextPrompts, backupPrompts),
-    backupConfiguration: backupConfiguration(configurations, configurationBackups),
-    restoreConfiguration: restoreConfiguration(configurations, guard, configurationPrompts),
-    compareWithLive: compareWithLive(comparisons, comparisonPrompts),
-    compareBackups: compareBackups(comparisons, comparisonPrompts),
-    changeStreams: changeStreams(configurations, guard, drafts, contextPrompts),
-    restoreStream: restoreStream(transfers, guard, restorePrompts),
-    copyStream: copyStream(services.copies, guard, copyPrompts),
-    openRunbook: openRunbook(services.runbooks, contextPrompts),
-    cleanUpRestore: cleanUpRestore(services.restoreCleanUps, services.recoveries, guard, {
+    addContext: createAddContextCommand(contextCommandServices),
+    editContext: createEditContextCommand(contextCommandServices),
+    removeContext: createRemoveContextCommand(editor, contextPrompts),
+    selectContext: createSelectContextCommand(editor, contextPrompts),
+    testContext: createTestContextCommand(services.connections, connection, contextPrompts),
+    backupStream: createBackupStreamCommand(transfers, backupPrompts),
+    backupAccount: createBackupAccountCommand(transfers, backupPrompts),
+    scheduleBackups: createScheduleBackupsCommand(services, contextPrompts, backupPrompts),
+    backupConfiguration: createBackupConfigurationCommand(configurations, configurationBackups),
+    restoreConfiguration: createRestoreConfigurationCommand(configurations, guard, configurationPrompts),
+    compareWithLive: createCompareWithLiveCommand(comparisons, comparisonPrompts),
+    compareBackups: createCompareBackupsCommand(comparisons, comparisonPrompts),
+    changeStreams: createChangeStreamsCommand(configurations, guard, drafts, contextPrompts),
+    restoreStream: createRestoreStreamCommand(transfers, guard, restorePrompts),
+    copyStream: createCopyStreamCommand(services.copies, guard, copyPrompts),
+    openRunbook: createOpenRunbookCommand(services.runbooks, contextPrompts),
+    cleanUpRestore: createCleanUpRestoreCommand(services.restoreCleanUps, services.recoveries, guard, {
       contexts: contextPrompts,
       writes: writePrompts,
       notifier,
     }),
-    promoteMirror: promoteMirror(services.promotions, guard, promotionPrompts),
-    acceptReset: acceptReset(services.resets, contextPrompts, notifier),
-    assessRecovery: assessRecovery(recoveries, contextPrompts),
-    removePeer: removePeer(peers, guard, peerRemovalPrompts),
-    stepDown: stepDown(peers, guard, {
+    promoteMirror: createPromoteMirrorCommand(services.promotions, guard, promotionPrompts),
+    acceptReset: createAcceptResetCommand(services.resets, contextPrompts, notifier),
+    assessRecovery: createAssessRecoveryCommand(recoveries, contextPrompts),
+    removePeer: createRemovePeerCommand(peers, guard, peerRemovalPrompts),
+    stepDown: createStepDownCommand(peers, guard, {
       contexts: contextPrompts,
       systems: systemContexts,
       writes: writePrompts,
       notifier,
     }),
-    scaleReplicas: scaleReplicas(configurations, peers, guard, {
+    scaleReplicas: createScaleReplicasCommand(configurations, peers, guard, {
       ...{ contexts: contextPrompts, plans: configurationPrompts, notifier },
     }),
-    exportTgz: exportTgz(services.extractions, backupSets, notifier),
-    extractToStore: extractToStore(services.extractions, backupSets, notifier),
-    copyBackup: copyBackup(services.setManager, backupSets, notifier),
-    deleteBackup: deleteBackup(services.setManager, backupSets),
-    pruneBackups: pruneBackups(services.setManager, backupSets, notifier),
-    renameBackup: renameBackup(services.setManager, backupSets),
-    verifyBackup: verifyBackup(services.verifier, services.backupSets, notifier),
-    cancel: cancel(runner),
-    openBackupFolder: openBackupFolder(services.backupSets),
-    refresh: refresh(requests),
-    showConfiguration: showConfiguration(services.access, contextPrompts),
-    showInformation: showInformation(services.access, contextPrompts),
+    exportTgz: createExportTgzCommand(services.extractions, backupSets, notifier),
+    extractToStore: createExtractToStoreCommand(services.extractions, backupSets, notifier),
+    copyBackup: createCopyBackupCommand(services.setManager, backupSets, notifier),
+    deleteBackup: createDeleteBackupCommand(services.setManager, backupSets),
+    pruneBackups: createPruneBackupsCommand(services.setManager, backupSets, notifier),
+    renameBackup: createRenameBackupCommand(services.setManager, backupSets),
+    verifyBackup: createVerifyBackupCommand(services.verifier, services.backupSets, notifier),
+    cancel: createCancelCommand(runner),
+    openBackupFolder: createOpenBackupFolderCommand(services.backupSets),
+    refresh: createRefreshCommand(requests),
+    showConfiguration: createShowConfigurationCommand(services.access, contextPrompts),
+    showInformation: createShowInformationCommand(services.access, contextPrompts),
     ...createDeleteCommands(services.removals, guard, services.messages, {
       contexts: contextPrompts,
       deletes: new DeletePrompts(services.removals, writePrompts, notifier),
     }),
-    showLog: showLog(log),
-    showMessages: showMessages(services.messages, contextPrompts, services.backupSets),
+    showLog: createShowLogCommand(log),
+    showMessages: createShowMessagesCommand(services.messages, contextPrompts, services.backupSets),
   };
   const retry: RowCommand = async (selection) => void (await table.refresh.prompt(selection));
   const rows = {
@@ -241,17 +241,17 @@ export function createCommands(services: CommandServices): {
     ...createPlanCommands(plans, configurationPrompts),
     ...createMessagesCommands(services.messages),
     ...createRecoveryRowCommands(recoveries, systemContexts),
-    planChange: planChange(drafts, {
+    planChange: createPlanChangeCommand(drafts, {
       change: createStreamChangePlanner(configurationPrompts),
       restore: createEditedRestorePlanner((...restore) => restorePrompts.restoreFrom(...restore)),
     }),
-    allowProgram: allowProgram(connection, retry),
-    connectContext: connectContext(connection, retry),
+    allowProgram: createAllowProgramCommand(connection, retry),
+    connectContext: createConnectContextCommand(connection, retry),
     retry,
   };
   return { table, rows };
 }
 
-function createContextConnection({ contexts, connections, notifier }: CommandServices): ContextConnection {
-  return new ContextConnection(contexts, connections, notifier);
+function createContextConnection({ contexts, connections, notifier }: CommandServices): ContextConnectionPrompts {
+  return new ContextConnectionPrompts(contexts, connections, notifier);
 }

@@ -5,7 +5,7 @@ import type { Command } from './options/command';
 import { invalidOptionError, readOptionalString, asRawOptions, rejectUnknownOptions } from './options/readOptions';
 
 /** Creates the command that reloads one stream, one context, or everything from the servers and from disk. */
-export function refresh(requests: RefreshRequests): Command<'refresh'> {
+export function createRefreshCommand(requests: RefreshRequests): Command<'refresh'> {
   const requestRefresh = (context: string | undefined, stream: string | undefined) => {
     requests.request({ ...(context === undefined ? {} : { context }), ...(stream === undefined ? {} : { stream }) });
     return Promise.resolve();

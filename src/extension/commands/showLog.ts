@@ -1,7 +1,7 @@
 import type { Log } from '../ui/log';
 import type { Command } from './options/command';
 
-export function showLog(log: Log): Command<'showLog'> {
+export function createShowLogCommand(log: Log): Command<'showLog'> {
   const show = () => Promise.resolve(log.show());
   return { run: show, prompt: show };
 }

@@ -123,9 +123,9 @@ export class FolderWatch implements Disposable {
     }
     for (const pattern of patterns) {
       const watcher = this.watchers.add(workspace.createFileSystemWatcher(pattern));
-      const changed = (uri: Uri) => this.recordChange(uri.fsPath);
+      const recordUriChange = (uri: Uri) => this.recordChange(uri.fsPath);
       for (const event of [watcher.onDidCreate, watcher.onDidChange, watcher.onDidDelete]) {
-        this.watchers.add(event(changed));
+        this.watchers.add(event(recordUriChange));
       }
     }
   }

@@ -157,16 +157,16 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     const { config, state } = await (await nc.jetstreamManager()).streams.info('KV_B');
     const createSnapshot = (firstSeq: bigint, messages: number) =>
       ({ config, state, summary: { firstSeq, lastSeq: BigInt(fillerCount), messages } }) as never;
-    const createStateAfter = (ms: number) =>
+    const createLiveStateAfterMs = (ms: number) =>
       ({ lastTime: new Date(Date.parse(state.first_ts) + ms).toISOString() }) as never;
-    assert.equal(wereExpiredOrConsumed(createSnapshot(3n, fillerCount - 2), createStateAfter(3_600_001)), true);
+    assert.equal(wereExpiredOrConsumed(createSnapshot(3n, fillerCount - 2), createLiveStateAfterMs(3_600_001)), true);
     assert.equal(
-      wereExpiredOrConsumed(createSnapshot(3n, fillerCount - 2), createStateAfter(2000)),
+      wereExpiredOrConsumed(createSnapshot(3n, fillerCount - 2), createLiveStateAfterMs(2000)),
       false,
       'nothing has expired yet',
     );
     assert.equal(
-      wereExpiredOrConsumed(createSnapshot(3n, fillerCount - 3), createStateAfter(3_600_001)),
+      wereExpiredOrConsumed(createSnapshot(3n, fillerCount - 3), createLiveStateAfterMs(3_600_001)),
       false,
       'a later message is also missing',
     );

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy } from 'nats';
-import { createPausedSubject } from '../../../src/engine/config/names/pausedSubject';
+import { createPlaceholderSubject } from '../../../src/engine/config/names/pausedSubject';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { readRestorePoints } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -52,7 +52,7 @@ eachServerTiered('a stream that changes between the listing and its snapshot', (
     const exported = readFolderFiles(exportRequest.directory);
 
     const pausedLate = await backUpWithPauses(request(), {
-      beforeSnapshot: () => updateSubject(createPausedSubject()),
+      beforeSnapshot: () => updateSubject(createPlaceholderSubject()),
     });
     const pausedEarly = await runBackup({ ...request(), data: false });
     for (const { result } of [pausedLate, pausedEarly]) {

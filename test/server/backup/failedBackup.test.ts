@@ -144,14 +144,17 @@ eachServerTiered('a backup that fails', (server, version) => {
   itOnNewestServer('reports a lost connection if the server is killed during the transfer', async () => {
     await withNatsServer({ version }, async (serverToKill) => {
       await createBigStream(serverToKill.url, { name: 'BIG', megabytes });
-      const link = await startRelay({ target: new URL(serverToKill.url).host, bytesPerSecond: relayBytesPerSecond });
-      void link.waitForBytes(bytesBeforeFault).then(() => serverToKill.signal('SIGKILL'));
+      const killedServerRelay = await startRelay({
+        target: new URL(serverToKill.url).host,
+        bytesPerSecond: relayBytesPerSecond,
+      });
+      void killedServerRelay.waitForBytes(bytesBeforeFault).then(() => serverToKill.signal('SIGKILL'));
       try {
-        const { result } = await runBackup({ ...request(), settings: plainSettings(link.url) });
+        const { result } = await runBackup({ ...request(), settings: plainSettings(killedServerRelay.url) });
         assertFailed(result, 'BIG', 'connectionLost', /was lost in the middle/);
         assertNothingKept(result);
       } finally {
-        await link.cut();
+        await killedServerRelay.cut();
       }
     });
   });

@@ -76,9 +76,9 @@ async function runRoundTrip(server: NatsServer, folder: string, disk?: SlowDisk)
 
 /** Backs up the stream, throttling the disk if one is given. Returns the folder of the backup set. */
 async function backUp(engine: EngineProcess, request: BackupRequest, disk: SlowDisk | undefined): Promise<string> {
-  const written = new AbortController();
-  const backup = engine.backup(request).finally(() => written.abort());
-  const throttling = disk === undefined ? Promise.resolve() : throttleDisk(engine, disk, written.signal);
+  const backupFinished = new AbortController();
+  const backup = engine.backup(request).finally(() => backupFinished.abort());
+  const throttling = disk === undefined ? Promise.resolve() : throttleDisk(engine, disk, backupFinished.signal);
   const [{ streams, directory }] = await Promise.all([backup, throttling]);
   assert.deepEqual(
     streams.map(({ name, outcome, verified, error }) => [name, outcome, verified, error?.message]),
@@ -91,7 +91,7 @@ async function backUp(engine: EngineProcess, request: BackupRequest, disk: SlowD
  * Freezes the disk briefly and checks memory growth, then keeps the disk slower than the server until the backup is
  * written.
  */
-async function throttleDisk(engine: EngineProcess, disk: SlowDisk, written: AbortSignal): Promise<void> {
+async function throttleDisk(engine: EngineProcess, disk: SlowDisk, backupFinished: AbortSignal): Promise<void> {
   await eventually(() => assert.ok(readPartialArchiveSize(disk.folder) > 32 * 1024 * 1024));
   await disk.freeze();
   // Wait for writes that started before the freeze to finish.
@@ -104,7 +104,7 @@ async function throttleDisk(engine: EngineProcess, disk: SlowDisk, written: Abor
   await disk.thaw();
   console.log(`    (while the disk was frozen: ${growthMiB.toFixed(1)} MiB more)`);
   assert.ok(growthMiB < maxFrozenGrowthMiB, `memory grew while the disk was frozen: ${growthMiB.toFixed(1)} MiB`);
-  await disk.stutter(written);
+  await disk.stutter(backupFinished);
 }
 
 function assertPeakMemoryWithinLimit(engine: EngineProcess, label: string): void {

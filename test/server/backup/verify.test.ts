@@ -17,9 +17,9 @@ import { createSampleStreams } from '../../support/streams/sampleStreams';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
-const signal = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
-async function verify(source: string, abort = signal): Promise<CompletedRun<VerifyResult>> {
+async function verify(source: string, abort = neverAborted): Promise<CompletedRun<VerifyResult>> {
   return await finishRun(verifyBackup({ source, parallel: 2, workerFile }, abort));
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { JetStreamManager } from 'nats';
 import { AckPolicy } from 'nats';
-import { createPausedSubject } from '../../../src/engine/config/names/pausedSubject';
+import { createPlaceholderSubject } from '../../../src/engine/config/names/pausedSubject';
 import type { RestoreConfigurationResult } from '../../../src/engine/results/configurationResults';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
@@ -100,7 +100,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     await withManager((manager) => manager.streams.add({ name: 'OTHER', subjects: ['other'] }));
     await backUp();
     const setPausedSubject = () =>
-      withManager((manager) => manager.streams.update('ORDERS', { subjects: [createPausedSubject()] }));
+      withManager((manager) => manager.streams.update('ORDERS', { subjects: [createPlaceholderSubject()] }));
     await setPausedSubject();
     const singleStreamResult = await apply(await plan());
     assert.deepEqual([singleStreamResult.applied.length, singleStreamResult.saved], [1, undefined]);

@@ -5,7 +5,7 @@ import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
-import { requireNewerServer } from '../../support/streams/requireNewerServer';
+import { markStreamAsRequiringNewerServer } from '../../support/streams/requireNewerServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
 for (const version of natsServerVersions.slice(1)) {
@@ -18,7 +18,7 @@ for (const version of natsServerVersions.slice(1)) {
       });
       server.signal('SIGTERM');
       await eventually(() => assert.throws(() => process.kill(server.pid, 0)));
-      requireNewerServer(server, 'AHEAD');
+      markStreamAsRequiringNewerServer(server, 'AHEAD');
       const restarted = await server.restart();
       try {
         const request = { settings: plainSettings(restarted.url), backups: new Map() };

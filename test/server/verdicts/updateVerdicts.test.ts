@@ -41,7 +41,7 @@ describe('a configuration file exported from one server version', () => {
         if (otherVersion === version) continue;
         for (const [caseIndex, { kind, live, stream }] of kept) {
           const file = otherStoredConfigs.get(caseIndex)?.file;
-          if (file === undefined || touchesNewFields(caseIndex, version, otherVersion)) continue;
+          if (file === undefined || usesUnsupportedField(caseIndex, version, otherVersion)) continue;
           const server = {
             version,
             clustered: false,
@@ -64,7 +64,7 @@ describe('a configuration file exported from one server version', () => {
 });
 
 /** Returns whether a case uses a field that at least one of the versions does not support. */
-function touchesNewFields(caseIndex: number, ...versions: string[]): boolean {
+function usesUnsupportedField(caseIndex: number, ...versions: string[]): boolean {
   const verdictCase = verdictCases[caseIndex];
   if (verdictCase === undefined) return false;
   const fields = [...Object.keys(verdictCase.from), ...Object.keys(verdictCase.prepare ?? {})];

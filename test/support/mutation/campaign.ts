@@ -59,7 +59,7 @@ export interface CampaignResult {
  * Mutates archives from a real server and checks the verifier against that server. Verification must terminate, and an
  * archive that passes must restore with exactly the reported messages, sequences and consumers.
  */
-export async function runCampaign({
+export async function runMutationCampaign({
   version,
   seed,
   count,

@@ -77,13 +77,13 @@ function encodeExtensions({ names: altNames, issuer }: CertificateRequest): Buff
   return list;
 }
 
-function encodeValidity(expired: boolean): Buffer {
+function encodeValidity(isExpired: boolean): Buffer {
   const hourMs = 3_600_000;
   const encodeUtcTime = (time: number) => {
     const digits = new Date(time).toISOString().replace(/\D/g, '').slice(2, 14);
     return encodeDer(0x17, Buffer.from(`${digits}Z`));
   };
-  const end = Date.now() + (expired ? -1 : 24) * hourMs;
+  const end = Date.now() + (isExpired ? -1 : 24) * hourMs;
   return derSequence(encodeUtcTime(Date.now() - 24 * hourMs), encodeUtcTime(end));
 }
 

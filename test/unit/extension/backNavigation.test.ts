@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import {
   confirmInDialog,
-  previousAnswer,
+  getPreviousAnswer,
   takeReplayedAnswer,
   askInDialog,
   endBackNavigation,
@@ -35,7 +35,7 @@ class ScriptedUser {
   }
 
   private nextAnswer(question: string): string {
-    const before = previousAnswer(question);
+    const before = getPreviousAnswer(question);
     this.shownPrompts.push(typeof before === 'string' ? `${question} ${before}` : question);
     const answer = this.answers.shift();
     assert.ok(answer !== undefined, `no scripted answer for ${question}`);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { BackupResult } from '../../../src/engine';
-import { notCopiedResults } from '../../../src/extension/services/runs/notCopiedResults';
+import { buildNotCopiedResults } from '../../../src/extension/services/runs/notCopiedResults';
 
 describe('the streams that a copy skips after its backup', () => {
   const counts = { messages: 1, bytes: 1, archiveBytes: 1, uncompressedBytes: 1, chunks: 1, verified: true };
@@ -9,7 +9,7 @@ describe('the streams that a copy skips after its backup', () => {
     { name: 'IN_MEMORY', outcome: 'configurationOnly', ...counts, missingConsumers: [] },
   ];
   const describeSkipped = (directory: string | undefined) =>
-    notCopiedResults('prod', { directory, streams }).map(
+    buildNotCopiedResults('prod', { directory, streams }).map(
       ({ name, outcome, error }) => `${name} ${outcome} ${error?.code}`,
     );
 
@@ -20,7 +20,7 @@ describe('the streams that a copy skips after its backup', () => {
   it('include a stream whose backup was kept but is incomplete', () => {
     const error = { code: 'timeout', message: 'The backup lacks consumer OFFLINE.' } as const;
     const partial = { name: 'PARTIAL', outcome: 'backedUp' as const, ...counts, missingConsumers: [], error };
-    const [result] = notCopiedResults('prod', { directory: '/sets/1', streams: [partial] });
+    const [result] = buildNotCopiedResults('prod', { directory: '/sets/1', streams: [partial] });
     assert.deepEqual([result?.name, result?.outcome, result?.error], ['PARTIAL', 'failed', error]);
   });
 

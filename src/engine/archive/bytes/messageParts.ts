@@ -40,7 +40,7 @@ export class MessageParts {
   }
 
   /** Returns the number of messages in each part. */
-  messages(): number[] {
+  countsPerPart(): number[] {
     return [...this.messageCounts.subarray(0, this.count)];
   }
 

@@ -11,7 +11,7 @@ import { hash64 } from './highwayHash';
  * are present.
  */
 export class MetaFile {
-  /** Parsed `meta.inf`. Unverified until {@link check} succeeds. */
+  /** Parsed `meta.inf`. Unverified until {@link requireVerifiedJson} succeeds. */
   json: JsonObject | undefined;
   private computedChecksum: string | undefined;
   private storedChecksum: string | undefined;
@@ -53,7 +53,7 @@ export class MetaFile {
    *
    * @throws BackupError `archiveDamaged` if either file is missing.
    */
-  check(): JsonObject {
+  requireVerifiedJson(): JsonObject {
     if (this.json === undefined) throw archiveDamagedError(`${this.path}meta.inf is missing`);
     if (this.storedChecksum === undefined) throw archiveDamagedError(`${this.path}meta.sum is missing`);
     return this.json;

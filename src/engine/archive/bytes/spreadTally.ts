@@ -21,17 +21,18 @@ export class SpreadTally {
    * Returns the distribution of the messages over time, and how many of them exceed the per-subject limit.
    *
    * @param liveCounts Number of live messages in each part, if some messages were deleted after being added.
-   * @param above Exact number of messages over the per-subject limit, if known. Overrides the count collected here.
+   * @param exactCountAboveLimit Exact number of messages over the per-subject limit, if known. Overrides the count collected here.
    */
-  summarize(liveCounts?: readonly number[], above?: number): MessageDistribution {
-    const totalCounts = this.parts.messages();
+  summarize(liveCounts?: readonly number[], exactCountAboveLimit?: number): MessageDistribution {
+    const totalCounts = this.parts.countsPerPart();
     const exact =
       this.subjects?.isExact !== false &&
       (liveCounts ?? totalCounts).every((messages, at) => messages === totalCounts[at]);
     const countedExcess = { messages: this.subjects?.countAboveLimit(this.maxMessagesPerSubject) ?? 0, exact };
     return {
       parts: this.parts.parts(liveCounts ?? totalCounts),
-      abovePerSubject: above === undefined ? countedExcess : { messages: above, exact: true },
+      abovePerSubject:
+        exactCountAboveLimit === undefined ? countedExcess : { messages: exactCountAboveLimit, exact: true },
     };
   }
 }

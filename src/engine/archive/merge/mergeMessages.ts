@@ -36,20 +36,20 @@ export async function mergeMessages(
 ): Promise<MessageSource> {
   const maxPerSubject = Number(config['max_msgs_per_subject'] ?? 0);
   const { allBelow, bySubject } = await findRemovals(config, maxPerSubject, newer);
-  async function* readRemainingMessages(): AsyncGenerator<ArchiveEntry[], void> {
+  async function* readUnsupersededMessages(): AsyncGenerator<ArchiveEntry[], void> {
     const isKept = ({ name, seq }: ArchiveEntry): boolean => seq >= allBelow && seq >= (bySubject.get(name) ?? 0n);
     yield* filterEntries(older(), isKept);
     yield* filterEntries(newer(), isKept);
   }
-  if (maxPerSubject <= 1) return readRemainingMessages;
+  if (maxPerSubject <= 1) return readUnsupersededMessages;
 
   const counts = new Map<string, number>();
-  await forEachEntry(readRemainingMessages(), ({ name }) => {
+  await forEachEntry(readUnsupersededMessages(), ({ name }) => {
     if (bySubject.has(name)) counts.set(name, (counts.get(name) ?? 0) + 1);
   });
   return () => {
     const remainingCounts = new Map(counts);
-    return filterEntries(readRemainingMessages(), ({ name }) => {
+    return filterEntries(readUnsupersededMessages(), ({ name }) => {
       const count = remainingCounts.get(name) ?? 0;
       if (count > maxPerSubject) remainingCounts.set(name, count - 1);
       return count <= maxPerSubject;

@@ -39,13 +39,13 @@ export async function readArchivePage(
     ...(index.exact ? {} : { mayHaveRemoved: true }),
   });
   if (from === undefined && since === undefined) {
-    const found = await search.findLastBefore(before, limit + 1);
-    const hasNewer = (await search.findFirstFrom(before, 1)).length > 0;
+    const found = await search.findLastMessagesBefore(before, limit + 1);
+    const hasNewer = (await search.findFirstMessagesFrom(before, 1)).length > 0;
     return { ...toPageContent(found.slice(-limit)), hasOlder: found.length > limit, hasNewer };
   }
   const first = from ?? (await search.findSequenceAtTime(parseTimeToNanoseconds(since ?? '')));
-  const found = await search.findFirstFrom(first, limit + 1);
-  const hasOlder = (await search.findLastBefore(first, 1)).length > 0;
+  const found = await search.findFirstMessagesFrom(first, limit + 1);
+  const hasOlder = (await search.findLastMessagesBefore(first, 1)).length > 0;
   return { ...toPageContent(found.slice(0, limit)), hasOlder, hasNewer: found.length > limit };
 }
 
@@ -64,7 +64,7 @@ class ArchiveSearch {
     this.matches = subject === undefined ? undefined : createSubjectMatcher(subject);
   }
 
-  async findFirstFrom(from: bigint, count: number): Promise<MessageRecord[]> {
+  async findFirstMessagesFrom(from: bigint, count: number): Promise<MessageRecord[]> {
     const sections = this.sections.filter(({ lastSeq }) => lastSeq >= from);
     return await this.findFirstMatches(sections, count, ({ seq }) => seq >= from);
   }
@@ -79,7 +79,7 @@ class ArchiveSearch {
     return first?.seq ?? pastLastSequence;
   }
 
-  async findLastBefore(before: bigint, count: number): Promise<MessageRecord[]> {
+  async findLastMessagesBefore(before: bigint, count: number): Promise<MessageRecord[]> {
     const found: MessageRecord[] = [];
     for (const batch of this.splitIntoBatches(this.sections.filter(({ firstSeq }) => firstSeq < before).reverse())) {
       const last: MessageRecord[] = [];

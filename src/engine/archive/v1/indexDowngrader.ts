@@ -13,7 +13,7 @@ const paddedVarintField = -2;
 /** Field type: a 32-bit integer. */
 const uint32Field = -3;
 /** Field type: the version byte. */
-const version = -4;
+const versionField = -4;
 
 /**
  * Converts an `index.db` to an older version as it streams through. A server ignores an index of a newer version and
@@ -70,7 +70,7 @@ export class IndexDowngrader {
       return skippedBytes;
     }
     const byte = bytes[at]!;
-    if (this.currentField === version) {
+    if (this.currentField === versionField) {
       bytes[at] = this.targetVersion;
       this.advance();
     } else if (this.currentField === uint32Field) {
@@ -114,7 +114,7 @@ export class IndexDowngrader {
 /** Yields the field types of an index in order. The caller passes the value of each field back through `next()`. */
 function* iterateIndexFields(sourceVersion: number, targetVersion: number): Generator<number, void, number> {
   yield 1;
-  yield version;
+  yield versionField;
   for (let i = 0; i < 6; i++) yield varintField;
   for (let subjects = yield varintField; subjects > 0; subjects--) {
     const length = yield varintField;

@@ -134,27 +134,29 @@ export class StreamContents {
 
   /** Applies the checks that a server uses to decide between loading `index.db` and rebuilding from the blocks. */
   private isIndexTrusted(index: StreamIndex): boolean {
-    const kept = index.blocks.filter((block, i) => i === index.blocks.length - 1 || countBlockMessages(block) > 0n);
-    const last = kept[kept.length - 1];
+    const loadedBlocks = index.blocks.filter(
+      (block, i) => i === index.blocks.length - 1 || countBlockMessages(block) > 0n,
+    );
+    const last = loadedBlocks[loadedBlocks.length - 1];
     const lastScanned = this.blocks.get(index.lastBlock);
     if (last?.index !== index.lastBlock || lastScanned === undefined) return false;
     if (!equalBytes(lastScanned.lastChecksum, index.lastChecksum)) return false;
     for (const block of this.blocks.keys()) if (block > index.lastBlock) return false;
-    if (!kept.every((block) => this.blocks.has(block.index))) return false;
+    if (!loadedBlocks.every((block) => this.blocks.has(block.index))) return false;
     // Reject an overstated block size: a server would trust it and remove messages to stay within the stream's byte
     // limit.
-    const oversizedBlock = kept.find((block) => block.bytes > BigInt(this.blocks.get(block.index)?.size ?? 0));
+    const oversizedBlock = loadedBlocks.find((block) => block.bytes > BigInt(this.blocks.get(block.index)?.size ?? 0));
     if (oversizedBlock !== undefined)
       throw archiveDamagedError(
         `msgs/index.db lists ${oversizedBlock.bytes} bytes for block ${oversizedBlock.index}, more than the block contains`,
       );
-    if (kept.reduce((sum, block) => sum + countBlockMessages(block), 0n) !== index.messages) return false;
-    if (kept.reduce((sum, block) => sum + block.bytes, 0n) !== index.bytes) return false;
-    if (kept.reduce((highest, { lastSeq }) => (lastSeq > highest ? lastSeq : highest), 0n) !== index.lastSeq)
+    if (loadedBlocks.reduce((sum, block) => sum + countBlockMessages(block), 0n) !== index.messages) return false;
+    if (loadedBlocks.reduce((sum, block) => sum + block.bytes, 0n) !== index.bytes) return false;
+    if (loadedBlocks.reduce((highest, { lastSeq }) => (lastSeq > highest ? lastSeq : highest), 0n) !== index.lastSeq)
       return false;
-    const first = kept[0]?.firstSeq ?? 0n;
+    const first = loadedBlocks[0]?.firstSeq ?? 0n;
     if (first > 1n && first !== index.firstSeq) return false;
-    this.checkIndexMessageCount(index, kept);
+    this.checkIndexMessageCount(index, loadedBlocks);
     return true;
   }
 
@@ -163,7 +165,7 @@ export class StreamContents {
    *
    * @throws BackupError `archiveDamaged` if the counts differ.
    */
-  private checkIndexMessageCount(index: StreamIndex, kept: StreamIndex['blocks']): void {
+  private checkIndexMessageCount(index: StreamIndex, loadedBlocks: StreamIndex['blocks']): void {
     const { live } = this.tally;
     const indexedMessageCount = index.messages;
     // Check this first, because it bounds the ranges that are walked below.
@@ -171,7 +173,7 @@ export class StreamContents {
     if (indexedMessageCount <= BigInt(live.size)) {
       counted = -live.countCommon(index.deleted);
       let last = 0n;
-      for (const { index: number, firstSeq, lastSeq } of kept) {
+      for (const { index: number, firstSeq, lastSeq } of loadedBlocks) {
         if (lastSeq < firstSeq) continue;
         // With overlapping ranges, a small archive could cause the same messages to be counted almost indefinitely.
         if (firstSeq <= last)

@@ -95,13 +95,13 @@ export class StreamIndexReader {
 
   /**
    * @param size Size of the file in bytes. The last eight bytes are its hash.
-   * @param streamFacts `perSubject` is the per-subject message limit. `records` is the set of sequences that have a record,
+   * @param streamInfo `perSubject` is the per-subject message limit. `records` is the set of sequences that have a record,
    * if all blocks have been read; deletes of other sequences are then dropped.
    */
   constructor(
     private readonly size: number,
     key: Uint8Array,
-    private readonly streamFacts: { perSubject?: number; records?: SequenceSet } = {},
+    private readonly streamInfo: { perSubject?: number; records?: SequenceSet } = {},
   ) {
     this.hash = new RunningHash(key);
   }
@@ -209,7 +209,7 @@ export class StreamIndexReader {
     const hasSingleMessage = messages <= 1;
     if (!this.varints.read()) return undefined;
     if ((!hasSingleMessage || this.version >= 4) && !this.varints.read()) return undefined;
-    this.index.messagesAboveSubjectLimit += Math.max(0, messages - (this.streamFacts.perSubject ?? Infinity));
+    this.index.messagesAboveSubjectLimit += Math.max(0, messages - (this.streamInfo.perSubject ?? Infinity));
     this.nextSubject();
     return this.varints.position - start;
   }
@@ -280,7 +280,7 @@ export class StreamIndexReader {
       this.deletedBits++;
       const bit = 31 - Math.clz32(rest & -rest);
       if (bit < first || bit > last) continue;
-      if (this.streamFacts.records?.has(high, low + bit) !== false) this.index.deleted.add(high, low + bit);
+      if (this.streamInfo.records?.has(high, low + bit) !== false) this.index.deleted.add(high, low + bit);
     }
   }
 

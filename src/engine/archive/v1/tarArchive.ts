@@ -100,7 +100,7 @@ export class TarArchiveReader {
   end(): ContentSummary {
     this.tar.end();
     const { config, created } = this.requireStreamMeta();
-    this.meta.check();
+    this.meta.requireVerifiedJson();
     const contents = this.summarize();
     const { indexLocation: indexPlace, consumerStateReplacements: ahead } = this;
     return {
@@ -296,7 +296,7 @@ export class TarArchiveReader {
 }
 
 function buildConsumerSnapshot(name: string, files: ConsumerFiles): ConsumerSnapshot {
-  const config = consumerFromMeta(files.meta.check());
+  const config = consumerFromMeta(files.meta.requireVerifiedJson());
   checkConsumerName(name, config);
   if (files.position === undefined) throw archiveDamagedError(`obs/${name}/o.dat is missing`);
   return { name, config, position: files.position };

@@ -55,7 +55,7 @@ export class TarRewriter {
   private headers: Uint8Array[] = [];
   private metaChecksum = '';
   /** Creation time of the stream. Also used for added consumers, whose creation time is unknown. */
-  private created: JsonObject = {};
+  private creationTimeField: JsonObject = {};
   private blockIndex: BufferedFile | undefined;
   private streamIndex: BufferedFile | undefined;
   /** The last eight bytes of the most recent block, before and after the rewrite. */
@@ -131,8 +131,8 @@ export class TarRewriter {
   }
 
   private rewriteStreamMeta(meta: JsonObject): JsonObject {
-    if (meta['Created'] !== undefined) this.created = { Created: meta['Created'] };
-    const replacementMeta = this.changes && { ...this.created, ...this.changes.config };
+    if (meta['Created'] !== undefined) this.creationTimeField = { Created: meta['Created'] };
+    const replacementMeta = this.changes && { ...this.creationTimeField, ...this.changes.config };
     return { ...(replacementMeta ?? meta), name: this.name };
   }
 
@@ -150,7 +150,9 @@ export class TarRewriter {
 
   private addConsumer({ name, config, after }: AddedConsumer): void {
     const at = (file: string) => buildTarFileHeaders(`obs/${name}/${file}`);
-    const meta = this.rewriteConsumerMeta(Buffer.from(stringifyJson({ ...this.created, Name: name, ...config })));
+    const meta = this.rewriteConsumerMeta(
+      Buffer.from(stringifyJson({ ...this.creationTimeField, Name: name, ...config })),
+    );
     this.writeMeta({ headers: at('meta.inf'), bytes: meta }, hashKeys.consumer(this.name, name));
     this.writeFile({ headers: at('meta.sum'), bytes: Buffer.from(this.metaChecksum) });
     this.writeFile({ headers: at('o.dat'), bytes: buildAcknowledgedState(after) });

@@ -55,10 +55,10 @@ export function truncateConsumerState(
     }
     return kept;
   };
-  const stillPending = filterEntries(pending);
+  const remainingPendingCount = filterEntries(pending);
   reader.read();
   const redeliveredEntries = { at: reader.position, count: position.redelivered, more: 1 };
-  const stillRedelivered = filterEntries(redeliveredEntries);
+  const remainingRedeliveredCount = filterEntries(redeliveredEntries);
 
   const write = (floor: SequencePair): TruncatedConsumerState => {
     const out = new StateWriter(bytes);
@@ -72,19 +72,19 @@ export function truncateConsumerState(
     for (const number of [floor.consumer, floor.stream]) out.writeVarint(number);
     out.writeVarint(relativeTo(delivered.consumer, floor.consumer));
     out.writeVarint(relativeTo(lastSeq, floor.stream));
-    out.writeVarint(BigInt(stillPending));
-    if (stillPending > 0) out.copy(timestampOffset, pending.at);
+    out.writeVarint(BigInt(remainingPendingCount));
+    if (remainingPendingCount > 0) out.copy(timestampOffset, pending.at);
     filterEntries(pending, writeEntry);
-    out.writeVarint(BigInt(stillRedelivered));
+    out.writeVarint(BigInt(remainingRedeliveredCount));
     filterEntries(redeliveredEntries, writeEntry);
     const truncatedPosition = { delivered: { consumer: delivered.consumer, stream: lastSeq }, ackFloor: floor };
     return {
       bytes: out.toBytes(),
-      position: { ...truncatedPosition, ackPending: stillPending, redelivered: stillRedelivered },
+      position: { ...truncatedPosition, ackPending: remainingPendingCount, redelivered: remainingRedeliveredCount },
     };
   };
   // The server advances the ack floor once no acknowledgments are pending.
-  const isFullyAcknowledged = ackPending > 0 && stillPending === 0 && stillRedelivered === 0;
+  const isFullyAcknowledged = ackPending > 0 && remainingPendingCount === 0 && remainingRedeliveredCount === 0;
   const stateWithAdvancedFloor = isFullyAcknowledged
     ? write({ consumer: delivered.consumer, stream: lastSeq })
     : undefined;

@@ -200,33 +200,39 @@ export class NatsArchiveReader {
    */
   private readMessage(bytes: Uint8Array, start: number, end: number): number {
     const { wasm } = this;
-    const { results: r } = wasm;
+    const { results: resultWords } = wasm;
     const at = wasm.addressOf(bytes, start, end);
     const flags = wasm.call.entry(at, at + end - start, maxHeaderBytes);
     if (flags === 0) return -(end - start + 1);
     if (flags < 0) throw archiveDamagedError('a number exceeds 64 bits');
-    const headSize = r[0]!;
-    const low = r[6]!;
-    const high = r[7]!;
+    const headSize = resultWords[0]!;
+    const low = resultWords[6]!;
+    const high = resultWords[7]!;
     const nameSize = requireWithinLimit(
-      r[3]! * highHalfMultiplier + r[2]!,
+      resultWords[3]! * highHalfMultiplier + resultWords[2]!,
       limits.entryName,
       'the length of a subject',
     );
     const headersSize = requireWithinLimit(
-      r[9]! * highHalfMultiplier + r[8]!,
+      resultWords[9]! * highHalfMultiplier + resultWords[8]!,
       Number.MAX_SAFE_INTEGER,
       "the size of a message's headers",
     );
     const payloadSize = requireWithinLimit(
-      r[11]! * highHalfMultiplier + r[10]!,
+      resultWords[11]! * highHalfMultiplier + resultWords[10]!,
       Number.MAX_SAFE_INTEGER,
       'the size of a message',
     );
     const headersOffset = headSize + nameSize;
     const shouldInspectHeaders = headersSize > 0 && headersSize <= maxHeaderBytes;
     const isSequenceZero = (low | high) === 0;
-    if (isSequenceZero && (r[4]! | r[5]!) === 0 && nameSize === 0 && headersSize === 0 && payloadSize === 0) {
+    if (
+      isSequenceZero &&
+      (resultWords[4]! | resultWords[5]!) === 0 &&
+      nameSize === 0 &&
+      headersSize === 0 &&
+      payloadSize === 0
+    ) {
       this.expectedItem = 'nothing';
       return headSize;
     }
@@ -256,7 +262,7 @@ export class NatsArchiveReader {
     if (shouldInspectHeaders)
       sources?.add(this.messages, bytes, start + headersOffset, start + headersOffset + headersSize);
     // The timestamp is zigzag-encoded and assumed to be after 1970, so halving decodes it.
-    const time = (r[5]! * highHalfMultiplier + r[4]!) / 2;
+    const time = (resultWords[5]! * highHalfMultiplier + resultWords[4]!) / 2;
     if (
       shouldInspectHeaders &&
       spread !== undefined &&

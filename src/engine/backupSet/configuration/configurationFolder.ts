@@ -7,8 +7,8 @@ import type { ConsumerConfig, StreamConfig } from '../../model';
 import { withFileErrors } from '../../disk/fileError';
 import { configFolder } from '../layout/layout';
 import {
-  assignConsumerNames,
-  assignStreamNames,
+  assignConsumerFileNameParts,
+  assignStreamFileNameParts,
   consumerFileName,
   contextFolderName,
   streamFileName,
@@ -39,7 +39,7 @@ export class ConfigurationFiles {
 
   /** @param streams Names of all streams in the account, including those that will not be written. */
   constructor(streams: Iterable<string>) {
-    this.fileNameParts = assignStreamNames(streams);
+    this.fileNameParts = assignStreamFileNameParts(streams);
   }
 
   /**
@@ -52,7 +52,7 @@ export class ConfigurationFiles {
     const consumersByName = new Map(
       consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]),
     );
-    const parts = assignConsumerNames(consumersByName.keys());
+    const parts = assignConsumerFileNameParts(consumersByName.keys());
     yield { name: streamFileName(part), text: canonicalStreamConfig(config) };
     for (const [name, consumer] of consumersByName) {
       yield { name: consumerFileName(part, parts.get(name) ?? name), text: canonicalConsumerConfig(consumer) };

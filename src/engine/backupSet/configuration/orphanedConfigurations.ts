@@ -7,7 +7,12 @@ import { inParallel } from '../../util/inParallel';
 import { withFileErrors } from '../../disk/fileError';
 import { sha256Of } from '../../disk/privateFile';
 import { listConfigurationFileNames } from '../layout/listFolder';
-import { assignStreamNames, isConsumerPart, isStreamFileName, parseConfigurationFileName } from '../layout/names';
+import {
+  assignStreamFileNameParts,
+  isConsumerPart,
+  isStreamFileName,
+  parseConfigurationFileName,
+} from '../layout/names';
 import { maxConfigurationBytes } from './readConfigurationFile';
 import { readSmallFile } from '../../disk/readJson';
 
@@ -49,7 +54,7 @@ export async function findOrphanedConfigurations(
 ): Promise<OrphanedConfiguration[]> {
   const names = await listConfigurationFileNames(folder);
   const files = await inParallel(names, maxConcurrentReads, (name) => inspectFile(folder, name));
-  const streamsByPart = new Map([...assignStreamNames(live.streams)].map(([stream, part]) => [part, stream]));
+  const streamsByPart = new Map([...assignStreamFileNameParts(live.streams)].map(([stream, part]) => [part, stream]));
   for (const { name, stream } of files) {
     const part = parseConfigurationFileName(name)?.stream;
     if (stream !== undefined && part !== undefined) streamsByPart.set(part, stream);

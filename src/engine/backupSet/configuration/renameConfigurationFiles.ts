@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { listConfigurationFileNames } from '../layout/listFolder';
 import {
-  assignConsumerNames,
+  assignConsumerFileNameParts,
   consumerFileName,
   isConsumerPart,
   isStreamFileName,
@@ -14,11 +14,11 @@ import { readConfigurationFile } from './readConfigurationFile';
 
 /**
  * Renames files to their currently assigned names. Creating or deleting a stream `orders` alongside `ORDERS` changes
- * the file names of both (see `assignStreamNames`). A file left under its old name would be a second, ambiguous file
+ * the file names of both (see `assignStreamFileNameParts`). A file left under its old name would be a second, ambiguous file
  * for the same stream. The same applies to consumers.
  *
  * @param folder Absolute path. The folder does not have to exist.
- * @param parts File name component of every stream in the account, from `assignStreamNames`.
+ * @param parts File name component of every stream in the account, from `assignStreamFileNameParts`.
  * @param consumers Names of all durable consumers, by stream. Files of other streams are not renamed.
  * @returns The new file names.
  * @throws BackupError `fileAccess`
@@ -46,7 +46,7 @@ export async function renameConfigurationFiles(
     const stream = streams.get(streamPart);
     const live = stream === undefined ? undefined : consumers.get(stream);
     if (part === undefined || stream === undefined || live === undefined) continue;
-    const assigned = consumerParts.get(stream) ?? assignConsumerNames(live);
+    const assigned = consumerParts.get(stream) ?? assignConsumerFileNameParts(live);
     consumerParts.set(stream, assigned);
     const currentPart =
       assigned.get(part) === part ? part : await findCurrentConsumerPart(folder, file, part, assigned);

@@ -30,12 +30,12 @@ const windowsDevicePattern = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9\u
  * becomes `a%3Ab`). A short hash is appended (`ORDERS~1f2e3d4c`) if the part is too long, and to all parts that collide
  * on a file system that ignores case or Unicode normalization. The same set of streams always gets the same parts.
  */
-export function assignStreamNames(streams: Iterable<string>): Map<string, string> {
+export function assignStreamFileNameParts(streams: Iterable<string>): Map<string, string> {
   return assignFileNameParts(streams, escapeStreamName);
 }
 
-/** Assigns each consumer of one stream a part for file names, by the rules of {@link assignStreamNames}. */
-export function assignConsumerNames(consumers: Iterable<string>): Map<string, string> {
+/** Assigns each consumer of one stream a part for file names, by the rules of {@link assignStreamFileNameParts}. */
+export function assignConsumerFileNameParts(consumers: Iterable<string>): Map<string, string> {
   return assignFileNameParts(consumers, escapeName);
 }
 
@@ -85,7 +85,7 @@ export function streamFileName(stream: string): string {
 
 /** Returns the file name of a standalone archive, ignoring collisions with other streams. */
 export function archiveFileName(stream: string): string {
-  return `stream_${assignedPartOf(assignStreamNames([stream]), stream)}.tgz`;
+  return `stream_${assignedPartOf(assignStreamFileNameParts([stream]), stream)}.tgz`;
 }
 
 /**
@@ -119,9 +119,9 @@ export function unescapeStreamName(part: string): string | undefined {
 
 /** Returns the file name of a configuration, ignoring collisions with other streams and consumers. */
 export function configurationFileName(stream: string, consumer?: string): string {
-  const part = assignedPartOf(assignStreamNames([stream]), stream);
+  const part = assignedPartOf(assignStreamFileNameParts([stream]), stream);
   if (consumer === undefined) return streamFileName(part);
-  return consumerFileName(part, assignedPartOf(assignConsumerNames([consumer]), consumer));
+  return consumerFileName(part, assignedPartOf(assignConsumerFileNameParts([consumer]), consumer));
 }
 
 function assignedPartOf(names: Map<string, string>, name: string): string {

@@ -6,7 +6,7 @@ import type { FileProblem } from './checkFiles';
 import { backupJsonName, configFolder, dataFolder, manifestName } from '../layout/layout';
 import { isEmptyFolder, isStreamFolder, listSubfolders, listFolder } from '../layout/listFolder';
 import type { Manifest, ManifestStream } from './manifest';
-import { assignStreamNames, parseConfigurationFileName, streamFileName } from '../layout/names';
+import { assignStreamFileNameParts, parseConfigurationFileName, streamFileName } from '../layout/names';
 import { ifExists } from '../../disk/readJson';
 
 /**
@@ -15,14 +15,14 @@ import { ifExists } from '../../disk/readJson';
  * with data. The archive's name is derived from its format.
  */
 export async function findUnlistedFiles({ streams, files }: Manifest): Promise<BackupError[]> {
-  const parts = assignStreamNames(streams.map(({ name }) => name));
+  const parts = assignStreamFileNameParts(streams.map(({ name }) => name));
   // Yield to the event loop between steps, because each is slow for 10,000 streams.
   await setImmediate();
   const listed = new Set(files.map(({ path }) => path));
-  const counts = countConfigurations(files);
+  const configurationCounts = countConfigurations(files);
   await setImmediate();
   const texts = streams.flatMap((stream) =>
-    describeUnlistedFiles(stream, parts.get(stream.name) ?? stream.name, listed, counts),
+    describeUnlistedFiles(stream, parts.get(stream.name) ?? stream.name, listed, configurationCounts),
   );
   return texts.map((text) => new BackupError('archiveMismatch', `${manifestName} ${text}. The manifest was changed.`));
 }
@@ -36,7 +36,7 @@ function describeUnlistedFiles(
   { name, outcome, folder, configurations }: ManifestStream,
   part: string,
   listed: ReadonlySet<string>,
-  counts: ReadonlyMap<string, number>,
+  configurationCounts: ReadonlyMap<string, number>,
 ): string[] {
   const streamConfigPath = `${configFolder}/${streamFileName(part)}`;
   const isSaved = outcome === 'backedUp' || outcome === 'configurationOnly';
@@ -45,7 +45,7 @@ function describeUnlistedFiles(
     ...(folder === undefined ? [] : [`${dataFolder}/${folder}/${backupJsonName}`]),
   ];
   const missing = required.filter((path) => !listed.has(path));
-  const count = counts.get(part) ?? 0;
+  const count = configurationCounts.get(part) ?? 0;
   const hasExpectedCount =
     configurations === undefined || configurations === count || missing.includes(streamConfigPath);
   return [
@@ -61,13 +61,13 @@ function describeUnlistedFiles(
 
 /** Counts the files in `config/` by the stream part of their names. */
 function countConfigurations(files: Manifest['files']): Map<string, number> {
-  const counts = new Map<string, number>();
+  const configurationCounts = new Map<string, number>();
   for (const { path } of files) {
     if (!path.startsWith(`${configFolder}/`)) continue;
     const part = parseConfigurationFileName(path.slice(configFolder.length + 1))?.stream;
-    if (part !== undefined) counts.set(part, (counts.get(part) ?? 0) + 1);
+    if (part !== undefined) configurationCounts.set(part, (configurationCounts.get(part) ?? 0) + 1);
   }
-  return counts;
+  return configurationCounts;
 }
 
 /** Unexpected entries in a folder that should contain only stream folders. */

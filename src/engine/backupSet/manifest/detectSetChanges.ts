@@ -8,7 +8,7 @@ import { inParallel } from '../../util/inParallel';
 import { mapYielding, EventLoopYielder } from '../../util/eventLoopYielder';
 import { backupJsonName, configFolder, dataFolder, manifestName } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
-import { assignStreamNames, parseConfigurationFileName } from '../layout/names';
+import { assignStreamFileNameParts, parseConfigurationFileName } from '../layout/names';
 import { checkFiles, type FileProblem } from './checkFiles';
 import type { Manifest } from './manifest';
 import { readManifest } from './manifestFile';
@@ -20,7 +20,7 @@ const maxHashedFileBytes = 1024 * 1024;
 /** Tolerance in milliseconds for comparing modification times. Some file systems have a resolution of two seconds. */
 const timestampToleranceMs = 2000;
 /** Files that file managers and users leave in any folder: dotfiles, `Thumbs.db` and `desktop.ini`. */
-const ignoredFileName = /^(\..*|Thumbs\.db|desktop\.ini)$/i;
+const ignoredFileNamePattern = /^(\..*|Thumbs\.db|desktop\.ini)$/i;
 
 /** A file of a set that differs from what was backed up. Its path is as in the manifest. */
 export interface ChangedFile extends FileProblem {
@@ -69,12 +69,12 @@ export async function detectSetChanges(
     only: ({ path, size }) =>
       files.get(path)?.size !== size || (size <= maxHashedFileBytes && isModifiedAfterBackup(path)),
   });
-  const { problems: foreign, added } = await findAdditions(set, manifest, files.keys());
+  const { problems: unlistedFolders, added } = await findAdditions(set, manifest, files.keys());
   const streamOf = createStreamLookup(manifest);
   const changed = await attachStreamNames(streamOf, found);
   return {
     stamp,
-    problems: [...changed, ...foreign],
+    problems: [...changed, ...unlistedFolders],
     byStream: groupBy(
       changed.filter(({ stream }) => stream !== undefined),
       ({ stream = '' }) => stream,
@@ -131,7 +131,7 @@ export function createStreamLookup(manifest: Manifest): SetChanges['streamOf'] {
   const names = manifest.streams.map(({ name }) => name);
   let streams: Map<string, string> | undefined;
   return (path) => {
-    streams ??= new Map([...assignStreamNames(names)].map(([name, part]) => [part, name]));
+    streams ??= new Map([...assignStreamFileNameParts(names)].map(([name, part]) => [part, name]));
     return streams.get(streamPartOfPath(path) ?? '');
   };
 }
@@ -167,17 +167,17 @@ async function findAdditions(
 ): Promise<{ problems: ChangedFile[]; added: string[] }> {
   const listed = new Set([manifestName, ...manifest.files.map(({ path }) => path)]);
   const streams = new Set(manifest.streams.map(({ folder }) => folder));
-  const foreign = new Set<string>();
+  const unlistedFolders = new Set<string>();
   const added: string[] = [];
   const yielder = new EventLoopYielder();
   for (const path of paths) {
     await yielder.yieldIfDue();
-    if (listed.has(path) || ignoredFileName.test(path.slice(path.lastIndexOf('/') + 1))) continue;
+    if (listed.has(path) || ignoredFileNamePattern.test(path.slice(path.lastIndexOf('/') + 1))) continue;
     const [top, name, nestedName] = path.split('/');
-    if (top === dataFolder && nestedName !== undefined && !streams.has(name)) foreign.add(`${top}/${name}`);
+    if (top === dataFolder && nestedName !== undefined && !streams.has(name)) unlistedFolders.add(`${top}/${name}`);
     else added.push(path);
   }
-  const problems = [...foreign].map((path) => {
+  const problems = [...unlistedFolders].map((path) => {
     const text = `${join(set, path)} is not in the manifest of its backup set. It was added after the backup.`;
     return { path, problem: new BackupError('archiveMismatch', text) };
   });

@@ -41,8 +41,8 @@ export async function readFlatFolder(listing: FolderListing): Promise<BackupSour
   const all = markDuplicateStreams(streams);
   const streamsWithData = new Set(all.map(({ name }) => name));
   const { found } = await resolveConsumerStreams(read);
-  const configured = found.flatMap(({ kind, stream }) => (kind === 'stream' ? [stream] : []));
-  const configurationOnly = [...new Set(configured)].filter((name) => !streamsWithData.has(name)).sort();
+  const configuredStreams = found.flatMap(({ kind, stream }) => (kind === 'stream' ? [stream] : []));
+  const configurationOnly = [...new Set(configuredStreams)].filter((name) => !streamsWithData.has(name)).sort();
   return { kind: 'flatFolder', path, streams: all, configurationOnly };
 }
 

@@ -10,7 +10,7 @@ import {
 } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
 import type { Manifest } from '../manifest/manifest';
-import { assignStreamNames, consumerFileName, streamFileName } from '../layout/names';
+import { assignStreamFileNameParts, consumerFileName, streamFileName } from '../layout/names';
 import { ifExists } from '../../disk/readJson';
 import type { BackupSource } from './source';
 
@@ -79,7 +79,7 @@ function kindOfConfiguration(name: string): StreamFileKind | undefined {
  * the set.
  */
 function listStreamConfigurationFiles(set: string, manifest: Manifest, stream: string): StreamFile[] {
-  const part = assignStreamNames(manifest.streams.map(({ name }) => name)).get(stream);
+  const part = assignStreamFileNameParts(manifest.streams.map(({ name }) => name)).get(stream);
   if (part === undefined) return [];
   const own = streamFileName(part);
   const consumerFilePrefix = consumerFileName(part, '').replace(/\.json$/, '');

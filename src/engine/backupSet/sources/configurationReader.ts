@@ -29,7 +29,7 @@ export interface FolderConfigurations {
  * not block the thread.
  */
 export class ConfigurationReader {
-  private known = new Map<string, { stamp: string; read: ConfigurationReadResult }>();
+  private cache = new Map<string, { stamp: string; read: ConfigurationReadResult }>();
 
   /** @param folder Absolute path. The folder does not have to exist. */
   constructor(readonly folder: string) {}
@@ -42,11 +42,11 @@ export class ConfigurationReader {
    */
   async read(): Promise<FolderConfigurations | undefined> {
     if ((await ifExists(stat(this.folder)))?.isDirectory() !== true) {
-      this.known.clear();
+      this.cache.clear();
       return undefined;
     }
-    const previousCache = this.known;
-    this.known = new Map();
+    const previousCache = this.cache;
+    this.cache = new Map();
     const read = await readConfigurationFiles(await listFolder(this.folder), {
       includesOtherJson: true,
       read: (file) => this.readFileCached(file, previousCache),
@@ -57,12 +57,12 @@ export class ConfigurationReader {
     return { folder: this.folder, configurations, problems: [...resolved.problems, ...problems], files };
   }
 
-  private async readFileCached(file: string, previousCache: typeof this.known): Promise<ConfigurationReadResult> {
+  private async readFileCached(file: string, previousCache: typeof this.cache): Promise<ConfigurationReadResult> {
     // Get the file's fingerprint before reading it, so that a concurrent write is detected on the next read.
     const stamp = await readFileFingerprint(file);
     const known = previousCache.get(file);
     const read = known?.stamp === stamp ? known.read : await readConfigurationFile(file);
-    this.known.set(file, { stamp, read });
+    this.cache.set(file, { stamp, read });
     return read;
   }
 }

@@ -49,7 +49,7 @@ class FileSink implements ArchiveSink {
   bytes = 0;
   readonly path: string;
   private readonly hash = createHash('sha256');
-  private file: number | undefined;
+  private descriptor: number | undefined;
 
   constructor(
     private readonly folder: string,
@@ -58,7 +58,7 @@ class FileSink implements ArchiveSink {
     // Use a unique name, because the thread of an abandoned attempt may still be running.
     this.path = join(folder, `archive-${randomBytes(4).toString('hex')}${partialSuffix}`);
     try {
-      this.file = openSync(this.path, exclusiveCreateFlags, privateFileMode);
+      this.descriptor = openSync(this.path, exclusiveCreateFlags, privateFileMode);
     } catch (error) {
       throw fileError(error, 'create the archive', this.path);
     }
@@ -103,14 +103,14 @@ class FileSink implements ArchiveSink {
   }
 
   private requireDescriptor(): number {
-    if (this.file === undefined) throw new BackupError('internal', `${this.path} is already closed.`);
-    return this.file;
+    if (this.descriptor === undefined) throw new BackupError('internal', `${this.path} is already closed.`);
+    return this.descriptor;
   }
 
   private close(): void {
-    if (this.file === undefined) return;
-    const file = this.file;
-    this.file = undefined;
+    if (this.descriptor === undefined) return;
+    const file = this.descriptor;
+    this.descriptor = undefined;
     closeSync(file);
   }
 }

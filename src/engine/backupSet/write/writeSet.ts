@@ -12,8 +12,8 @@ import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/ma
 import { writeManifest } from '../manifest/manifestFile';
 import { moveIntoPlace, removeWithEmptyParents } from './moveIntoPlace';
 import {
-  assignConsumerNames,
-  assignStreamNames,
+  assignConsumerFileNameParts,
+  assignStreamFileNameParts,
   consumerFileName,
   contextFolderName,
   streamFileName,
@@ -100,7 +100,7 @@ export async function createSet(options: CreateSetOptions): Promise<BackupSetWri
   const removeAll = () => removeWithEmptyParents(path, topmostCreated);
   try {
     const heartbeat = await claimFolder(path);
-    return new SetWriter(path, finalPath, assignStreamNames(options.streams), heartbeat, removeAll);
+    return new SetWriter(path, finalPath, assignStreamFileNameParts(options.streams), heartbeat, removeAll);
   } catch (error) {
     await removeAll();
     throw error;
@@ -133,7 +133,7 @@ class SetWriter implements BackupSetWriter {
     const consumersByName = new Map(
       consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]),
     );
-    const names = assignConsumerNames(consumersByName.keys());
+    const names = assignConsumerFileNameParts(consumersByName.keys());
     for (const { path } of this.configFiles.get(stream) ?? []) {
       const file = join(this.path, path);
       await withFileErrors('replace the file', file, () => retryWhileFileBusy(() => rm(file)));

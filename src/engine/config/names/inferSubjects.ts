@@ -5,14 +5,14 @@ import { mapYielding, EventLoopYielder } from '../../util/eventLoopYielder';
  * streams. For example, `orders.new.1` gives `orders.>`, but the result is `shop.orders.>` if another stream listens on
  * `shop.returns`. Yields to the event loop periodically, because there can be 100,000 messages.
  *
- * @param isTaken Returns whether a subject overlaps the subjects of another stream.
+ * @param overlapsOtherStream Returns whether a subject overlaps the subjects of another stream.
  */
 export async function inferSubjects(
   messageSubjects: Iterable<string>,
-  isTaken: (subject: string) => boolean,
+  overlapsOtherStream: (subject: string) => boolean,
 ): Promise<string[]> {
   const all = await mapYielding(new Set(messageSubjects), (subject) => subject.split('.'));
-  return (await findWidestPatterns(all, 1, isTaken)).sort();
+  return (await findWidestPatterns(all, 1, overlapsOtherStream)).sort();
 }
 
 /**
@@ -24,7 +24,7 @@ export async function inferSubjects(
 async function findWidestPatterns(
   subjects: readonly (readonly string[])[],
   depth: number,
-  isTaken: (subject: string) => boolean,
+  overlapsOtherStream: (subject: string) => boolean,
 ): Promise<string[]> {
   const yielder = new EventLoopYielder();
   const groups = new Map<string, (readonly string[])[]>();
@@ -43,9 +43,11 @@ async function findWidestPatterns(
     if (longerSubjects.length === 0) continue;
     const all = `${prefix}.>`;
     // System subjects start with a type token, as in `$KV.bucket.key`, so never use a wildcard directly after it.
-    const canUseWildcard = !(depth === 1 && prefix.startsWith('$')) && !isTaken(all);
+    const canUseWildcard = !(depth === 1 && prefix.startsWith('$')) && !overlapsOtherStream(all);
     if (canUseWildcard) found.push(all);
-    else for (const subject of await findWidestPatterns(longerSubjects, depth + 1, isTaken)) found.push(subject);
+    else
+      for (const subject of await findWidestPatterns(longerSubjects, depth + 1, overlapsOtherStream))
+        found.push(subject);
   }
   return found;
 }

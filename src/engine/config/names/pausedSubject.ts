@@ -4,29 +4,29 @@ import { BackupError } from '../../errors';
  * Prefix of the placeholder subject that replaces a stream's subjects before the stream is deleted. The placeholder is
  * a single token, so only the patterns `*` and `>` overlap it.
  */
-const pausedSubjectPrefix = '_JETSTREAM_BACKUP_PAUSED_';
+const placeholderSubjectPrefix = '_JETSTREAM_BACKUP_PAUSED_';
 
 /**
  * Returns a unique placeholder subject. Replacing a stream's subjects with it stops the stream from storing newly
  * published messages before it is deleted.
  */
-export function createPausedSubject(): string {
-  return `${pausedSubjectPrefix}${crypto.randomUUID().replaceAll('-', '')}`;
+export function createPlaceholderSubject(): string {
+  return `${placeholderSubjectPrefix}${crypto.randomUUID().replaceAll('-', '')}`;
 }
 
 /**
  * Returns whether a replace or delete operation has replaced the stream's subjects with a placeholder subject. Such a
  * configuration must never be saved.
  */
-export function isPaused({ subjects }: { subjects?: string[] }): boolean {
-  return subjects?.some((subject) => subject.startsWith(pausedSubjectPrefix)) === true;
+export function hasPlaceholderSubject({ subjects }: { subjects?: string[] }): boolean {
+  return subjects?.some((subject) => subject.startsWith(placeholderSubjectPrefix)) === true;
 }
 
 /**
  * Creates the error for a stream that cannot be backed up, exported or replaced because its subjects were replaced with
  * a placeholder subject.
  */
-export function pausedStreamError(stream: string): BackupError {
+export function createPlaceholderSubjectError(stream: string): BackupError {
   const text =
     `Stream ${stream} does not have its real subjects, because a replace or delete is in progress or was interrupted. ` +
     `Wait for that operation, or run "Resolve Unfinished Operation" in the workspace that started it. ` +

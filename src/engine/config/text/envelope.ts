@@ -26,21 +26,21 @@ export function openEnvelope({ value, lineOf }: ParsedJsonText, file: string): E
   const bytes = Buffer.from(value['configuration'] as string, 'base64');
   const actualChecksum = createHash('sha256').update(bytes).digest('hex');
   if (typeof checksum !== 'string' || checksum.toLowerCase() !== actualChecksum) {
-    const what = 'does not match its checksum, so it was modified or is damaged. Use another backup.';
-    throw new ConfigurationError('archiveDamaged', file, what, lineOf(['checksum']) ?? lineOf(['configuration']));
+    const problem = 'does not match its checksum, so it was modified or is damaged. Use another backup.';
+    throw new ConfigurationError('archiveDamaged', file, problem, lineOf(['checksum']) ?? lineOf(['configuration']));
   }
   const payload = parseJsonText(bytes.toString(), `${file} (inside its envelope)`).value;
   if (type === 'stream') return { kind: 'stream', config: rejectTemplateOwned(payload, file) };
   if (type === 'consumer') return extractConsumer(payload, file);
   if (type === 'stream_template') {
     const { name } = payload;
-    const what =
+    const problem =
       `defines the stream template ${JSON.stringify(name ?? '')}, but current servers do not support templates. ` +
       `Create its streams individually.`;
-    throw new ConfigurationError('notSupported', file, what, lineOf(['type']));
+    throw new ConfigurationError('notSupported', file, problem, lineOf(['type']));
   }
-  const what = `has the type ${JSON.stringify(type)}, which is neither a stream nor a consumer.`;
-  throw new ConfigurationError('notABackup', file, what, lineOf(['type']));
+  const problem = `has the type ${JSON.stringify(type)}, which is neither a stream nor a consumer.`;
+  throw new ConfigurationError('notABackup', file, problem, lineOf(['type']));
 }
 
 /**
@@ -49,10 +49,10 @@ export function openEnvelope({ value, lineOf }: ParsedJsonText, file: string): E
 function rejectTemplateOwned(config: JsonObject, file: string): JsonObject {
   const { name, template_owner: template } = config;
   if (typeof template !== 'string' || template === '') return config;
-  const what =
+  const problem =
     `defines stream ${JSON.stringify(name ?? '')}, which belongs to the template ${JSON.stringify(template)}. ` +
     `Current servers do not support templates. Create the stream without the template.`;
-  throw new ConfigurationError('notSupported', file, what);
+  throw new ConfigurationError('notSupported', file, problem);
 }
 
 function extractConsumer(payload: JsonObject, file: string): EnvelopeContents {

@@ -31,18 +31,18 @@ export function copyMemberIntoText(
   const root = parseTree(text);
   if (root?.type !== 'object') return text;
   const edit = new JsonTextEdit(text, detectJsonStyle(text, root));
-  let [node, value, shape]: [Node, JsonValue, FieldOrder] = [root, from, order];
+  let [node, value, fieldOrder]: [Node, JsonValue, FieldOrder] = [root, from, order];
   for (const [index, key] of path.entries()) {
     const member = findMemberNode(node, key);
     const desired = memberValue(value, key);
     if (desired === undefined) return member === undefined ? text : edit.remove(node, member);
-    if (member === undefined) return edit.insert(node, String(key), desired, shape);
+    if (member === undefined) return edit.insert(node, String(key), desired, fieldOrder);
     const existing = member.type === 'property' ? member.children?.[1] : member;
     if (existing === undefined) return text;
     // An array's field order applies to its elements, so an array index leaves the field order unchanged.
-    shape = typeof key === 'string' ? (shape[key] ?? {}) : shape;
+    fieldOrder = typeof key === 'string' ? (fieldOrder[key] ?? {}) : fieldOrder;
     const shouldDescend = index + 1 < path.length && isMatchingContainer(existing, desired);
-    if (!shouldDescend) return edit.replace(existing, String(key), desired, shape);
+    if (!shouldDescend) return edit.replace(existing, String(key), desired, fieldOrder);
     [node, value] = [existing, desired];
   }
   return text;
@@ -55,13 +55,13 @@ class JsonTextEdit {
     private readonly style: JsonStyle,
   ) {}
 
-  replace(node: Node, name: string, value: JsonValue, shape: FieldOrder): string {
+  replace(node: Node, name: string, value: JsonValue, fieldOrder: FieldOrder): string {
     const indent = indentAt(this.text, node.offset);
     const inline = (node.children ?? []).length > 0 && !nodeTextOf(this.text, node).includes('\n');
     const jsonText =
       Array.isArray(value) && node.type === 'array' && (node.children ?? []).length > 0
-        ? this.renderArray(node, value, shape, unorderedFields.has(name), indent, inline)
-        : renderJson(sortByFieldOrder(value, shape), indent, this.style, inline);
+        ? this.renderArray(node, value, fieldOrder, unorderedFields.has(name), indent, inline)
+        : renderJson(sortByFieldOrder(value, fieldOrder), indent, this.style, inline);
     return this.splice(node.offset, endOffsetOf(node), jsonText);
   }
 
@@ -74,15 +74,15 @@ class JsonTextEdit {
     return this.splice(parent.offset, endOffsetOf(parent), parent.type === 'array' ? '[]' : '{}');
   }
 
-  insert(parent: Node, name: string, value: JsonValue, shape: FieldOrder): string {
+  insert(parent: Node, name: string, value: JsonValue, fieldOrder: FieldOrder): string {
     const members = parent.children ?? [];
-    const desired = sortByFieldOrder(value, shape[name] ?? {});
+    const desired = sortByFieldOrder(value, fieldOrder[name] ?? {});
     const [first] = members;
     if (first === undefined) {
       const jsonText = renderJson({ [name]: desired }, indentAt(this.text, parent.offset), this.style, false);
       return this.splice(parent.offset, endOffsetOf(parent), jsonText);
     }
-    const before = members.findLast((each) => comesBefore(propertyNameOf(each), name, shape));
+    const before = members.findLast((each) => comesBefore(propertyNameOf(each), name, fieldOrder));
     const separatorText = this.detectSeparator(parent, members, before ?? first);
     const inline = !separatorText.includes('\n');
     const indent = /[ \t]*$/.exec(separatorText)?.[0] ?? '';
@@ -108,7 +108,7 @@ class JsonTextEdit {
   private renderArray(
     node: Node,
     values: JsonValue[],
-    shape: FieldOrder,
+    fieldOrder: FieldOrder,
     isUnordered: boolean,
     indent: string,
     inline: boolean,
@@ -119,9 +119,9 @@ class JsonTextEdit {
     });
     const innerIndent = indent + this.style.indentUnit;
     const inlineElements = inline || existing.every(({ written: jsonText }) => !jsonText.includes('\n'));
-    const write = (value: JsonValue) =>
+    const renderElement = (value: JsonValue) =>
       existing.find((each) => isSameValue('', each.value, value))?.written ??
-      renderJson(sortByFieldOrder(value, shape), innerIndent, this.style, inlineElements);
+      renderJson(sortByFieldOrder(value, fieldOrder), innerIndent, this.style, inlineElements);
     const containsValue = (list: JsonValue[], value: JsonValue) => list.some((each) => isSameValue('', each, value));
     const old = existing.map(({ value }) => value);
     const ordered = isUnordered
@@ -130,7 +130,7 @@ class JsonTextEdit {
           ...values.filter((value) => !containsValue(old, value)),
         ]
       : values;
-    return encloseInBrackets(ordered.map(write), true, indent, this.style, inline);
+    return encloseInBrackets(ordered.map(renderElement), true, indent, this.style, inline);
   }
 
   private splice(begin: number, end: number, jsonText: string): string {
@@ -142,8 +142,8 @@ class JsonTextEdit {
  * Returns whether an existing property sorts before a new one. Known properties come first in their defined order,
  * followed by unknown ones in alphabetical order.
  */
-function comesBefore(existing: string, desired: string, shape: FieldOrder): boolean {
-  const order = Object.keys(shape);
+function comesBefore(existing: string, desired: string, fieldOrder: FieldOrder): boolean {
+  const order = Object.keys(fieldOrder);
   const [a, b] = [order.indexOf(existing), order.indexOf(desired)];
   if (b < 0) return a >= 0 || existing < desired;
   return a >= 0 && a < b;

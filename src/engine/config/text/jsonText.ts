@@ -68,8 +68,8 @@ export function parseJsonText(text: string, file: string): ParsedJsonText {
       first === undefined
         ? 'a value is missing'
         : (parseErrorMessages[printParseErrorCode(first.error)] ?? 'syntax error');
-    const what = `is not valid JSON: ${reason}. Fix it, or export it again.`;
-    throw new ConfigurationError('notABackup', file, what, lineAt(first?.offset ?? 0));
+    const problem = `is not valid JSON: ${reason}. Fix it, or export it again.`;
+    throw new ConfigurationError('notABackup', file, problem, lineAt(first?.offset ?? 0));
   }
   checkNumbers(root, text, file, lineAt);
   const value = parseRejectingDuplicates(text, file);
@@ -100,8 +100,8 @@ function checkDepth(text: string, file: string, lineAt: (offset: number) => numb
     else if (!isInString && (character === '{' || character === '[')) depth += 1;
     else if (!isInString && (character === '}' || character === ']')) depth -= 1;
     if (depth <= maxDepth) continue;
-    const what = `is not a configuration because it is nested more than ${maxDepth} levels deep.`;
-    throw new ConfigurationError('notABackup', file, what, lineAt(position));
+    const problem = `is not a configuration because it is nested more than ${maxDepth} levels deep.`;
+    throw new ConfigurationError('notABackup', file, problem, lineAt(position));
   }
 }
 
@@ -110,8 +110,8 @@ function parseRejectingDuplicates(text: string, file: string): JsonValue {
     return parseJson(text);
   } catch (error) {
     if (!(error instanceof RepeatedNameError)) throw error;
-    const what = `has ${error.what}. Remove the duplicate.`;
-    throw new ConfigurationError('notABackup', file, what, error.line);
+    const problem = `has ${error.what}. Remove the duplicate.`;
+    throw new ConfigurationError('notABackup', file, problem, error.line);
   }
 }
 
@@ -128,6 +128,6 @@ function checkNumber(node: Node, text: string, file: string, lineAt: (offset: nu
     : Math.abs(Number(digits)) < 2 ** 63;
   if (isInRange) return;
   const truncatedDigits = digits.length > 40 ? `${digits.slice(0, 40)}…` : digits;
-  const what = `contains the number ${truncatedDigits}, which is outside the server's 64-bit range. Correct it.`;
-  throw new ConfigurationError('limitExceeded', file, what, lineAt(node.offset));
+  const problem = `contains the number ${truncatedDigits}, which is outside the server's 64-bit range. Correct it.`;
+  throw new ConfigurationError('limitExceeded', file, problem, lineAt(node.offset));
 }

@@ -72,8 +72,8 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
     case 'consumer':
       return { ...validateConsumer(value, file, lineOf), form: 'plain' };
     case undefined: {
-      const what = 'has no stream or consumer fields and may belong to another tool. Move or rename it.';
-      throw new ConfigurationError('notABackup', file, what, 1);
+      const errorText = 'has no stream or consumer fields and may belong to another tool. Move or rename it.';
+      throw new ConfigurationError('notABackup', file, errorText, 1);
     }
   }
 }
@@ -130,10 +130,10 @@ function assertNoFieldsOutsideConfig({ value, lineOf }: ParsedJsonText, file: st
   const known = { ...streamConfigOrder, ...consumerConfigOrder };
   const strayField = Object.keys(value).find((field) => Object.hasOwn(known, field));
   if (strayField === undefined || typeof value['name'] === 'string') return;
-  const what =
+  const errorText =
     `has ${JSON.stringify(strayField)} at the same level as "config". ` +
     `Put all configuration fields in one object, without the "config" wrapper.`;
-  throw new ConfigurationError('notABackup', file, what, lineOf([strayField]));
+  throw new ConfigurationError('notABackup', file, errorText, lineOf([strayField]));
 }
 
 function validateStream(config: JsonObject, file: string, lineOf: LineLookup = noLine) {
@@ -161,13 +161,13 @@ function validateConsumer(config: JsonObject, file: string, lineOf: LineLookup =
   const name = isDurable ? durable : configuredName;
   const line = lineOf([isDurable ? 'durable_name' : 'name']);
   if (typeof name !== 'string') {
-    const what = 'does not specify a consumer name. Add a "durable_name" field.';
-    throw new ConfigurationError('notABackup', file, what, line ?? lineOf([]));
+    const errorText = 'does not specify a consumer name. Add a "durable_name" field.';
+    throw new ConfigurationError('notABackup', file, errorText, line ?? lineOf([]));
   }
   assertValidName('consumer', name, file, line);
   if (configuredName !== undefined && configuredName !== null && configuredName !== '' && configuredName !== name) {
-    const what = `has "name" ${JSON.stringify(configuredName)} and "durable_name" ${JSON.stringify(name)}, which must be the same.`;
-    throw new ConfigurationError('notABackup', file, what, lineOf(['name']));
+    const errorText = `has "name" ${JSON.stringify(configuredName)} and "durable_name" ${JSON.stringify(name)}, which must be the same.`;
+    throw new ConfigurationError('notABackup', file, errorText, lineOf(['name']));
   }
   checkTypes('consumer', config, file, lineOf);
   return {
@@ -182,8 +182,8 @@ function assertValidName(kind: 'stream' | 'consumer', name: string, file: string
   const problem = findEntityNameProblem(name);
   if (problem === undefined) return;
   const truncatedName = name.length > 300 ? `${name.slice(0, 300)}…` : name;
-  const what = `has the invalid ${kind} name ${JSON.stringify(truncatedName)}: the name ${problem}. Correct it.`;
-  throw new ConfigurationError('notABackup', file, what, line);
+  const errorText = `has the invalid ${kind} name ${JSON.stringify(truncatedName)}: the name ${problem}. Correct it.`;
+  throw new ConfigurationError('notABackup', file, errorText, line);
 }
 
 function checkSpelling(kind: 'stream' | 'consumer', config: JsonObject, file: string, lineOf: LineLookup): void {
@@ -195,8 +195,8 @@ function checkTypes(kind: 'stream' | 'consumer', config: JsonObject, file: strin
   for (const [field, value] of Object.entries(config)) {
     const expected = describeExpectedType(kind, field, value);
     if (expected === undefined) continue;
-    const what = `has the wrong type for ${JSON.stringify(field)}: it must be ${expected}.`;
-    throw new ConfigurationError('notABackup', file, what, lineOf([field]));
+    const errorText = `has the wrong type for ${JSON.stringify(field)}: it must be ${expected}.`;
+    throw new ConfigurationError('notABackup', file, errorText, lineOf([field]));
   }
 }
 

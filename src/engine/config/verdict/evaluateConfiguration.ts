@@ -287,7 +287,7 @@ function evaluateUnknownField(
   // The server's own validation takes precedence over the field table.
   if (isRejected && server.answer !== undefined && !isMixedVersionCluster)
     return toAcceptedChange({ field, from: valueAt(before, field), to: value });
-  const what = isMixedVersionCluster
+  const consequence = isMixedVersionCluster
     ? `a replica on nats-server ${server.version} would go offline. Omit the field until the entire cluster is upgraded`
     : isRejected
       ? `nats-server ${server.version} rejects it (10025). Remove it`
@@ -297,7 +297,7 @@ function evaluateUnknownField(
     from: toPlainValue(valueAt(before, field)),
     to: toPlainValue(value),
     verdict: isRejected ? 'refused' : 'ignored',
-    reason: `${subject}; ${what}.`,
+    reason: `${subject}; ${consequence}.`,
   };
 }
 

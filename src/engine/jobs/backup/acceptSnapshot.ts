@@ -1,6 +1,6 @@
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
 import { encodeArchiveSample } from '../../catalog/streamSample';
-import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
+import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { canonicalStreamConfig } from '../../config/text/canonicalJson';
 import type { ArchiveSummary, StreamInfo } from '../../model';
 import type { ComparedArchive, StreamBackupResult } from '../../results/runResults';
@@ -36,7 +36,8 @@ export async function acceptSnapshot(
   const { name } = backup.info.config;
   // A V1 archive has its own copy of the configuration, which the server reads after sending the snapshot response.
   // Check both copies for the placeholder subject of a replace or deletion in progress.
-  if (isPaused(snapshot.config) || isPaused(snapshot.summary.config ?? snapshot.config)) throw pausedStreamError(name);
+  if (hasPlaceholderSubject(snapshot.config) || hasPlaceholderSubject(snapshot.summary.config ?? snapshot.config))
+    throw createPlaceholderSubjectError(name);
   const comparison = await compareWithServer(server, api, backup, withConsumers, snapshot);
   const { compared, live, missingConsumers, offlineConsumers } = comparison;
   const tail = await completeSnapshot(context, backup.info, snapshot, live?.state);

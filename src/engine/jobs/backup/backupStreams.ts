@@ -1,5 +1,5 @@
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
-import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
+import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { toBackupError, toPlainError, type BackupError } from '../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -55,7 +55,7 @@ export async function writeConfigurations(
     const name = info.config.name;
     try {
       throwIfAborted(signal, `The backup of stream ${name}`);
-      if (isPaused(info.config)) throw pausedStreamError(name);
+      if (hasPlaceholderSubject(info.config)) throw createPlaceholderSubjectError(name);
       const { consumers, missing: offlineConsumers } =
         withConsumers && !hasNoConsumers(api, info)
           ? await api.readConsumerListing(name)

@@ -84,9 +84,9 @@ export function describeLaggingConsumers(
   { consumers }: Pick<ArchiveSummary, 'consumers'>,
   before: readonly Pick<ConsumerSnapshot, 'name' | 'position'>[],
 ): string[] {
-  const live = new Map(before.map(({ name, position }) => [name, position.delivered.stream]));
+  const deliveredByConsumer = new Map(before.map(({ name, position }) => [name, position.delivered.stream]));
   return consumers.flatMap(({ name, position }) => {
-    const delivered = live.get(name) ?? 0n;
+    const delivered = deliveredByConsumer.get(name) ?? 0n;
     const saved = position.delivered.stream;
     if (saved >= delivered) return [];
     return [

@@ -23,13 +23,13 @@ export async function runInReplicationOrder<T>(
 async function buildPrerequisiteMap(configs: readonly StreamConfig[]): Promise<Map<string, string[]>> {
   const byName = new Map(await mapYielding(configs, (config) => [config.name, config] as const));
   const prerequisites = new Map(await mapYielding(configs, ({ name }): [string, string[]] => [name, []]));
-  await mapYielding(configs, (reader) => {
-    for (const name of originStreamNamesOf(reader)) {
+  await mapYielding(configs, (copyingStream) => {
+    for (const name of originStreamNamesOf(copyingStream)) {
       const origin = byName.get(name);
       if (origin === undefined) continue;
       const hasLimitsRetention = (origin.retention ?? 'limits') === 'limits';
-      if (hasLimitsRetention) prerequisites.get(name)?.push(reader.name);
-      else prerequisites.get(reader.name)?.push(name);
+      if (hasLimitsRetention) prerequisites.get(name)?.push(copyingStream.name);
+      else prerequisites.get(copyingStream.name)?.push(name);
     }
   });
   return prerequisites;

@@ -2,7 +2,7 @@ import { findEffectiveChanges } from '../../config/verdict/formatToMatch';
 import { dropFieldsUnknownToCluster } from '../../config/verdict/evaluateConfiguration';
 import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
 import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '../../results/configurationResults';
-import { isPaused } from '../../config/names/pausedSubject';
+import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { BackupError, isCancelled, toBackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
@@ -203,5 +203,5 @@ function collectUndoConfigurations(items: PlannedConfiguration[]): {
     else consumers.set(change.stream, [...(consumers.get(change.stream) ?? []), live]);
   }
   // An undo must not restore the placeholder subject of an interrupted replace.
-  return { streams: [...streams.values()].filter((config) => !isPaused(config)), consumers };
+  return { streams: [...streams.values()].filter((config) => !hasPlaceholderSubject(config)), consumers };
 }

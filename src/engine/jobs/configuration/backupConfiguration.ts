@@ -9,7 +9,7 @@ import {
 import { ReplacedFiles } from '../../backupSet/configuration/replacedFiles';
 import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
 import { undoFolderName } from '../../backupSet/layout/layout';
-import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
+import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import type { BackupConfigurationResult, GoneFile } from '../../results/configurationResults';
 import { isBackupError, toBackupError, toPlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
@@ -162,8 +162,8 @@ async function writeStreamFiles(
   result: BackupConfigurationResult,
 ): Promise<void> {
   const stream = info.config.name;
-  if (isPaused(info.config)) {
-    result.failed.push({ stream, error: toPlainError(pausedStreamError(stream)) });
+  if (hasPlaceholderSubject(info.config)) {
+    result.failed.push({ stream, error: toPlainError(createPlaceholderSubjectError(stream)) });
     return;
   }
   if (error !== undefined) result.failed.push({ stream, error: toPlainError(error) });

@@ -9,7 +9,7 @@ import { ServerLock } from '../run/serverLock';
 import { leaderlessStreamError } from '../run/streamAvailability';
 import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
 import type { IntakePause } from './intake/intakePause';
-import { isSameStream, readFingerprint, type StreamFingerprint } from './streamFingerprint';
+import { isStreamUnchanged, readFingerprint, type StreamFingerprint } from './streamFingerprint';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
 import { withApi, type ServerTarget } from './withApi';
 
@@ -39,7 +39,7 @@ export async function deleteStreamIfUnchanged(
   const { name } = before.info.config;
   return await withDeleteLock(target, name, emit, signal, async (api) => {
     // Replacing the subjects sends the entire configuration, which would undo any change made since the backup.
-    if (!isSameStream(before.info, await api.streamInfo(name))) return false;
+    if (!isStreamUnchanged(before.info, await api.streamInfo(name))) return false;
     throwIfAborted(signal, `Deleting stream ${name}`);
     await pause.start(api);
     if (pause.state === 'paused') await delay(settleDelayMs);
@@ -48,7 +48,7 @@ export async function deleteStreamIfUnchanged(
     const leaderlessError = leaderlessStreamError(currentFingerprint.info);
     if (leaderlessError !== undefined) throw leaderlessError;
     const expected = { ...before.info, config: pause.config };
-    if (currentFingerprint.consumers !== before.consumers || !isSameStream(expected, currentFingerprint.info))
+    if (currentFingerprint.consumers !== before.consumers || !isStreamUnchanged(expected, currentFingerprint.info))
       return false;
     throwIfAborted(signal, `Deleting stream ${name}`);
     await deleteStream(api, target, name, emit);

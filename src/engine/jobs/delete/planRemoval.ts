@@ -26,9 +26,9 @@ export async function planRemoval(
     api.streamInfo(name).catch(() => undefined),
   );
   const live = found.filter((info) => info !== undefined);
-  const pausesIntake = removal.kind === 'stream' && backUpFirst;
+  const blocksPublishers = removal.kind === 'stream' && backUpFirst;
   const warnings = await inParallel(live, maxConcurrentApiRequests, async ({ config }): Promise<[string, string[]]> => {
-    const intakeWarnings = pausesIntake ? await planIntakeWarnings(api, config, 'delete') : [];
+    const intakeWarnings = blocksPublishers ? await planIntakeWarnings(api, config, 'delete') : [];
     return [config.name, [...(operationWarnings.get(config.name) ?? []), ...intakeWarnings]];
   });
   return { server: identifyServer(api, live), warnings: new Map(warnings) };

@@ -1,5 +1,5 @@
 import { removeSet } from '../../backupSet/write/removeSet';
-import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
+import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { BackupError, toBackupError, toPlainError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { RunEvent } from '../../progress';
@@ -9,7 +9,7 @@ import { assertSameServer, assertSameStream, type KnownServer } from '../run/kno
 import { withoutStreamIdentity, deleteStreamIfUnchanged, withDeleteLock } from './deleteStreamIfUnchanged';
 import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
 import { deleteLostStream, type LossJustification } from './deleteLostStream';
-import { IntakePause, resumeIntake } from './intake/intakePause';
+import { IntakePause, restoreOriginalSubjects } from './intake/intakePause';
 import type { OriginalStream, Replacement } from '../operations/record/operationRecord';
 import { RecordedOperation } from '../operations/record/recordedOperation';
 import { createSafetyBackup, type SafetyBackupRequest } from './createSafetyBackup';
@@ -58,7 +58,7 @@ export class SafeDeletion {
       // Check only unreplicated streams. The replicas of a restored stream report different creation times (2.15.2),
       // and the safety backup protects against deleting the wrong stream.
       if ((before.info.config.num_replicas ?? 1) === 1) assertSameStream(request.server, before.info);
-      if (isPaused(before.info.config)) throw pausedStreamError(stream);
+      if (hasPlaceholderSubject(before.info.config)) throw createPlaceholderSubjectError(stream);
       const savedIn = await this.step('backUp', async () => {
         const set = await createSafetyBackup(
           request,
@@ -171,7 +171,7 @@ export class SafeDeletion {
       withApi(uncheckedTarget, neverAborted, async (api) => {
         // Finding the placeholder subject proves that this is the right server. Its absence is meaningful only on the
         // planned server, so verify the server in that case.
-        if (await resumeIntake(api, pause.original, pause.subject)) return true;
+        if (await restoreOriginalSubjects(api, pause.original, pause.subject)) return true;
         await assertSameServer({ server }, api);
         return false;
       });

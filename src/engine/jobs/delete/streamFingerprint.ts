@@ -24,7 +24,7 @@ export async function readFingerprint(api: JetStreamApi, stream: string): Promis
 }
 
 /** Returns whether `a` and `b` describe the same stream, with the same configuration and last sequence. */
-export function isSameStream(a: StreamInfo, b: StreamInfo): boolean {
+export function isStreamUnchanged(a: StreamInfo, b: StreamInfo): boolean {
   return (
     a.created === b.created &&
     a.state.lastSeq === b.state.lastSeq &&

@@ -57,12 +57,12 @@ async function extract(
     emit({ kind: 'message', level: 'info', text });
   }
   const streams = new AccountStreams(account.streams);
-  let free = await readFreeDiskBytes(store.path);
+  let freeBytes = await readFreeDiskBytes(store.path);
   const pathOf = (config: StreamConfig, { uncompressedBytes, messages, lastTime = '' }: ArchiveSummary) => {
     checkSubjects(config, streams);
     if (messages > 0) checkMaxAge(config, { lastTime }, new Date());
-    if (uncompressedBytes > free) throw createDiskFullError(config.name, uncompressedBytes, free, store.path);
-    free -= uncompressedBytes;
+    if (uncompressedBytes > freeBytes) throw createDiskFullError(config.name, uncompressedBytes, freeBytes, store.path);
+    freeBytes -= uncompressedBytes;
     streams.set(config);
     return join(account.folder, config.name);
   };
@@ -95,9 +95,9 @@ function findRequiredOwner(store: string, owner: StoreOwner): StoreOwner | undef
   throw new BackupError('fileAccess', text, { option: 'storeDirectory' });
 }
 
-function createDiskFullError(stream: string, required: number, free: number, store: string): BackupError {
+function createDiskFullError(stream: string, required: number, freeBytes: number, store: string): BackupError {
   const text =
     `Not enough disk space: stream ${stream} needs ${formatBytes(required)}, but ${store} has only ` +
-    `${formatBytes(free)} free. Free some space.`;
+    `${formatBytes(freeBytes)} free. Free some space.`;
   return new BackupError('diskFull', text);
 }

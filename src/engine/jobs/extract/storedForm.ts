@@ -6,7 +6,7 @@ import type { AddedConsumer, StreamChanges } from '../../archive/v1/tarRewriter'
 import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../model';
 import { minServerVersionForIndex, serverRules } from '../../nats/api/serverRules';
 import { withOverrides } from '../configuration/plan/overrides';
-import { checkArchive, checkIndexSupport } from '../restore/checks/archiveChecks';
+import { checkArchive, buildReappearingMessageWarnings } from '../restore/checks/archiveChecks';
 import { describeLimitRemovals } from '../restore/checks/limitRemovals';
 import { resumeAfterSequence } from '../restore/upload/recreateConsumers';
 import type { ReadableSource } from '../restore/plan/restorePlan';
@@ -74,7 +74,7 @@ export function buildStoredForm(
     warnings.push(`consumers that are missing from the archive are recreated with file storage: ${names}.`);
   }
   if (summary.oddMessages !== undefined) warnings.push(`the archive ${describeMalformedMessages(summary.oddMessages)}`);
-  warnings.push(...checkIndexSupport(config, summary, rules));
+  warnings.push(...buildReappearingMessageWarnings(config, summary, rules));
   warnings.push(...describeLimitRemovals({ summary, sent: config, now: Date.now(), rules }));
   return { form: { config, added }, indexVersion: rules.streamIndexVersion, warnings };
 }

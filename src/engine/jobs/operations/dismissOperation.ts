@@ -1,4 +1,4 @@
-import { pausedStreamError } from '../../config/names/pausedSubject';
+import { createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import type { ConnectionSettings } from '../../model';
 import { readInterruptedOperation } from './record/findOperations';
 import { removeRecord } from './record/recordedOperation';
@@ -17,7 +17,7 @@ export async function dismissOperation(folder: string, settings: ConnectionSetti
   if (settings !== undefined && original !== undefined) {
     const neverAborted = new AbortController().signal;
     const live = await withApi({ settings }, neverAborted, (api) => api.findStream(stream)).catch(() => undefined);
-    if (live?.config.subjects?.includes(original.pausedSubject) === true) throw pausedStreamError(stream);
+    if (live?.config.subjects?.includes(original.pausedSubject) === true) throw createPlaceholderSubjectError(stream);
   }
   await removeRecord(folder);
 }

@@ -1,4 +1,7 @@
-import { isPaused as hasPausedSubject, pausedStreamError } from '../../config/names/pausedSubject';
+import {
+  hasPlaceholderSubject as hasPausedSubject,
+  createPlaceholderSubjectError,
+} from '../../config/names/pausedSubject';
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -92,7 +95,7 @@ async function findOriginalStream(
   // the server, even if all other streams have been recreated.
   if (!isPaused) await assertSameServer({ server: omitStreamFromIdentity(server, stream) }, api);
   // The stream has the placeholder subject of another operation, which must be resolved first.
-  if (!isPaused && live !== undefined && hasPausedSubject(live.config)) throw pausedStreamError(stream);
+  if (!isPaused && live !== undefined && hasPausedSubject(live.config)) throw createPlaceholderSubjectError(stream);
   if (original === undefined || live === undefined || (!isPaused && live.created !== original.created))
     return undefined;
   const config: StreamConfig = isPaused ? { ...live.config, subjects: original.config.subjects ?? [] } : live.config;

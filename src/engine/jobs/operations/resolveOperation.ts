@@ -5,7 +5,7 @@ import { planRestore } from '../restore/plan/planRestore';
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { omitStreamFromIdentity } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
-import { resumeIntake } from '../delete/intake/intakePause';
+import { restoreOriginalSubjects } from '../delete/intake/intakePause';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
 import { readInterruptedOperation } from './record/findOperations';
 import { removeRecord } from './record/recordedOperation';
@@ -45,7 +45,7 @@ export function resolveOperation(
     }
     const target = { ...request, ...(plan.original && { server: plan.original.server }) };
     if (plan.original !== undefined && original !== undefined) {
-      await withApi(target, signal, (api) => resumeIntake(api, original.config, original.pausedSubject));
+      await withApi(target, signal, (api) => restoreOriginalSubjects(api, original.config, original.pausedSubject));
     }
     let result: ResolutionResult = { isResolved: true };
     if (plan.restore !== undefined) {

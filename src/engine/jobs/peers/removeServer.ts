@@ -46,8 +46,8 @@ export function removeServer(
       const own = plan.atStake.filter(({ context }) => context === settings.context);
       const atRisk = new Map(own.map(({ name, loses }) => [name, loses]));
       const names = [...new Set([...plan.moved, ...plan.shrunk, ...atRisk.keys()])];
-      const goal = { names, removed: plan.peer, stuck: plan.shrunk };
-      const polledOutcomes = await pollReplicas(api, watch, goal, emit, signal);
+      const pollTarget = { names, removed: plan.peer, stuck: plan.shrunk };
+      const polledOutcomes = await pollReplicas(api, watch, pollTarget, emit, signal);
       const streams = await inParallel(polledOutcomes, maxConcurrentApiRequests, async (outcome) => {
         const loses = atRisk.get(outcome.name);
         const isLost =

@@ -256,8 +256,8 @@ function assessUnreachable(
     const why = `${startAdvice}. Otherwise, recreate the stream. It mirrors ${mirrorOf} and will copy the messages that ${mirrorOf} still has.`;
     return { verdict: 'restoreFromMirror', why };
   }
-  const reachableReaders = sourcedBy.filter(isReachable);
+  const reachableSourcingStreams = sourcedBy.filter(isReachable);
   const partialCopyNote =
-    reachableReaders.length === 0 ? '' : ` Some of its messages are in ${reachableReaders.join(', ')}.`;
+    reachableSourcingStreams.length === 0 ? '' : ` Some of its messages are in ${reachableSourcingStreams.join(', ')}.`;
   return { verdict: 'noWayBack', why: `${startAdvice}. There is no verified backup and no mirror.${partialCopyNote}` };
 }

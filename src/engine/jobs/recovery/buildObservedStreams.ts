@@ -41,7 +41,7 @@ export function* buildObservedStreams(
 ): Generator<SeenStream, void> {
   const infos = new Map(found.streams.map((info) => [info.config.name, info]));
   const names = [...new Set([...infos.keys(), ...found.silent, ...Object.keys(found.keptOffline)])].sort();
-  const readers = mapReadersByOrigin(found.streams);
+  const dependentsByOrigin = mapDependentsByOrigin(found.streams);
   const replicas = replicasByStream(found.reports);
   for (const name of names) {
     const info = infos.get(name);
@@ -59,7 +59,7 @@ export function* buildObservedStreams(
       ...(isSilent ? {} : { holds: streamExtentOf(info) }),
       ...(info === undefined ? {} : { created: info.created }),
       ...(info?.config.placement === undefined ? {} : { placement: info.config.placement }),
-      ...(readers.get(name) ?? { mirrors: [], sourcedBy: [] }),
+      ...(dependentsByOrigin.get(name) ?? { mirrors: [], sourcedBy: [] }),
       ...mirrorOf(info),
       ...(differing === undefined ? {} : { differing }),
       ...(leftover === undefined ? {} : { leftByRestore: leftover }),
@@ -108,21 +108,23 @@ export function replicasByStream(reports: readonly ServerReport[]): Map<string, 
  * Maps each stream to the streams that mirror or source it. Ignores origins in other accounts and domains, which are
  * different streams even if the name matches.
  */
-function mapReadersByOrigin(streams: readonly StreamInfo[]): Map<string, { mirrors: string[]; sourcedBy: string[] }> {
-  const readers = new Map<string, { mirrors: string[]; sourcedBy: string[] }>();
-  const addReader = (origin: JsonObject, reader: string, kind: 'mirrors' | 'sourcedBy') => {
+function mapDependentsByOrigin(
+  streams: readonly StreamInfo[],
+): Map<string, { mirrors: string[]; sourcedBy: string[] }> {
+  const dependentsByOrigin = new Map<string, { mirrors: string[]; sourcedBy: string[] }>();
+  const addDependent = (origin: JsonObject, dependent: string, kind: 'mirrors' | 'sourcedBy') => {
     if (origin['external'] !== undefined) return;
     const name = textOf(origin['name']);
-    const originReaders = readers.get(name) ?? { mirrors: [], sourcedBy: [] };
-    if (!originReaders[kind].includes(reader)) originReaders[kind].push(reader);
-    readers.set(name, originReaders);
+    const originDependents = dependentsByOrigin.get(name) ?? { mirrors: [], sourcedBy: [] };
+    if (!originDependents[kind].includes(dependent)) originDependents[kind].push(dependent);
+    dependentsByOrigin.set(name, originDependents);
   };
   for (const { config } of streams) {
     const { mirror, sources = [] } = config;
-    if (mirror !== undefined) addReader(mirror, config.name, isFullMirror(mirror) ? 'mirrors' : 'sourcedBy');
-    for (const source of sources) addReader(source, config.name, 'sourcedBy');
+    if (mirror !== undefined) addDependent(mirror, config.name, isFullMirror(mirror) ? 'mirrors' : 'sourcedBy');
+    for (const source of sources) addDependent(source, config.name, 'sourcedBy');
   }
-  return readers;
+  return dependentsByOrigin;
 }
 
 /** Returns whether a mirror copies all messages of its origin. */

@@ -46,9 +46,9 @@ function evaluateQuorum({ peers, replicas }: SeenStream): RecoveryCondition {
     return { state: 'notKnown', seen: 'The stream is not responding, and no server reports where its replicas are.' };
   const online = peers.filter((peer) => !isOffline(peer)).length;
   const size = Math.max(peers.length, replicas);
-  const needed = quorumOf(peers.length);
-  const seen = `${online} of ${countOf(size, 'replica')} can be reached; ${needed === 1 ? '1 is' : `${needed} are`} needed.`;
-  return { state: online >= needed ? 'met' : 'notMet', seen };
+  const quorumSize = quorumOf(peers.length);
+  const seen = `${online} of ${countOf(size, 'replica')} can be reached; ${quorumSize === 1 ? '1 is' : `${quorumSize} are`} needed.`;
+  return { state: online >= quorumSize ? 'met' : 'notMet', seen };
 }
 
 function evaluateFreeServer(stream: SeenStream, clusterState: RecoveryPicture): RecoveryCondition {

@@ -17,7 +17,7 @@ export function buildPromotionSteps(mirror: SeenMirror, as: string): GuidedStep[
     ...buildPreparationSteps(mirror),
     as === name ? buildPromoteInPlaceStep(mirror) : buildCopyStep(mirror, as),
     buildConfigurationStep(mirror, as),
-    ...(as === name ? buildOtherReaderSteps(mirror) : []),
+    ...(as === name ? buildDependentStreamSteps(mirror) : []),
     {
       text: `Resume publishing, and back up ${as}.`,
       why: 'A mirror is not a backup, and there is now one fewer copy of the data.',
@@ -99,7 +99,7 @@ function buildConfigurationStep({ origin, originIs }: SeenMirror, as: string): G
   };
 }
 
-function buildOtherReaderSteps({ name, origin, originIs, lastSeq }: SeenMirror): GuidedStep[] {
+function buildDependentStreamSteps({ name, origin, originIs, lastSeq }: SeenMirror): GuidedStep[] {
   if (originIs === 'elsewhere' || name === origin) return [];
   const nextSequence = BigInt(lastSeq) + 1n;
   return [

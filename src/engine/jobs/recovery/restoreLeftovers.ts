@@ -145,8 +145,8 @@ function classifyEmptyStream(
   if (restore !== undefined && wasCreatedDuringRestore(restore, created)) return { kind: 'empty', created, restore };
   if (!mayBeRestoreLeftover(info)) return undefined;
   const unresponsiveServers = cluster?.replicas.filter((replica) => isUnresponsiveReplica(replica)).map(serverNameOf);
-  const lacking = unresponsiveServers?.find((server) => servers.isOnline(server));
-  return lacking === undefined ? undefined : { kind: 'empty', lacking, created };
+  const serverWithoutReplica = unresponsiveServers?.find((server) => servers.isOnline(server));
+  return serverWithoutReplica === undefined ? undefined : { kind: 'empty', lacking: serverWithoutReplica, created };
 }
 
 /**

@@ -32,8 +32,8 @@ export async function querySystemAccount(
     const openConnection = await connectServer(settings, { purpose: 'shared', signal });
     connection = openConnection;
     const pairing = await verifyPairing(api, openConnection, (account) => readServerReports(openConnection, account));
-    const again = () => readServerReports(openConnection, pairing.account);
-    return { ...pairing, rereadReports: again, notKnown: [], close: () => openConnection.close() };
+    const rereadReports = () => readServerReports(openConnection, pairing.account);
+    return { ...pairing, rereadReports, notKnown: [], close: () => openConnection.close() };
   } catch (error) {
     await connection?.close();
     throwIfAborted(signal, 'The assessment');

@@ -95,7 +95,7 @@ export async function assertSameServer({ server }: { server: KnownServer }, api:
   const isSameProcess = server.serverId === api.connection.info.serverId;
   const isVerified = isSameProcess && (api.isHandledLocally || server.created.size === 0);
   const { context } = api.connection.settings;
-  const difference = findNameDifference(server, identifyServer(api, []));
+  const difference = findConnectionDifference(server, identifyServer(api, []));
   if (difference !== undefined) throw new ServerMismatchError(context, server, difference);
   if (!isVerified)
     assertSameServerIdentity(context, server, identifyServer(api, assignedStreamsOf(await api.listStreams())));
@@ -118,11 +118,11 @@ export function assertSameStream(planned: KnownServer, { config, created }: Stre
  * @throws ServerMismatchError
  */
 export function assertSameServerIdentity(context: string, planned: KnownServer, current: KnownServer): void {
-  const difference = findNameDifference(planned, current) ?? findStreamDifference(planned, current);
+  const difference = findConnectionDifference(planned, current) ?? findStreamDifference(planned, current);
   if (difference !== undefined) throw new ServerMismatchError(context, planned, difference);
 }
 
-function findNameDifference(planned: KnownServer, current: KnownServer): string | undefined {
+function findConnectionDifference(planned: KnownServer, current: KnownServer): string | undefined {
   if (planned.apiPrefix !== current.apiPrefix)
     return `its JetStream API is ${current.apiPrefix}, not ${planned.apiPrefix}`;
   if (planned.account !== current.account)

@@ -145,8 +145,8 @@ export class JetStreamApi {
     const { entries, missing, unsure } = await this.completeListing(pages, responded, ({ name }) => name, names, find);
     const unresponsive = withoutEphemeral(missing, offline);
     // A consumer that is deleted during the listing does not respond either.
-    const assignedConsumers = unresponsive.length === 0 ? undefined : await names().catch(() => undefined);
-    const stillMissing = unresponsive.filter((name) => assignedConsumers?.names.has(name) ?? true);
+    const assignedConsumerNames = unresponsive.length === 0 ? undefined : await names().catch(() => undefined);
+    const stillMissing = unresponsive.filter((name) => assignedConsumerNames?.names.has(name) ?? true);
     return { consumers: entries, missing: stillMissing, ...(unsure && { unsure }) };
   }
 

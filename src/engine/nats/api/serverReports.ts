@@ -123,7 +123,7 @@ function toReport({ server, data }: JsonObject): ServerReport | undefined {
       return {
         id: textOf(detail['id']),
         name: textOf(detail['name']),
-        streams: listOf(detail['stream_detail']).map((each) => toReplica(objectOf(each), name)),
+        streams: listOf(detail['stream_detail']).map((each) => toLocalStreamInfo(objectOf(each), name)),
       };
     }),
   };
@@ -137,7 +137,7 @@ function toMetaSize({ cluster_size: size, quorum_needed: needed, rescue }: JsonO
   };
 }
 
-function toReplica(detail: JsonObject, server: string): StreamInfo {
+function toLocalStreamInfo(detail: JsonObject, server: string): StreamInfo {
   const stream = toStreamInfo(detail);
   const { cluster, config } = stream;
   const namedStream = { ...stream, config: { ...config, name: textOf(detail['name']) } };

@@ -13,7 +13,7 @@ const base62Digits = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuv
  *
  * @param created Creation time as reported by the server: RFC 3339, UTC.
  */
-export function streamIdentity(created: string): string {
+export function computeStreamIdentity(created: string): string {
   return shortHash(created);
 }
 

@@ -35,7 +35,7 @@ export interface ConnectOptions {
 }
 
 const defaultTimeoutMs = 5_000;
-const pingIntervals: Record<ConnectionPurpose, number> = { shared: 15_000, transfer: 10_000 };
+const defaultPingIntervalsMs: Record<ConnectionPurpose, number> = { shared: 15_000, transfer: 10_000 };
 const maxPingsOut = 2;
 
 /**
@@ -119,5 +119,5 @@ function enableReconnect(nc: NatsConnection, servers: readonly string[], connect
 
 /** Returns the ping options. A connection counts as dead after two unanswered pings. */
 export function pingOptionsOf({ purpose, pingIntervalMs }: Pick<ConnectOptions, 'purpose' | 'pingIntervalMs'>) {
-  return { pingInterval: pingIntervalMs ?? pingIntervals[purpose], maxPingOut: maxPingsOut };
+  return { pingInterval: pingIntervalMs ?? defaultPingIntervalsMs[purpose], maxPingOut: maxPingsOut };
 }

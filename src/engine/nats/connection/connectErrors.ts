@@ -20,8 +20,8 @@ interface Diagnosis {
 /** Creates the error for a failed connection attempt to a server of a context. The message contains no secrets. */
 export function toConnectError(error: unknown, settings: ConnectionSettings, server: string): BackupError {
   if (isBackupError(error)) return error;
-  const { code, cause, advice: next } = diagnose(error, settings);
-  const message = `Context "${settings.context}": cannot connect to ${server}: ${cause}. ${next}`;
+  const { code, cause, advice: diagnosisAdvice } = diagnose(error, settings);
+  const message = `Context "${settings.context}": cannot connect to ${server}: ${cause}. ${diagnosisAdvice}`;
   return new BackupError(code, message, { cause: error, context: settings.context });
 }
 
@@ -33,12 +33,12 @@ export function toConnectionLostError(error: unknown, settings: ConnectionSettin
   const {
     code,
     cause,
-    advice: next,
+    advice: diagnosisAdvice,
   } = error === undefined || error === null
     ? { code: undefined, cause: 'the server closed it or became unreachable', advice: '' }
     : diagnose(error, settings);
   const errorCode = code === 'unauthorized' || code === 'timeout' ? code : 'connectionLost';
-  const advice = errorCode === 'unauthorized' ? next : 'Check the server and the network, then try again.';
+  const advice = errorCode === 'unauthorized' ? diagnosisAdvice : 'Check the server and the network, then try again.';
   const message = `Context "${settings.context}": the connection to ${server} was lost: ${cause}. ${advice}`;
   return new BackupError(errorCode === 'timeout' ? 'connectionLost' : errorCode, message, { cause: error });
 }
@@ -137,9 +137,13 @@ function describeCredentials({ credentials }: ConnectionSettings): string {
 function diagnoseSystemError(code: string, error: unknown, settings: ConnectionSettings): Diagnosis {
   const text = messageOf(error);
   if (error instanceof NoGreetingError) {
-    const next =
+    const diagnosisAdvice =
       'Check that it is a NATS server. If it expects the TLS handshake first, set "tls_first" in the context.';
-    return { code: settings.tls === undefined ? 'connectionRefused' : 'tlsFailed', cause: text, advice: next };
+    return {
+      code: settings.tls === undefined ? 'connectionRefused' : 'tlsFailed',
+      cause: text,
+      advice: diagnosisAdvice,
+    };
   }
   if (code === 'ECONNREFUSED' || code === (NatsCode.ConnectionRefused as string)) {
     return {
@@ -166,8 +170,8 @@ function diagnoseSystemError(code: string, error: unknown, settings: ConnectionS
         advice: 'Check "ca", "cert" and "key" in the context, and see the server log for the reason.',
       };
     }
-    const next = 'The server may be at its connection limit or shutting down. Check its log.';
-    return { code: 'connectionRefused', cause: 'the server closed the connection', advice: next };
+    const diagnosisAdvice = 'The server may be at its connection limit or shutting down. Check its log.';
+    return { code: 'connectionRefused', cause: 'the server closed the connection', advice: diagnosisAdvice };
   }
   if (code === 'ETIMEDOUT') {
     return { code: 'timeout', cause: 'the connection timed out', advice: 'Check the address and the network.' };

@@ -25,7 +25,7 @@ const maxLineBytes = 1024 * 1024;
 export class MessageInterceptor {
   private readonly handlers = new Map<string, InPlaceHandler>();
   /** The start of an incomplete line. It is a copy, because the input buffer is reused. */
-  private line: Buffer | undefined;
+  private incompleteLine: Buffer | undefined;
   /** Remaining payload bytes of the current message. */
   private remainingBytes = 0;
   /** The current message, or undefined if its payload is being forwarded. */
@@ -78,12 +78,12 @@ export class MessageInterceptor {
           from = end;
         }
       } else {
-        const partialLine = this.line;
+        const partialLine = this.incompleteLine;
         const part = bytes.subarray(at, end === 0 ? bytes.length : end);
         const line = partialLine === undefined ? part : Buffer.concat([partialLine, part]);
         if (line.length > maxLineBytes)
           throw new Error(`the server sent a protocol line longer than ${maxLineBytes} bytes`);
-        this.line = end === 0 ? Buffer.from(line) : undefined;
+        this.incompleteLine = end === 0 ? Buffer.from(line) : undefined;
         if (end === 0) return forwardPendingRange(bytes.length);
         const isConsumed = this.consumeLine(line);
         if (isConsumed || partialLine !== undefined) forwardPendingRange(end);

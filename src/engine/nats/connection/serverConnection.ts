@@ -75,7 +75,7 @@ export class ServerConnection {
   private readonly optionalSubjects = new Set<string>();
   private readonly permissionErrorListeners = new Set<PermissionErrorListener>();
   /** Callbacks that fail the pending requests on a disconnect. */
-  private readonly pendingRequests = new Set<() => void>();
+  private readonly pendingRequestRejecters = new Set<() => void>();
   private closeReason: BackupError | undefined;
   private cancellationError: BackupError | undefined;
   private isClosing = false;
@@ -183,11 +183,11 @@ export class ServerConnection {
     const lost = new Promise<never>((_, reject) => {
       onLost = () => reject(new NatsError('the connection was lost', ErrorCode.Disconnect));
     });
-    this.pendingRequests.add(onLost);
+    this.pendingRequestRejecters.add(onLost);
     try {
       return (await Promise.race([this.#client.request(subject, data, { timeout: timeoutMs }), lost])).data;
     } finally {
-      this.pendingRequests.delete(onLost);
+      this.pendingRequestRejecters.delete(onLost);
     }
   }
 
@@ -314,7 +314,7 @@ export class ServerConnection {
   private handleStatus(status: Status): void {
     switch (status.type as string) {
       case 'disconnect':
-        for (const onLost of this.pendingRequests) onLost();
+        for (const onLost of this.pendingRequestRejecters) onLost();
         this.onStatus({ kind: 'disconnected', error: this.lostError(undefined) });
         break;
       case 'reconnect':

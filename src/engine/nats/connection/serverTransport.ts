@@ -49,9 +49,9 @@ export class ServerTransport extends NodeTransport {
 
   override async connect(endpoint: Endpoint, options: ConnectionOptions): Promise<void> {
     this.endpoint = endpoint;
-    const { lifetimeSignal: life } = options as DialOptions;
-    life.throwIfAborted();
-    this.removeAbortListener = onAbort(life, () => this.destroy());
+    const { lifetimeSignal: lifetime } = options as DialOptions;
+    lifetime.throwIfAborted();
+    this.removeAbortListener = onAbort(lifetime, () => this.destroy());
     // With null, the client uses TLS only if the server requires it. With undefined, it also uses TLS if the server
     // offers it.
     await super.connect(endpoint, { ...options, tls: options.tls ?? null });

@@ -139,10 +139,10 @@ export async function restoreStream(
         subject = await sendRequest();
       }
     }
-    const last = await sendAllButLast(window, subject, source, { ...listener, reached }, failure);
+    const lastChunk = await sendAllButLast(window, subject, source, { ...listener, reached }, failure);
     source.checkSent();
     reached('last');
-    if (last !== undefined) await failure.race(window.send(subject, last.piece, last.acknowledged));
+    if (lastChunk !== undefined) await failure.race(window.send(subject, lastChunk.piece, lastChunk.acknowledged));
     const reply = readReply(await failure.race(window.sendEnd(subject, recoverTimeoutMs)), operation);
     return { state: toStreamState(objectOf(reply['state'])), time: textOf(reply['ts']) };
   } catch (thrown) {
@@ -306,7 +306,7 @@ async function sendAllButLast(
 /** Tracks the first failure of a restore: cancellation, a closed connection, or a late error from the server. */
 class FailureTracker {
   private readonly cleanUps: (() => void)[] = [];
-  private readonly waiting = new Set<(error: BackupError) => void>();
+  private readonly pendingRejecters = new Set<(error: BackupError) => void>();
   private readonly watchedSubjects = new Set<string>();
   private error: BackupError | undefined;
 
@@ -334,7 +334,7 @@ class FailureTracker {
 
   fail(error: BackupError): void {
     this.error ??= error;
-    for (const reject of this.waiting) reject(this.error);
+    for (const reject of this.pendingRejecters) reject(this.error);
   }
 
   /**
@@ -344,12 +344,12 @@ class FailureTracker {
   async race<T>(work: Promise<T>): Promise<T> {
     let rejectRace: (error: BackupError) => void = () => undefined;
     const failed = new Promise<never>((_, reject) => (rejectRace = reject));
-    this.waiting.add(rejectRace);
+    this.pendingRejecters.add(rejectRace);
     if (this.error !== undefined) rejectRace(this.error);
     try {
       return await Promise.race([failed, work]);
     } finally {
-      this.waiting.delete(rejectRace);
+      this.pendingRejecters.delete(rejectRace);
     }
   }
 

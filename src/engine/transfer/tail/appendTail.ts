@@ -32,7 +32,9 @@ export async function appendTail(
 ): Promise<TailTaskResult> {
   let archive: RewrittenArchive | undefined;
   try {
-    archive = await connections.use(task.settings, signal, (connection) => buildArchive(task, connection, signal));
+    archive = await connections.use(task.settings, signal, (connection) =>
+      buildMergedArchive(task, connection, signal),
+    );
   } catch (error) {
     throwIfAborted(signal, `The backup of stream ${task.stream}`);
     return { error: toPlainError(error) };
@@ -52,7 +54,7 @@ export async function appendTail(
  * Builds a temporary archive that merges the snapshot with the messages published after it. Returns undefined if there
  * are no such messages.
  */
-async function buildArchive(
+async function buildMergedArchive(
   task: TailTask,
   connection: ServerConnection,
   signal: AbortSignal,
@@ -66,7 +68,7 @@ async function buildArchive(
     const tail: MessageSource = () => readEntries(readChunks(spool.path, { signal }));
     const merged = await mergeMessages(task.config, snapshot, tail);
     const messages = task.stream.startsWith('OBJ_')
-      ? await withCompleteObjects(task, connection, merged, tail)
+      ? await reconcileAndCheckObjects(task, connection, merged, tail)
       : merged;
     const measuredState = await computeStreamState(messages(), last, task.config.storage);
     assertWithinLimits(task.config, measuredState);
@@ -96,7 +98,7 @@ function assertWithinLimits(config: StreamConfig, state: JsonObject): void {
   }
 }
 
-async function withCompleteObjects(
+async function reconcileAndCheckObjects(
   task: TailTask,
   connection: ServerConnection,
   merged: MessageSource,

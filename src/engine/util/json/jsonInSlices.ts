@@ -97,7 +97,7 @@ async function parseObjectMembers(
 ): Promise<JsonObject[]> {
   const objects: JsonObject[] = [];
   for await (const { from, to } of pieces(bytes, start, end)) {
-    const nameEnd = to - from > sliceBytes ? endOfName(bytes, from, to) : undefined;
+    const nameEnd = to - from > sliceBytes ? findOffsetAfterColon(bytes, from, to) : undefined;
     if (nameEnd === undefined) {
       objects.push(parseText(`{${bytes.toString('utf8', from, to)}}`, from, member) as JsonObject);
       continue;
@@ -157,7 +157,7 @@ function endOfString(bytes: Buffer, start: number, end: number): number {
 }
 
 /** Returns the offset after the colon of the property at `start`, or undefined if there is no colon. */
-function endOfName(bytes: Buffer, start: number, end: number): number | undefined {
+function findOffsetAfterColon(bytes: Buffer, start: number, end: number): number | undefined {
   const name = skipSpace(bytes, start, end);
   if (bytes[name] !== quote) return undefined;
   const at = skipSpace(bytes, endOfString(bytes, name, end) + 1, end);

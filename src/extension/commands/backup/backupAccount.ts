@@ -11,7 +11,7 @@ const knownOptions = ['context', 'directory', 'data', 'consumers', 'streams', 'k
  * Creates the command that backs up the configuration of every stream and consumer in an account and, with `data`, the
  * messages.
  */
-export function backupAccount(transfers: Transfers, prompts: BackupPrompts): Command<'backupAccount'> {
+export function createBackupAccountCommand(transfers: Transfers, prompts: BackupPrompts): Command<'backupAccount'> {
   return {
     run: async (options) => {
       const contexts = readOptionalStrings(asRawOptions(options), 'context') ?? [];

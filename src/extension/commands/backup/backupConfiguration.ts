@@ -5,7 +5,7 @@ import { readConfigurationBackup } from '../options/configurationOptions';
 import type { ConfigurationBackupPrompts } from './configurationBackupPrompts';
 
 /** Creates the command that writes stream and consumer configuration files, and updates changed files in place. */
-export function backupConfiguration(
+export function createBackupConfigurationCommand(
   configurations: Configurations,
   prompts: ConfigurationBackupPrompts,
 ): Command<'backupConfiguration'> {

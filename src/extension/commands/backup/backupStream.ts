@@ -17,7 +17,7 @@ const knownOptions = [
 ];
 
 /** Creates the command that backs up one or more streams with their messages. */
-export function backupStream(transfers: Transfers, prompts: BackupPrompts): Command<'backupStream'> {
+export function createBackupStreamCommand(transfers: Transfers, prompts: BackupPrompts): Command<'backupStream'> {
   return {
     run: async (options) => {
       const request = readBackupOptions(options, knownOptions, (directory) => transfers.backupFolder(directory));

@@ -6,7 +6,7 @@ import type { Command } from '../options/command';
 import { invalidOptionError, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 
 /** Creates the command that shows a backup folder that is outside the workspace or the configured backup folder. */
-export function openBackupFolder(sets: BackupSets): Command<'openBackupFolder'> {
+export function createOpenBackupFolderCommand(sets: BackupSets): Command<'openBackupFolder'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source']);

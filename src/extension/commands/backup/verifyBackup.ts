@@ -15,7 +15,11 @@ import type { SelectedSource } from '../options/selection';
 import { readSourceDisplayName } from '../options/sourceNames';
 
 /** Creates the command that verifies a backup without a server. */
-export function verifyBackup(verifier: BackupVerifier, sets: BackupSets, notifier: Notifier): Command<'verifyBackup'> {
+export function createVerifyBackupCommand(
+  verifier: BackupVerifier,
+  sets: BackupSets,
+  notifier: Notifier,
+): Command<'verifyBackup'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source']);

@@ -7,7 +7,10 @@ import { readBooleanOption, asRawOptions, rejectUnknownOptions, readRequiredStri
 import { resolveWorkspacePath } from '../options/restoreOptions';
 
 /** Creates the command that opens the configuration differences between two backups as diffs. */
-export function compareBackups(comparisons: Comparisons, prompts: ComparisonPrompts): Command<'compareBackups'> {
+export function createCompareBackupsCommand(
+  comparisons: Comparisons,
+  prompts: ComparisonPrompts,
+): Command<'compareBackups'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['left', 'right', 'openDiffs']);

@@ -8,7 +8,10 @@ import { resolveWorkspacePath } from '../options/restoreOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
 /** Creates the command that opens the differences between a backup (left) and the server (right) as diffs. */
-export function compareWithLive(comparisons: Comparisons, prompts: ComparisonPrompts): Command<'compareWithLive'> {
+export function createCompareWithLiveCommand(
+  comparisons: Comparisons,
+  prompts: ComparisonPrompts,
+): Command<'compareWithLive'> {
   return {
     run: async (options) => {
       const shouldOpenDiffs = readBooleanOption(asRawOptions(options), 'openDiffs', true);

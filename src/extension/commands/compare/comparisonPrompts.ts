@@ -111,7 +111,7 @@ export class ComparisonPrompts {
    */
   private async chooseSource(context: string | undefined): Promise<string | undefined> {
     const implicitSource =
-      context === undefined ? activeConfigurationFile() : await this.findConfigurationFolder(context);
+      context === undefined ? findActiveConfigurationFile() : await this.findConfigurationFolder(context);
     return (
       implicitSource ??
       (await chooseBackup(
@@ -208,7 +208,7 @@ function areFilesInSameFolder(selection: Selection): boolean {
  * Returns the path of the stream configuration file in the active editor, if any. It is the default source when the
  * command runs from the Command Palette.
  */
-function activeConfigurationFile(): string | undefined {
+function findActiveConfigurationFile(): string | undefined {
   const uri = window.activeTextEditor?.document.uri;
   if (uri?.scheme !== 'file') return undefined;
   return /^stream_.*\.json$/.test(basename(uri.fsPath)) ? uri.fsPath : undefined;

@@ -21,7 +21,7 @@ import { withViewProgress } from '../../ui/progress';
 const serverPublicKeyPattern = /^N[A-Z2-7]{55}$/;
 
 /** Prompts and notifications for connecting to a context. */
-export class ContextConnection {
+export class ContextConnectionPrompts {
   constructor(
     private readonly contexts: Contexts,
     private readonly connections: Connections,

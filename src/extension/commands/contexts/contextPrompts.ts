@@ -6,13 +6,13 @@ import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
 import { buildContextChoices, isUsable } from './buildContextChoices';
-import type { ContextConnection } from './contextConnection';
+import type { ContextConnectionPrompts } from './contextConnection';
 
 /** Prompts for the contexts and streams that the tree selection does not specify. */
 export class ContextPrompts {
   constructor(
     private readonly access: ContextAccess,
-    private readonly connection: Pick<ContextConnection, 'allowPrograms'>,
+    private readonly connection: Pick<ContextConnectionPrompts, 'allowPrograms'>,
   ) {}
 
   /**
@@ -63,11 +63,11 @@ export class ContextPrompts {
    * @throws BackupError if the server is unreachable.
    */
   async listStreams(context: string): Promise<StreamInfo[]> {
-    return (await this.listAll(context)).streams;
+    return (await this.readStreamListing(context)).streams;
   }
 
   /** Lists all streams of a context, including the names of streams for which no server responds. */
-  async listAll(context: string): Promise<StreamListing> {
+  async readStreamListing(context: string): Promise<StreamListing> {
     // Show a waiting indicator, because a cluster with a lost stream takes several seconds to respond.
     return await withWaitingIndicator(t('Reading the streams of {0}', context), this.access.readStreamListing(context));
   }

@@ -6,7 +6,7 @@ import type { Command } from '../options/command';
 import type { ContextPrompts } from './contextPrompts';
 import { readOptionalString, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 
-export function removeContext(editor: ContextEditor, prompts: ContextPrompts): Command<'removeContext'> {
+export function createRemoveContextCommand(editor: ContextEditor, prompts: ContextPrompts): Command<'removeContext'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['name', 'confirm']);

@@ -5,7 +5,7 @@ import type { Contexts } from '../../services/contexts/contexts';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import type { Command } from '../options/command';
-import type { ContextConnection } from './contextConnection';
+import type { ContextConnectionPrompts } from './contextConnection';
 import { ContextDraft } from './contextDraft';
 import { promptForContextSettings } from './contextForm';
 import { readContextOptions } from '../options/contextOptions';
@@ -17,11 +17,16 @@ export interface ContextCommandServices {
   contexts: Contexts;
   editor: ContextEditor;
   prompts: ContextPrompts;
-  connection: ContextConnection;
+  connection: ContextConnectionPrompts;
   notifier: Notifier;
 }
 
-export function addContext({ contexts, editor, connection, notifier }: ContextCommandServices): Command<'addContext'> {
+export function createAddContextCommand({
+  contexts,
+  editor,
+  connection,
+  notifier,
+}: ContextCommandServices): Command<'addContext'> {
   return {
     run: async (options) => {
       const { name, given: givenFields } = readContextOptions(options);
@@ -49,7 +54,7 @@ export function addContext({ contexts, editor, connection, notifier }: ContextCo
   };
 }
 
-export function editContext({
+export function createEditContextCommand({
   contexts,
   editor,
   prompts,
@@ -79,13 +84,13 @@ export function editContext({
   };
 }
 
-function createConnectionTest(draft: ContextDraft, connection: ContextConnection): () => Promise<void> {
+function createConnectionTest(draft: ContextDraft, connection: ContextConnectionPrompts): () => Promise<void> {
   return async () => {
     const { file, kept: storedSecrets } = draft.buildFileAndSecrets();
     await connection.testUnsaved(draft.name, { ...file, ...storedSecrets });
   };
 }
 
-function offerConnectionTest(notifier: Notifier, connection: ContextConnection, name: string): void {
+function offerConnectionTest(notifier: Notifier, connection: ContextConnectionPrompts, name: string): void {
   notifier.info(t('Context "{0}" was saved.', name), { title: t('Test Connection'), run: () => connection.test(name) });
 }

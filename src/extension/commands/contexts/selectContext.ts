@@ -5,7 +5,7 @@ import type { ContextPrompts } from './contextPrompts';
 import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 import { getSingleContext } from '../options/selection';
 
-export function selectContext(editor: ContextEditor, prompts: ContextPrompts): Command<'selectContext'> {
+export function createSelectContextCommand(editor: ContextEditor, prompts: ContextPrompts): Command<'selectContext'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['name']);

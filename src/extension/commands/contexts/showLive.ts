@@ -23,7 +23,10 @@ interface PromptTitles {
  * Creates the command that shows the live configuration of a stream or consumer in a document that updates with the
  * server.
  */
-export function showConfiguration(access: ContextAccess, prompts: ContextPrompts): Command<'showConfiguration'> {
+export function createShowConfigurationCommand(
+  access: ContextAccess,
+  prompts: ContextPrompts,
+): Command<'showConfiguration'> {
   const titles: PromptTitles = {
     whichContext: t('Show stream configuration from which context?'),
     whichStreams: (context) => t('Show stream configuration in {0}', context),
@@ -32,7 +35,10 @@ export function showConfiguration(access: ContextAccess, prompts: ContextPrompts
 }
 
 /** Creates the command that shows everything the server reports about a stream or consumer in human-readable form. */
-export function showInformation(access: ContextAccess, prompts: ContextPrompts): Command<'showInformation'> {
+export function createShowInformationCommand(
+  access: ContextAccess,
+  prompts: ContextPrompts,
+): Command<'showInformation'> {
   const titles: PromptTitles = {
     whichContext: t('Show stream details from which context?'),
     whichStreams: (context) => t('Show stream details in {0}', context),

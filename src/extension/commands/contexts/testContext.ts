@@ -2,13 +2,13 @@ import type { Connections } from '../../services/contexts/connections';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
-import type { ContextConnection } from './contextConnection';
+import type { ContextConnectionPrompts } from './contextConnection';
 import type { ContextPrompts } from './contextPrompts';
 
 /** Creates the command that checks whether the server of a context is reachable and reports its name and version. */
-export function testContext(
+export function createTestContextCommand(
   connections: Connections,
-  connection: ContextConnection,
+  connection: ContextConnectionPrompts,
   prompts: ContextPrompts,
 ): Command<'testContext'> {
   return {

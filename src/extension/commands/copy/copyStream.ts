@@ -32,7 +32,11 @@ const knownOptions = [
 ];
 
 /** Creates the command that copies streams and their consumers from one context to another without keeping a backup. */
-export function copyStream(copies: Copies, guard: ContextGuard, prompts: CopyPrompts): Command<'copyStream'> {
+export function createCopyStreamCommand(
+  copies: Copies,
+  guard: ContextGuard,
+  prompts: CopyPrompts,
+): Command<'copyStream'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, knownOptions);

@@ -15,7 +15,7 @@ import type { PromotionPrompts } from './promotionPrompts';
 const knownOptions = ['context', 'stream', 'as', 'subjects', 'confirm', 'assumeLost', 'confirmContext'];
 
 /** Creates the command that promotes the mirror of a lost stream and guides the user through failback. */
-export function promoteMirror(
+export function createPromoteMirrorCommand(
   promotions: Promotions,
   guard: ContextGuard,
   prompts: PromotionPrompts,

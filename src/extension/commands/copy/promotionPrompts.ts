@@ -79,7 +79,7 @@ export class PromotionPrompts {
   ): Promise<PromotionChoice | undefined> {
     const [selectedStream, ...otherStreams] = selected;
     if (otherStreams.length > 0) throw new BackupError('invalidOption', t('Several streams are selected. Select one.'));
-    const { streams } = await this.contexts.listAll(context);
+    const { streams } = await this.contexts.readStreamListing(context);
     const mirrors = streams.filter(({ config }) => config.mirror !== undefined);
     const matchesSelection = ({ config: { name, mirror } }: StreamInfo) =>
       selectedStream === undefined ||
@@ -172,7 +172,7 @@ export class PromotionPrompts {
     // Throws if the promotion is not possible, before the user is prompted for anything.
     const { way: method } = decidePromotion(inspectedMirror, { as, confirmed, subjects: [origin] });
     const steps: Step[] = [
-      createSubjectsInputStep(subjects, (chosen) => (subjects = chosen), formatSubjectsPrompt(inspectedMirror)),
+      createSubjectsInputStep(subjects, (chosen) => (subjects = chosen), formatPromotedSubjectsPrompt(inspectedMirror)),
     ];
     if (method === 'update') {
       if (originIs === 'lost') {
@@ -239,7 +239,7 @@ function isApplied(result: RestoreConfigurationResult | undefined): boolean {
  * Returns the prompt text for the subjects of the promoted stream. If the origin's configured subjects are unknown, the
  * text warns that they were inferred from its messages.
  */
-function formatSubjectsPrompt({ origin, subjectsAreKnown }: SeenMirror): string {
+function formatPromotedSubjectsPrompt({ origin, subjectsAreKnown }: SeenMirror): string {
   return subjectsAreKnown
     ? t('The configured subjects of {0}, separated by commas.', origin)
     : t(

@@ -6,7 +6,7 @@ import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { readSubject, toSequence } from '../options/messageOptions';
+import { readSubject, parseSequenceOption } from '../options/messageOptions';
 import {
   readBooleanOption,
   readOptionalStrings,
@@ -71,7 +71,7 @@ export function createDeleteCommands(
     deleteMessage: {
       run: createRunHandler(['stream', 'seq'], (raw) => ({
         streams: [readRequiredStream(raw)],
-        removal: { kind: 'message', seq: toSequence(readRequiredString(raw, 'seq'), 'seq') },
+        removal: { kind: 'message', seq: parseSequenceOption(readRequiredString(raw, 'seq'), 'seq') },
       })),
       prompt: (selection) => promptForMessage(selection, pages, ui),
     },

@@ -11,7 +11,7 @@ import type { Selection } from '../options/selection';
 /**
  * Returns the stream whose tree item was clicked, or prompts the user for one. Returns undefined if the user cancels.
  */
-export async function chooseOrigin(
+export async function chooseMessageOrigin(
   { sources: [backup], contexts: [selectedLiveContext] }: Selection,
   prompts: ContextPrompts,
   sets: BackupSets,

@@ -6,7 +6,7 @@ import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { readSubject, toSequence } from '../options/messageOptions';
+import { readSubject, parseSequenceOption } from '../options/messageOptions';
 import {
   readOptionalInteger,
   readOptionalString,
@@ -15,7 +15,7 @@ import {
   readRequiredString,
   type RawOptions,
 } from '../options/readOptions';
-import { chooseOrigin } from './chooseOrigin';
+import { chooseMessageOrigin } from './chooseOrigin';
 import { isRfc3339Timestamp } from './parseMessagePosition';
 
 /** Default number of messages per page. */
@@ -26,7 +26,11 @@ const maxPageSize = 1000;
  * Creates the command that opens the latest messages of a live or backed-up stream in a document, from which the user
  * can page to the others.
  */
-export function showMessages(pages: MessagePages, prompts: ContextPrompts, sets: BackupSets): Command<'showMessages'> {
+export function createShowMessagesCommand(
+  pages: MessagePages,
+  prompts: ContextPrompts,
+  sets: BackupSets,
+): Command<'showMessages'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'source', 'stream', 'subject', 'from', 'since', 'limit']);
@@ -35,7 +39,7 @@ export function showMessages(pages: MessagePages, prompts: ContextPrompts, sets:
       await pages.open(readOrigin(raw), { limit, ...readSubject(raw), ...readPosition(raw) }, readToken(options));
     },
     prompt: async (selection) => {
-      const origin = await chooseOrigin(selection, prompts, sets);
+      const origin = await chooseMessageOrigin(selection, prompts, sets);
       if (origin !== undefined) await pages.open(origin, { limit: defaultPageSize });
     },
   };
@@ -56,7 +60,7 @@ function readOrigin(raw: RawOptions): MessageOrigin {
 
 function readPosition(raw: RawOptions): Pick<MessageQuery, 'from' | 'since'> {
   const [from, since] = [readOptionalString(raw, 'from'), readOptionalString(raw, 'since')];
-  if (since === undefined) return from === undefined ? {} : { from: toSequence(from, 'from') };
+  if (since === undefined) return from === undefined ? {} : { from: parseSequenceOption(from, 'from') };
   if (from !== undefined)
     throw createOptionError('since', t('Specify the option "from" or the option "since", not both.'));
   if (!isRfc3339Timestamp(since))

@@ -34,7 +34,7 @@ export class OperationPrompts {
   }
 
   /** Shows one notification for each interrupted operation, now and whenever another one is found. */
-  announce(): Disposable {
+  watchInterruptedOperations(): Disposable {
     const announced = new Set<string>();
     const subscription = this.operations.onDidChange(() => {
       // Ignore the operation records of an untrusted workspace, because they could be forged.

@@ -13,7 +13,7 @@ export function isSequence(text: string): boolean {
  *
  * @throws BackupError `invalidOption`
  */
-export function toSequence(text: string, option: string): bigint {
+export function parseSequenceOption(text: string, option: string): bigint {
   if (isSequence(text)) return BigInt(text);
   throw new BackupError('invalidOption', t('The option "{0}" must be a sequence number, given as a string.', option), {
     option,

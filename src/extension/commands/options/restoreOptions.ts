@@ -81,7 +81,7 @@ function readExistingOption(raw: RawOptions): ContextRequest<RestoreRequest>['ex
 
 /** Reads the options that override a stream's configuration: placement and any other fields. */
 export function readOverrides(raw: RawOptions): RestoreOverrides {
-  const config = readConfig(raw['config']);
+  const config = readConfigOption(raw['config']);
   const replicas = readOptionalInteger(raw, 'replicas', { min: 1, max: 5 });
   const cluster = readOptionalString(raw, 'cluster');
   const tags = readOptionalStrings(raw, 'tags');
@@ -97,7 +97,7 @@ export function readOverrides(raw: RawOptions): RestoreOverrides {
  * Reads the stream configuration fields that override those in the backup. Rejects `name`, because renaming has its own
  * option.
  */
-export function readConfig(value: unknown): JsonObject | undefined {
+export function readConfigOption(value: unknown): JsonObject | undefined {
   if (value === undefined) return undefined;
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw invalidOptionError('config', t('must be an object with stream configuration fields'));

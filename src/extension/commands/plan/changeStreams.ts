@@ -28,7 +28,7 @@ type StreamChangeTarget = { context: string; streams: string[] };
  * Creates the command that applies one configuration change to several streams. The user enters the fields to change in
  * a draft document and then reviews the resulting plan.
  */
-export function changeStreams(
+export function createChangeStreamsCommand(
   configurations: Configurations,
   guard: ContextGuard,
   drafts: Drafts,

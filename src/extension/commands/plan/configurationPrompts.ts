@@ -179,7 +179,7 @@ export class ConfigurationPrompts {
     const actions: NotificationAction[] = [
       ...(result.saved === undefined || result.applied.length === 0
         ? []
-        : [{ title: undoTitle(result), run: () => this.undo(page) }]),
+        : [{ title: formatUndoTitle(result), run: () => this.undo(page) }]),
       { title: t('Show Plan'), run: () => this.pages.show(page) },
       ...(result.failed.length === 0 ? [] : [this.notifier.showLogAction()]),
     ];
@@ -203,7 +203,7 @@ function describePlanSource({ sources, changed }: ConfigurationPlan): string {
 }
 
 /** Returns the title of the undo action. Undo never deletes anything, so created streams and consumers are kept. */
-function undoTitle({ applied }: RestoreConfigurationResult): string {
+function formatUndoTitle({ applied }: RestoreConfigurationResult): string {
   return applied.some(({ action }) => action === 'create') ? t('Undo Updates') : t('Undo');
 }
 

@@ -18,7 +18,7 @@ export class ConfigurationSources {
    * Prompts for the configuration source to restore into a context. Returns its path, or undefined if the user cancels.
    */
   async choose(context: string, question: string): Promise<string | undefined> {
-    const folderChoices = await this.configurationFolderChoices(context);
+    const folderChoices = await this.buildConfigurationFolderChoices(context);
     const backups = await this.sets.listAll();
     const choices = [...folderChoices, ...backups.flatMap((backup) => buildBackupSetChoices(backup, context))];
     if (choices.length === 0) return await browseForSource(question);
@@ -31,7 +31,7 @@ export class ConfigurationSources {
    * Returns the choice for the context's configuration folder, which is next to its dated backup sets, if the folder
    * exists.
    */
-  private async configurationFolderChoices(context: string): Promise<Choice<string>[]> {
+  private async buildConfigurationFolderChoices(context: string): Promise<Choice<string>[]> {
     if (workspace.workspaceFolders === undefined) return [];
     const path = this.configurations.folderOf(context);
     const stats = await stat(path).catch(() => undefined);

@@ -18,7 +18,7 @@ export type DraftPlanner = (request: JsonObject, content: JsonObject, isLatest: 
  * Creates the command that turns any kind of draft into a plan. It runs on *Save*, from the CodeLens above the draft,
  * and from the editor title button.
  */
-export function planChange(
+export function createPlanChangeCommand(
   drafts: Pick<Drafts, 'find' | 'close'>,
   planners: Readonly<Record<DraftKind, DraftPlanner>>,
 ): RowCommand {

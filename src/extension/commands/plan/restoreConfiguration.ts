@@ -9,7 +9,7 @@ import type { ConfigurationPrompts } from './configurationPrompts';
 /**
  * Creates the command that creates missing streams and consumers and, with `updateStreams`, updates those that differ.
  */
-export function restoreConfiguration(
+export function createRestoreConfigurationCommand(
   configurations: Configurations,
   guard: ContextGuard,
   prompts: ConfigurationPrompts,

@@ -25,23 +25,27 @@ const maxDescribedStreams = 10;
  * Creates the command that accepts stream resets (detected losses of a stream's messages), so that the loss is no
  * longer reported and older backups can be pruned.
  */
-export function acceptReset(resets: Resets, contexts: ContextPrompts, notifier: Notifier): Command<'acceptReset'> {
+export function createAcceptResetCommand(
+  resets: Resets,
+  contexts: ContextPrompts,
+  notifier: Notifier,
+): Command<'acceptReset'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'streams']);
       const raw = asRawOptions(options);
       const streams = readOptionalStrings(raw, 'streams');
       if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
-      const openResets = await resets.find(readRequiredString(raw, 'context'), readToken(options));
-      return await resets.accept(openResets, streams);
+      const unresolvedResets = await resets.find(readRequiredString(raw, 'context'), readToken(options));
+      return await resets.accept(unresolvedResets, streams);
     },
     prompt: async (selection) => {
       const title = t('Accept resets');
       const context = await contexts.chooseContextToConnect(getSingleContext(selection), title);
       if (context === undefined) return;
       const selected = selection.contexts[0]?.streams;
-      const openResets = await withWaitingIndicator(t('Checking {0} for resets', context), resets.find(context));
-      const resetStreams = openResets.streams.filter(({ name }) => selected?.includes(name) ?? true);
+      const unresolvedResets = await withWaitingIndicator(t('Checking {0} for resets', context), resets.find(context));
+      const resetStreams = unresolvedResets.streams.filter(({ name }) => selected?.includes(name) ?? true);
       if (resetStreams.length === 0) return notifier.info(t('There is no open reset to accept in {0}.', context));
       const choices = resetStreams.map((stream) => ({
         label: escapeInvisible(stream.name),
@@ -62,7 +66,7 @@ export function acceptReset(resets: Resets, contexts: ContextPrompts, notifier: 
         ))
       )
         return;
-      const { streams } = await resets.accept(openResets, names);
+      const { streams } = await resets.accept(unresolvedResets, names);
       if (streams.length === 0) throw new BackupError('changedMeanwhile', t('The resets are no longer open.'));
       notifier.info(t('Accepted the reset of {0}.', formatStreamNameOrCount(streams)));
     },

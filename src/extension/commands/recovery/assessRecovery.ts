@@ -20,7 +20,10 @@ import { getSingleContext } from '../options/selection';
  * Creates the command that reports whether a context's streams would survive the loss of a server, and how to recover
  * them.
  */
-export function assessRecovery(recoveries: Recoveries, contexts: ContextPrompts): Command<'assessRecovery'> {
+export function createAssessRecoveryCommand(
+  recoveries: Recoveries,
+  contexts: ContextPrompts,
+): Command<'assessRecovery'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'systemContext', 'without']);

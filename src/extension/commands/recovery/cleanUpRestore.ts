@@ -32,7 +32,7 @@ interface CleanUpPrompts {
  * Creates the command that deletes the leftovers of a failed restore in a cluster: a name that is still in use, a
  * partial stream, or an empty stream.
  */
-export function cleanUpRestore(
+export function createCleanUpRestoreCommand(
   cleanUps: RestoreCleanUps,
   recoveries: Recoveries,
   guard: ContextGuard,

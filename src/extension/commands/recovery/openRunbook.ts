@@ -6,7 +6,7 @@ import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../optio
 import { getSingleContext } from '../options/selection';
 
 /** Creates the command that opens the ordered recovery steps for an account that has lost a server. */
-export function openRunbook(runbooks: Runbooks, contexts: ContextPrompts): Command<'openRunbook'> {
+export function createOpenRunbookCommand(runbooks: Runbooks, contexts: ContextPrompts): Command<'openRunbook'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['context']);

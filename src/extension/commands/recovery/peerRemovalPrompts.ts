@@ -47,7 +47,7 @@ export class PeerRemovalPrompts {
     if (report === undefined) return;
     const peer = selection.server ?? (await choosePeer(report, selected));
     if (peer === undefined) return;
-    const streams = selected ?? (await chooseStreams(report, peer));
+    const streams = selected ?? (await chooseRemovalScope(report, peer));
     if (streams === undefined) return;
     if (streams === 'all') await this.removeServer(context, peer);
     else await this.removeFromStreams(report, peer, streams);
@@ -98,7 +98,7 @@ export class PeerRemovalPrompts {
     const system = await this.systemContexts.find(context);
     if (system === undefined) return;
     this.writes.assertWritable(system);
-    const others = await this.systemContexts.chooseOthers(context, system);
+    const others = await this.systemContexts.chooseOtherAccountContexts(context, system);
     if (others === undefined) return;
     const inspect = (earlier: { confirmed?: ServerRemovalPlan } = {}) =>
       withViewProgress(viewIds.recovery, () =>
@@ -131,8 +131,8 @@ export class PeerRemovalPrompts {
   }
 
   private reportResult(outcomes: readonly ReplicaOutcome[], peer: string): void {
-    const isDone = outcomes.length === 0 || outcomes.some(({ outcome }) => outcome !== 'failed');
-    reportReplicaOutcomes(this.notifier, outcomes, isDone ? t('{0} was removed.', peer) : '');
+    const wasRemoved = outcomes.length === 0 || outcomes.some(({ outcome }) => outcome !== 'failed');
+    reportReplicaOutcomes(this.notifier, outcomes, wasRemoved ? t('{0} was removed.', peer) : '');
   }
 }
 
@@ -160,7 +160,7 @@ async function choosePeer(report: RecoveryReport, streams: readonly string[] | u
 }
 
 /** Prompts for the scope: the streams from which the server can be removed without loss, or the whole cluster. */
-async function chooseStreams(report: RecoveryReport, peer: string): Promise<string[] | 'all' | undefined> {
+async function chooseRemovalScope(report: RecoveryReport, peer: string): Promise<string[] | 'all' | undefined> {
   const hostedStreams = report.streams
     .filter(({ peers }) => peers.some(({ server }) => server === peer))
     .map(({ name }) => name);

@@ -23,7 +23,11 @@ const knownOptions = [
 ];
 
 /** Creates the command that removes a lost server from streams or from the cluster. */
-export function removePeer(peers: Peers, guard: ContextGuard, prompts: PeerRemovalPrompts): Command<'removePeer'> {
+export function createRemovePeerCommand(
+  peers: Peers,
+  guard: ContextGuard,
+  prompts: PeerRemovalPrompts,
+): Command<'removePeer'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, knownOptions);

@@ -27,7 +27,7 @@ import { reportReplicaOutcomes } from './describeRemoval';
  * Creates the command that changes the replica count of streams. It applies a plan, like any configuration change, and
  * then waits for the replicas to catch up.
  */
-export function scaleReplicas(
+export function createScaleReplicasCommand(
   configurations: Configurations,
   peers: Peers,
   guard: ContextGuard,

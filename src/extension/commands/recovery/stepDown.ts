@@ -20,7 +20,7 @@ import type { WritePrompts } from '../contexts/writePrompts';
 import type { SystemContexts } from './systemContexts';
 
 /** Creates the command that makes the leader of a stream, a consumer or the meta group step down. */
-export function stepDown(
+export function createStepDownCommand(
   peers: Peers,
   guard: ContextGuard,
   ui: { contexts: ContextPrompts; systems: SystemContexts; writes: WritePrompts; notifier: Notifier },

@@ -38,7 +38,7 @@ export class SystemContexts {
   }
 
   /** Prompts for the contexts of other accounts on the same servers. Returns undefined if the user cancels. */
-  async chooseOthers(context: string, system: string): Promise<string[] | undefined> {
+  async chooseOtherAccountContexts(context: string, system: string): Promise<string[] | undefined> {
     const names = (await this.access.listNames()).filter((name) => name !== context && name !== system);
     if (names.length === 0) return [];
     let others: string[] = [];

@@ -33,7 +33,7 @@ export class ExistingStreamPrompts {
    * compare first.
    */
   async choose(context: string, sources: readonly RestoreSource[]): Promise<ExistingStreamsChoice[] | undefined> {
-    const { streams, missing: unanswered } = await this.contexts.listAll(context);
+    const { streams, missing: unanswered } = await this.contexts.readStreamListing(context);
     const serverStreams = { names: new Set([...streams.map(({ config }) => config.name), ...unanswered]), unanswered };
     const choices: ExistingStreamsChoice[] = [];
     for (const source of sources) {

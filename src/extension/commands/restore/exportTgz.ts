@@ -13,7 +13,11 @@ import type { RestoreSource } from './restoreSource';
 import { extractSequentially } from './extractSequentially';
 
 /** Creates the command that exports streams from a backup as archives for a stopped server's data directory. */
-export function exportTgz(extractions: Extractions, sets: BackupSets, notifier: Notifier): Command<'exportTgz'> {
+export function createExportTgzCommand(
+  extractions: Extractions,
+  sets: BackupSets,
+  notifier: Notifier,
+): Command<'exportTgz'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'target', 'streams']);

@@ -10,7 +10,7 @@ import { chooseFolder } from '../backup/chooseBackup';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readOptionalString, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
-import { resolveWorkspacePath, readConfig } from '../options/restoreOptions';
+import { resolveWorkspacePath, readConfigOption } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
 import { chooseExtractSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
@@ -20,7 +20,7 @@ const knownOptions = ['source', 'storeDirectory', 'account', 'streams', 'config'
 const title = t('Extract to Server Data Directory');
 
 /** Creates the command that extracts streams from a backup into a stopped server's data directory. */
-export function extractToStore(
+export function createExtractToStoreCommand(
   extractions: Extractions,
   sets: BackupSets,
   notifier: Notifier,
@@ -30,7 +30,7 @@ export function extractToStore(
       rejectUnknownOptions(options, knownOptions);
       const raw = asRawOptions(options);
       const streams = readStreamsOption(raw);
-      const config = readConfig(raw['config']);
+      const config = readConfigOption(raw['config']);
       const serverVersion = readOptionalString(raw, 'serverVersion');
       const confirm = readOptionalString(raw, 'confirm');
       const request = {

@@ -116,7 +116,9 @@ export class RestoreChangePrompts {
       ...(subjects.length === 0
         ? []
         : [createSubjectsPickerStep(name, subjects, existingNames.has(config.name), setSubjects)]),
-      ...(hasCustomSubjects ? [createSubjectsInputStep(subjects, (texts) => (newSubjects = texts))] : []),
+      ...(hasCustomSubjects
+        ? [createSubjectsInputStep(subjects, (splitSubjects) => (newSubjects = splitSubjects))]
+        : []),
     ];
     function setSubjects(chosen: string[] | undefined): void {
       hasCustomSubjects = chosen === undefined;
@@ -252,7 +254,7 @@ const configurationChoice: Choice<ChangeKind> = {
 function createSubjectsPickerStep(
   name: string,
   subjects: string[],
-  isTaken: boolean,
+  isOriginalNameInUse: boolean,
   apply: (subjects: string[] | undefined) => void,
 ): Step {
   const prefixedSubjects = subjects.map((subject) => `${name}.${subject}`);
@@ -262,7 +264,7 @@ function createSubjectsPickerStep(
     { label: t('Other subjects…'), value: undefined },
   ];
   const prompt = t('Which subjects should the stream listen on? Existing messages keep their subjects.');
-  return { kind: 'pick', prompt, choices, active: isTaken ? prefixedSubjects : subjects, apply };
+  return { kind: 'pick', prompt, choices, active: isOriginalNameInUse ? prefixedSubjects : subjects, apply };
 }
 
 /** Returns a step that prompts for a stream's subjects. */
@@ -271,13 +273,13 @@ export function createSubjectsInputStep(
   apply: (subjects: string[]) => void,
   prompt = t('Subjects, separated by commas'),
 ): Step {
-  const texts = (text: string) => text.split(/[\s,]+/).filter((subject) => subject !== '');
+  const splitSubjects = (text: string) => text.split(/[\s,]+/).filter((subject) => subject !== '');
   return {
     kind: 'text',
     prompt,
     value: subjects.join(', '),
-    validate: (text) => (texts(text).length === 0 ? t('Enter at least one subject.') : undefined),
-    apply: (text) => apply(texts(text)),
+    validate: (text) => (splitSubjects(text).length === 0 ? t('Enter at least one subject.') : undefined),
+    apply: (text) => apply(splitSubjects(text)),
   };
 }
 

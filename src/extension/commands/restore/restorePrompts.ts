@@ -103,7 +103,7 @@ export class RestorePrompts {
     change: RestoreChange & Required<Pick<RestoreChange, 'renameTo'>>,
   ): Promise<RestoreResult | undefined> {
     this.writes.assertWritable(context);
-    const { streams, missing } = await this.contexts.listAll(context);
+    const { streams, missing } = await this.contexts.readStreamListing(context);
     const names = [...streams.map(({ config }) => config.name), ...missing];
     const existing = names.includes(change.renameTo) ? [change.renameTo] : [];
     const then = existing.length === 0 ? 'leave' : 'replace';

@@ -7,7 +7,7 @@ import { readRestoreOptions } from '../options/restoreOptions';
 import type { RestorePrompts } from './restorePrompts';
 
 /** Creates the command that verifies and then restores all streams in a backup, or the selected ones. */
-export function restoreStream(
+export function createRestoreStreamCommand(
   transfers: Transfers,
   guard: ContextGuard,
   prompts: RestorePrompts,

@@ -24,7 +24,7 @@ export function summarizeRestore(context: string, result: RestoreResult, formatP
   const location = groupedReplacements.size === 0 ? '' : formatPath(dirname(replaced[0]?.replaced?.savedIn ?? ''));
   const parts = [
     ...describeRestoreOutcome(context, result),
-    ...streams.filter(mayOriginalBeLost).map(describeOriginalStream),
+    ...streams.filter(isOriginalPossiblyMissing).map(describeOriginalStream),
     ...new Set(streams.flatMap((stream) => stream.replaced?.warnings ?? [])),
     cancelled.length > 1 ? t('The restores of {0} were canceled.', countOf(cancelled.length, 'stream')) : '',
     ...streams
@@ -32,7 +32,7 @@ export function summarizeRestore(context: string, result: RestoreResult, formatP
       .flatMap((stream) => [
         ...(stream.outcome === 'restored' ? describeBackupComparison(stream) : []),
         shouldShowCause(stream) ? (stream.error?.message ?? '') : '',
-        mayOriginalBeLost(stream) || groupedReplacements.has(stream) ? '' : describeOriginalStream(stream),
+        isOriginalPossiblyMissing(stream) || groupedReplacements.has(stream) ? '' : describeOriginalStream(stream),
         hasLeftovers(stream) ? describeLeftBehind(stream.restoredAs, stream.leftBehind) : '',
       ]),
     groupedReplacements.size === 0
@@ -69,7 +69,7 @@ function describeRestoreOutcome(context: string, { streams, seconds }: RestoreRe
  * Returns whether a replaced stream may be missing from the server until the user restores its safety backup. The
  * summary reports such streams before any error messages, which can be long.
  */
-function mayOriginalBeLost({ replaced }: StreamRestoreResult): boolean {
+function isOriginalPossiblyMissing({ replaced }: StreamRestoreResult): boolean {
   return replaced?.now === 'onlyInBackup' || replaced?.now === 'unknown';
 }
 

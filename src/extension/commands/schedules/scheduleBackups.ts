@@ -28,7 +28,7 @@ import type { BackupPrompts } from '../backup/backupPrompts';
 import { promptForIntervalHours, promptForScheduleRetention, promptForTimeOfDay } from './schedulePrompts';
 
 /** Creates the command that sets, changes or removes the backup schedule of a context. */
-export function scheduleBackups(
+export function createScheduleBackupsCommand(
   { contexts, transfers, notifier }: { contexts: Contexts; transfers: Transfers; notifier: Notifier },
   contextPrompts: ContextPrompts,
   backupPrompts: BackupPrompts,

@@ -16,7 +16,11 @@ import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets } from './chooseSets';
 
 /** Creates the command that copies backup sets to another folder and verifies the copies. */
-export function copyBackup(setManager: BackupSetManager, sets: BackupSets, notifier: Notifier): Command<'copyBackup'> {
+export function createCopyBackupCommand(
+  setManager: BackupSetManager,
+  sets: BackupSets,
+  notifier: Notifier,
+): Command<'copyBackup'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'target']);

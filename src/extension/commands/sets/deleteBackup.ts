@@ -26,7 +26,7 @@ import { chooseSets, isSetConfirmed } from './chooseSets';
 const [maxSets, maxStreams] = [10, 50];
 
 /** Creates the command that deletes entire backup sets. */
-export function deleteBackup(setManager: BackupSetManager, sets: BackupSets): Command<'deleteBackup'> {
+export function createDeleteBackupCommand(setManager: BackupSetManager, sets: BackupSets): Command<'deleteBackup'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'confirm', 'forGood']);

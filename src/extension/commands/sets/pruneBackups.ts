@@ -32,7 +32,7 @@ const ruleOptions = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfie
 const retentionCountBounds = { min: 1, max: 9999 };
 
 /** Creates the command that removes the backup sets that a retention rule does not keep. */
-export function pruneBackups(
+export function createPruneBackupsCommand(
   setManager: BackupSetManager,
   sets: BackupSets,
   notifier: Notifier,

@@ -11,7 +11,7 @@ import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets } from './chooseSets';
 
 /** Creates the command that gives a backup set a custom name. */
-export function renameBackup(setManager: BackupSetManager, sets: BackupSets): Command<'renameBackup'> {
+export function createRenameBackupCommand(setManager: BackupSetManager, sets: BackupSets): Command<'renameBackup'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'name']);

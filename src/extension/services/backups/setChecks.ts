@@ -39,7 +39,7 @@ export class SetChecks implements Disposable {
   readonly onDidChange: Event<void> = this.emitter.event;
   private readonly results = new Map<string, CheckResult>();
   /** Paths of the backup sets in each backup folder, newest first. */
-  private readonly sets = new Map<string, readonly string[]>();
+  private readonly setsByFolder = new Map<string, readonly string[]>();
   /** Time of the last change event for each set. */
   private readonly changedAtBySet = new Map<string, number>();
   private readonly checkRunner = new CoalescingRunner();
@@ -55,7 +55,7 @@ export class SetChecks implements Disposable {
 
   /** Returns whether a set is checked automatically. */
   isTracked(set: string): boolean {
-    return [...this.sets.values()].some((sets) => sets.includes(set));
+    return [...this.setsByFolder.values()].some((sets) => sets.includes(set));
   }
 
   /**
@@ -74,21 +74,21 @@ export class SetChecks implements Disposable {
 
   /** Updates the list of a folder's sets, and schedules a check of those that may have changed. */
   trackSets(folder: string, sets: readonly string[]): void {
-    this.sets.set(folder, sets);
+    this.setsByFolder.set(folder, sets);
     void this.checkRunner.run(() => this.checkAll());
   }
 
   /** Stops checking and watching backup sets that are not in one of the given folders. */
   keepOnly(folders: readonly string[]): void {
-    const removed = [...this.sets.keys()].filter((folder) => !folders.includes(folder));
-    for (const folder of removed) this.sets.delete(folder);
+    const removed = [...this.setsByFolder.keys()].filter((folder) => !folders.includes(folder));
+    for (const folder of removed) this.setsByFolder.delete(folder);
     if (removed.length > 0) void this.checkRunner.run(() => this.checkAll());
   }
 
   /** Marks the sets at these paths as changed. Without paths, marks all sets. */
   markChanged(paths?: readonly string[]): void {
     const all = paths === undefined || paths.length > maxMatchedPaths;
-    for (const set of [...this.sets.values()].flat()) {
+    for (const set of [...this.setsByFolder.values()].flat()) {
       if (all || mayAffectPath(paths, set)) this.changedAtBySet.set(set, performance.now());
     }
   }
@@ -99,7 +99,7 @@ export class SetChecks implements Disposable {
   }
 
   private async checkAll(): Promise<void> {
-    const sets = new Set([...this.sets.values()].flat());
+    const sets = new Set([...this.setsByFolder.values()].flat());
     for (const set of this.results.keys()) if (!sets.has(set)) this.drop(set);
     const startedAt = performance.now();
     let hasChanged = false;

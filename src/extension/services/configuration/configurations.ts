@@ -19,7 +19,7 @@ import type { WritePermit } from '../contexts/contextGuard';
 import type { Settings } from '../settings';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Runner } from '../runs/runner';
-import type { UndoFolders } from '../runs/undoFolders';
+import type { BackupDestinations } from '../runs/undoFolders';
 import type { ResolveSettings } from '../runs/transfers';
 import type { ContextRequest } from '../runs/contextRequest';
 
@@ -38,7 +38,7 @@ export class Configurations {
     private readonly resolve: ResolveSettings,
     private readonly backupFolder: () => string,
     private readonly workerFile: string,
-    private readonly undoFolders: UndoFolders,
+    private readonly undoFolders: BackupDestinations,
     private readonly settings: Settings,
   ) {}
 

@@ -151,14 +151,14 @@ class ContextPoller implements Disposable {
   /**
    * Schedules the next refresh.
    *
-   * @param soon Whether to refresh early because something may have changed.
+   * @param shouldRefreshEarly Whether to refresh early because something may have changed.
    */
-  schedule(soon = false): void {
+  schedule(shouldRefreshEarly = false): void {
     clearTimeout(this.timer);
     const interval = this.options.intervalMs();
     if (this.isDisposed || this.isRunning || interval === 0) return;
     const minDelayMs = Math.max(debounceDelayMs, this.lastDurationMs / maxDutyCycle);
-    const wait = soon ? Math.min(minDelayMs, interval) : interval * 2 ** this.consecutiveFailures;
+    const wait = shouldRefreshEarly ? Math.min(minDelayMs, interval) : interval * 2 ** this.consecutiveFailures;
     this.timer = setTimeout(() => void this.run(), Math.min(wait, Math.max(interval, maxBackoffMs)));
   }
 
@@ -172,12 +172,12 @@ class ContextPoller implements Disposable {
     const { context, mayConnect, onRefreshMissed, onError } = this.options;
     this.isRunning = true;
     const startTime = performance.now();
-    let wasRead = false;
+    let hasRefreshed = false;
     try {
       const state = this.connections.stateOf(context);
       if (await mayConnect(state)) {
         await this.connections.useInBackground(context, (api) => this.read(api));
-        wasRead = true;
+        hasRefreshed = true;
       } else if ('error' in state && !this.isDisposed) {
         onRefreshMissed(state.error);
       }
@@ -191,7 +191,7 @@ class ContextPoller implements Disposable {
       this.lastDurationMs = performance.now() - startTime;
       // Refresh early for a pending advisory only if this refresh succeeded, so that an unreachable server is not
       // retried rapidly.
-      this.schedule(this.hasAdvisory && wasRead);
+      this.schedule(this.hasAdvisory && hasRefreshed);
     }
   }
 

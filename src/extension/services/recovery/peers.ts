@@ -73,12 +73,15 @@ export class Peers {
     { context, system, others, ...removal }: ServerRemoval,
     token?: CancellationToken,
   ): Promise<ServerRemovalPlan> {
-    const [systemSettings, own, ...rest] = await Promise.all([
+    const [systemSettings, ownRequest, ...otherRequests] = await Promise.all([
       this.resolve(this.requireSystemContext(context, system)),
       this.recoveries.buildRequest(context, token),
       ...others.map((other) => this.recoveries.buildRequest(other, token)),
     ]);
-    return await planServerRemoval({ ...own, ...removal, systemSettings, others: rest }, signalOf(token));
+    return await planServerRemoval(
+      { ...ownRequest, ...removal, systemSettings, others: otherRequests },
+      signalOf(token),
+    );
   }
 
   /**

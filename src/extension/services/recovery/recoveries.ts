@@ -69,7 +69,7 @@ export class Recoveries implements Disposable {
 
   /** Collects the settings, backups and failed restores of a context for an assessment. */
   async buildRequest(context: string, token?: CancellationToken): Promise<RecoveryRequest> {
-    const [settings, backups] = await Promise.all([this.resolve(context), this.verifiedBackups(context, token)]);
+    const [settings, backups] = await Promise.all([this.resolve(context), this.readVerifiedBackups(context, token)]);
     return { settings, backups, failures: this.failedRestores.of(context) };
   }
 
@@ -77,7 +77,7 @@ export class Recoveries implements Disposable {
    * Returns the newest verified backup of each stream of a context, from the workspace and opened folders. Does not
    * query a server.
    */
-  async verifiedBackups(context: string, token?: CancellationToken): Promise<ReadonlyMap<string, VerifiedBackup>> {
+  async readVerifiedBackups(context: string, token?: CancellationToken): Promise<ReadonlyMap<string, VerifiedBackup>> {
     return await (await this.sets.readCatalog(context, signalOf(token))).selectRecoveryBackups();
   }
 

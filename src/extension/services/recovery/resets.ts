@@ -14,7 +14,7 @@ import type { Recoveries } from './recoveries';
  * The streams of a context that have lost messages since a backup (a reset) without the user accepting the loss, and
  * the assessment that found them.
  */
-export interface OpenResets {
+export interface UnacceptedResets {
   report: RecoveryReport;
   streams: SavedStream[];
 }
@@ -35,7 +35,7 @@ export class Resets {
    *
    * @throws BackupError if the account cannot be assessed.
    */
-  async find(context: string, token?: CancellationToken): Promise<OpenResets> {
+  async find(context: string, token?: CancellationToken): Promise<UnacceptedResets> {
     const report = await this.recoveries.assess(context, undefined, token);
     return { report, streams: findOpenResets(report) };
   }
@@ -44,7 +44,7 @@ export class Resets {
    * Records that the user accepts the message loss of the named streams. Streams without an unaccepted reset are
    * ignored.
    */
-  async accept({ report, streams }: OpenResets, names: readonly string[]): Promise<AcceptResetResult> {
+  async accept({ report, streams }: UnacceptedResets, names: readonly string[]): Promise<AcceptResetResult> {
     const requested = new Set(names);
     const accepted = streams.map(({ name }) => name).filter((name) => requested.has(name));
     const live = new Map(report.streams.map(({ name, holds }) => [name, holds]));

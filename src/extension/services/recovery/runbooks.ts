@@ -131,7 +131,7 @@ export class Runbooks implements Disposable {
       const since = missed ?? new Date();
       // Do not report the first failure as an outage, because a single assessment can fail during a leader election.
       if (runbook !== undefined && missed === undefined) return { missed: since };
-      const backups = await this.recoveries.verifiedBackups(context, token).catch(() => new Map<string, never>());
+      const backups = await this.recoveries.readVerifiedBackups(context, token).catch(() => new Map<string, never>());
       const last = runbook === undefined ? {} : { last: runbook.report };
       const steps = buildOfflineSteps({ context, backups, ...last });
       return { missed: since, offline: { since, error: toBackupError(thrown), steps } };

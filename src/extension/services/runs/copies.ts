@@ -9,9 +9,9 @@ import {
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { ContextRequest } from './contextRequest';
-import { notCopiedResults } from './notCopiedResults';
+import { buildNotCopiedResults } from './notCopiedResults';
 import type { Transfers } from './transfers';
-import type { UndoFolders } from './undoFolders';
+import type { BackupDestinations } from './undoFolders';
 import { formatStreamNameOrCount } from '../../ui/format';
 
 /** The streams to copy from one context to another, and the options for the copy. */
@@ -34,7 +34,7 @@ export interface CopyRequest extends Pick<
 export class Copies {
   constructor(
     private readonly transfers: Transfers,
-    private readonly undoFolders: UndoFolders,
+    private readonly undoFolders: BackupDestinations,
   ) {}
 
   /**
@@ -47,7 +47,7 @@ export class Copies {
     return await this.withTemporaryBackup(
       copy,
       async ({ directory, streams }) => {
-        const notCopiedStreams = notCopiedResults(from, { directory, streams });
+        const notCopiedStreams = buildNotCopiedResults(from, { directory, streams });
         const saved = streams
           .map(({ name }) => name)
           .filter((name) => !notCopiedStreams.some((each) => each.name === name));

@@ -13,7 +13,7 @@ import { t } from '../../ui/l10n';
  *
  * @param from The source context.
  */
-export function notCopiedResults(
+export function buildNotCopiedResults(
   from: string,
   { directory, streams }: { directory: string | undefined; streams: BackupResult['streams'] },
 ): StreamRestoreResult[] {

@@ -16,7 +16,7 @@ import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
 import type { Runner } from './runner';
 import type { Installation, ResolveSettings } from './transfers';
-import type { UndoFolders } from './undoFolders';
+import type { BackupDestinations } from './undoFolders';
 
 /** Interval in milliseconds between checks of a running operation, to detect when its process exits. */
 const pollIntervalMs = 5000;
@@ -42,7 +42,7 @@ export class Operations implements Disposable {
     private readonly requests: RefreshRequests,
     private readonly resolveContext: ResolveSettings,
     private readonly installation: Installation,
-    private readonly undoFolders: UndoFolders,
+    private readonly undoFolders: BackupDestinations,
   ) {
     this.subscription = requests.onDidRequest(() => void this.reload());
   }

@@ -15,7 +15,7 @@ import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
 import type { Runner } from './runner';
 import type { Installation } from './transfers';
-import type { UndoFolders } from './undoFolders';
+import type { BackupDestinations } from './undoFolders';
 
 type RemovalOptions = Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'server'>;
 
@@ -27,7 +27,7 @@ export class Removals {
     private readonly requests: RefreshRequests,
     private readonly resolve: (context: string) => Promise<ConnectionSettings>,
     private readonly installation: Installation,
-    private readonly undoFolders: UndoFolders,
+    private readonly undoFolders: BackupDestinations,
     private readonly connections: Connections,
   ) {}
 

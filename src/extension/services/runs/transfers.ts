@@ -24,7 +24,7 @@ import type { Runner } from './runner';
 import type { Settings } from '../settings';
 import type { ContextRequest } from './contextRequest';
 import type { FailedRestores } from './failedRestores';
-import type { UndoFolders } from './undoFolders';
+import type { BackupDestinations } from './undoFolders';
 import { countOf } from '../../ui/format';
 
 /** Information about the installed extension bundle. */
@@ -45,7 +45,7 @@ export class Transfers {
     private readonly requests: RefreshRequests,
     private readonly resolve: ResolveSettings,
     private readonly installation: Installation,
-    private readonly undoFolders: UndoFolders,
+    private readonly undoFolders: BackupDestinations,
     private readonly failedRestores: FailedRestores,
   ) {}
 

@@ -4,7 +4,7 @@ import { findUndoFolder, undoFolderOf } from '../../../engine';
 import type { Settings } from '../settings';
 
 /** Determines where configurations and streams are saved before they are changed. */
-export class UndoFolders {
+export class BackupDestinations {
   /**
    * @param storage Absolute path of the extension's storage folder. It is the fallback when the user cannot be
    * prompted.

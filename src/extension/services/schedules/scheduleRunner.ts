@@ -73,7 +73,7 @@ export class ScheduleRunner implements Disposable {
   private async backUpIfDue(): Promise<void> {
     const { isAllowed } = this;
     this.isAllowed = false;
-    const state = await this.read();
+    const state = await this.readState();
     if (this.abortController.signal.aborted) return;
     if (state.due > Date.now()) return this.setState(state);
     if (!isAllowed && !(await this.services.contexts.canAutoConnect(this.schedule.context))) {
@@ -83,13 +83,13 @@ export class ScheduleRunner implements Disposable {
     this.lastPromptedAt = 0;
     this.setState({ ...state, phase: 'running' });
     const report = await this.run();
-    const after = await this.read();
+    const after = await this.readState();
     this.setState(after);
     if (report !== undefined) this.showReport(report, after.due);
     if (report?.prune !== undefined) this.showPruneReport(report.prune);
   }
 
-  private async read(): Promise<ScheduleState> {
+  private async readState(): Promise<ScheduleState> {
     const { due, problem, overdueSince } = await this.scheduledBackup.getNextBackup();
     const { schedule, unrecordedFailure: unrecorded } = this;
     const next = unrecorded !== undefined && unrecorded.due > due ? unrecorded : { due, problem };

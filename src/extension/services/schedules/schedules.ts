@@ -65,10 +65,10 @@ export class Schedules implements Disposable {
       this.changes.fire(context);
     }
     for (const schedule of schedules.filter(({ context }) => !this.schedulesByContext.has(context))) {
-      const changed = () => this.changes.fire(schedule.context);
+      const notifyStateChanged = () => this.changes.fire(schedule.context);
       this.schedulesByContext.set(
         schedule.context,
-        new ScheduleRunner(schedule, this.stateFolder, this.services, changed),
+        new ScheduleRunner(schedule, this.stateFolder, this.services, notifyStateChanged),
       );
     }
     if (invalid.length > 0) this.services.notifier.warn(describeInvalidSchedules(invalid));

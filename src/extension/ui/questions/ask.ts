@@ -1,6 +1,13 @@
 import { showModal } from './dialogs';
 import { showStep, type Choices, type Step } from './inputs';
-import { previousAnswer, takeReplayedAnswer, forgetAnswer, goBack, canGoBack, rememberAnswer } from './backNavigation';
+import {
+  getPreviousAnswer,
+  takeReplayedAnswer,
+  discardLastAnswer,
+  goBack,
+  canGoBack,
+  rememberAnswer,
+} from './backNavigation';
 
 export type { Choice, Step, StepButton, TextStep } from './inputs';
 
@@ -21,7 +28,7 @@ export async function runPromptSteps(title: string, steps: () => readonly Step[]
     const position = { title, step: index + 1, total: currentSteps.length, hasBackButton: index > 0 || canGoBack() };
     const answer = await showStep(step, position, {
       replayed: takeReplayedAnswer(question),
-      prefilled: previousAnswer(question),
+      prefilled: getPreviousAnswer(question),
     });
     if (answer === 'cancel') return false;
     if (answer !== 'back') {
@@ -30,7 +37,7 @@ export async function runPromptSteps(title: string, steps: () => readonly Step[]
     } else if (index === 0) {
       goBack();
     } else {
-      forgetAnswer();
+      discardLastAnswer();
       index -= 1;
     }
   }

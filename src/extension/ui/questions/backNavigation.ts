@@ -92,7 +92,7 @@ export function takeReplayedAnswer(question: string): unknown {
 }
 
 /** Returns the user's previous answer if this is the prompt that they went back to. */
-export function previousAnswer(question: string): unknown {
+export function getPreviousAnswer(question: string): unknown {
   const returnedTo = getActiveHistory()?.returnedTo;
   return returnedTo?.question === question ? returnedTo.answer : undefined;
 }
@@ -102,7 +102,7 @@ export function rememberAnswer(question: string, answer: unknown): void {
 }
 
 /** Discards the last answer, because its prompt is about to be shown again. */
-export function forgetAnswer(): void {
+export function discardLastAnswer(): void {
   getActiveHistory()?.answeredPrompts.pop();
 }
 

@@ -47,14 +47,14 @@ export async function showUnrecordedOpenDialog(
   options: Omit<OpenDialogOptions, 'canSelectMany'>,
 ): Promise<string | undefined> {
   const title = options.title === undefined ? {} : { title: sanitizeLine(options.title) };
-  return (await window.showOpenDialog({ ...initialLocation(options), ...options, ...title }))?.[0]?.fsPath;
+  return (await window.showOpenDialog({ ...getInitialLocationOptions(options), ...options, ...title }))?.[0]?.fsPath;
 }
 
 /**
  * Returns the initial location of a folder dialog. By default, VS Code starts next to the open file, which may be
  * inside a backup that must not be written to.
  */
-function initialLocation({ canSelectFolders }: OpenDialogOptions): OpenDialogOptions {
+function getInitialLocationOptions({ canSelectFolders }: OpenDialogOptions): OpenDialogOptions {
   if (canSelectFolders !== true) return {};
   return { defaultUri: workspace.workspaceFolders?.[0]?.uri ?? Uri.file(homedir()) };
 }

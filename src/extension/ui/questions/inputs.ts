@@ -114,7 +114,7 @@ async function showInputBox(
     return { value: replayed };
   }
   const input = window.createInputBox();
-  Object.assign(input, commonProperties(step, position), {
+  Object.assign(input, buildCommonInputProperties(step, position), {
     prompt: sanitizeLine(withLocalTimes(step.prompt)),
     value: typeof prefilled === 'string' ? prefilled : (step.value ?? ''),
     password: step.secret === true,
@@ -155,7 +155,7 @@ async function showQuickPick<T>(
   if (step.kind === 'tick' ? replayed !== undefined : replayedChoices.length > 0)
     return applySelection(step, replayedChoices);
   const picker = window.createQuickPick<Choice<T>>();
-  Object.assign(picker, commonProperties(step, position), {
+  Object.assign(picker, buildCommonInputProperties(step, position), {
     placeholder: sanitizeLine(withLocalTimes(step.prompt)),
     matchOnDescription: true,
     matchOnDetail: true,
@@ -224,7 +224,7 @@ function itemKeyOf({ label, detail = '' }: QuickPickItem): string {
  * Returns the properties shared by all prompts. A prompt stays open when it loses focus, so that the user can copy an
  * address or password from another window.
  */
-function commonProperties(
+function buildCommonInputProperties(
   { buttons = [] }: BaseStep,
   { title, step, total, hasBackButton }: StepPosition,
 ): Partial<QuickInput> & { buttons: readonly QuickInputButton[] } {

@@ -165,8 +165,8 @@ function nonPermissionErrorOf(result: PromiseSettledResult<unknown> | undefined)
   return error.code === 'permissionDenied' ? undefined : error;
 }
 
-function toListedStreams({ streams, missing }: StreamListing, memorySnapshots: boolean): ListedStreams {
+function toListedStreams({ streams, missing }: StreamListing, supportsMemorySnapshots: boolean): ListedStreams {
   const inMemory = streams.filter(({ config }) => config.storage === 'memory').map(({ config }) => config.name);
   const names = [...streams.map(({ config }) => config.name), ...missing];
-  return { names, notBackedUp: new Set(memorySnapshots ? [] : inMemory) };
+  return { names, notBackedUp: new Set(supportsMemorySnapshots ? [] : inMemory) };
 }

@@ -146,7 +146,7 @@ export class ContextRow extends Row {
     const { account } = this;
     if (this.listingError !== undefined) return await this.retryRead(api, this.listingError);
     if (account === undefined || account.rows.length === 0) return;
-    const changed = await account.refresh(api, hasStreamChanges).catch(rethrowUnlessBackupError);
+    const changed = await account.refresh(api, hasStreamChanges).catch(asBackupErrorOrRethrow);
     if (this.account !== account) return;
     const problem = isBackupError(changed) ? changed : undefined;
     if (this.applyAndCheckChanged(() => (this.refreshError = problem))) this.services.redraw(this);
@@ -219,7 +219,7 @@ const protectionNames: Readonly<Record<Protection, string>> = { none: '', protec
 
 const connectionNames = { closed: t('closed'), connecting: t('connecting'), connected: t('connected') };
 
-function rethrowUnlessBackupError(error: unknown): BackupError {
+function asBackupErrorOrRethrow(error: unknown): BackupError {
   if (isBackupError(error)) return error;
   throw error;
 }

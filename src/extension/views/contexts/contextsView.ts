@@ -81,8 +81,8 @@ export class ContextsTree extends RowTree {
       const streamRow = row.streamRow(stream);
       const consumerRow = consumer === undefined ? undefined : await streamRow?.consumerRow(consumer);
       // The row of a consumer that exists only in files is added or removed, so render its stream instead.
-      const inPlace = consumerRow !== undefined && !(consumerRow instanceof FileOnlyRow);
-      const changed = inPlace ? consumerRow : streamRow;
+      const canRedrawInPlace = consumerRow !== undefined && !(consumerRow instanceof FileOnlyRow);
+      const changed = canRedrawInPlace ? consumerRow : streamRow;
       if (changed !== undefined) this.redraw(changed);
     }
   }

@@ -22,7 +22,7 @@ import {
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { SavedStreamsRow } from './savedRows';
+import { BackupOnlyStreamsRow } from './savedRows';
 import { recoveryStatusIcons } from './recoveryStatusIcons';
 
 /** Returns the account row, followed by a row for each stream. */
@@ -97,7 +97,7 @@ class AccountRow extends Row {
         : new InfoRow(this, t('Standalone server')),
       ...servers.map((server) => new ServerRow(this, server)),
       ...notKnown.map((text) => new InfoRow(this, text)),
-      ...(onlyInBackups.length === 0 ? [] : [new SavedStreamsRow(this, this.context, onlyInBackups)]),
+      ...(onlyInBackups.length === 0 ? [] : [new BackupOnlyStreamsRow(this, this.context, onlyInBackups)]),
     ]);
   }
 }

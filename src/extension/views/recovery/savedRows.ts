@@ -17,7 +17,7 @@ const maxExpandedStreams = 5;
 /**
  * Groups the streams that exist only in backups. Most were deleted on purpose, so this row is not shown as a warning.
  */
-export class SavedStreamsRow extends Row {
+export class BackupOnlyStreamsRow extends Row {
   constructor(
     parent: Row,
     private readonly contextName: string,
@@ -36,11 +36,11 @@ export class SavedStreamsRow extends Row {
   }
 
   protected override load(): Promise<readonly Row[]> {
-    return Promise.resolve(this.streams.map((stream) => new SavedStreamRow(this, this.contextName, stream)));
+    return Promise.resolve(this.streams.map((stream) => new BackupOnlyStreamRow(this, this.contextName, stream)));
   }
 }
 
-class SavedStreamRow extends Row {
+class BackupOnlyStreamRow extends Row {
   override readonly stream: string;
   /** Path of the backup to restore the stream from. */
   override readonly source: string;

@@ -21,7 +21,7 @@ import { withClient } from '../../../support/streams/sampleStreams';
 const version = natsServerVersions.at(-1) ?? '';
 const names = Array.from({ length: 40 }, (_, index) => `S${String(index).padStart(2, '0')}`);
 /** Timeout for an unreachable server. Shorter than the default to keep the test fast. */
-const downtimeMs = 4000;
+const unreachableTimeoutMs = 4000;
 const neverAborted = new AbortController().signal;
 
 describe('an operation on 40 streams', () => {
@@ -46,7 +46,7 @@ describe('an operation on 40 streams', () => {
     (await finishRun(planRestore(restoreRequest(plainSettings(server.url), set), neverAborted))).result;
   const startRestore = (planned: RestorePlan, signal = neverAborted) =>
     uploadStreams(
-      restoreRequest(plainSettings(server.url), set, { cleanUp: names, serverAwayMs: downtimeMs }),
+      restoreRequest(plainSettings(server.url), set, { cleanUp: names, serverAwayMs: unreachableTimeoutMs }),
       planned,
       signal,
     );

@@ -13,7 +13,7 @@ import { eventually } from '../../../support/eventually';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
-import { requireNewerServer } from '../../../support/streams/requireNewerServer';
+import { markStreamAsRequiringNewerServer } from '../../../support/streams/requireNewerServer';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { tierSuffixFor } from '../../../support/tiers';
 
@@ -146,7 +146,7 @@ describe('replacing a stream that is listed as missing', () => {
       await publish(server.url, 1, 2);
       const plan = await backUpForReplace(server.url, 'ORDERS', temp());
       await server.end();
-      requireNewerServer(server, 'ORDERS');
+      markStreamAsRequiringNewerServer(server, 'ORDERS');
       registerForCleanUp(await server.restart());
       const { outcome, error } = await (await plan({ assumeLost: ['ORDERS'] })).run();
       assert.equal(outcome, 'failed');

@@ -58,14 +58,14 @@ eachCluster('an interrupted replace of a replicated stream @full', (cluster) => 
     const { url } = cluster().servers.find((server) => server !== leader) ?? cluster();
     let isSwapped = false;
     let isArmed = false;
-    const killLeaderAfterSwap = (bytes: Buffer) => {
+    const killLeaderAfterSubjectSwap = (bytes: Buffer) => {
       isSwapped ||= isArmed && bytes.includes('STREAM.UPDATE.CRASH');
       if (!isSwapped || !isArmed || !bytes.includes('CONSUMER.LIST.CRASH')) return 0;
       isArmed = false;
       leader?.signal('SIGKILL');
       return 100;
     };
-    const relay = cleanUp(await startRelay({ target: new URL(url).host, late: killLeaderAfterSwap }), (each) =>
+    const relay = cleanUp(await startRelay({ target: new URL(url).host, late: killLeaderAfterSubjectSwap }), (each) =>
       each.cut(),
     );
     const source = await backUpStream(url, 'CRASH', temp('sets'));

@@ -27,7 +27,7 @@ eachCluster('a delete without a reply @full', (cluster) => {
    * Asserts that the record of an unfinished operation still points to the safety backup after a delete request gets no
    * reply, because the cluster may still apply the delete.
    */
-  async function assertKeepsRecord(
+  async function assertKeepsOperationRecord(
     url: string,
     name: string,
     config: { subjects?: string[]; mirror?: { name: string } },
@@ -49,12 +49,12 @@ eachCluster('a delete without a reply @full', (cluster) => {
 
   it("keeps the operation record and restores the stream's subjects after a timeout", async () => {
     timeOutDeletes();
-    await assertKeepsRecord(cluster().url, 'ORDERS', { subjects: ['orders'] });
+    await assertKeepsOperationRecord(cluster().url, 'ORDERS', { subjects: ['orders'] });
   });
 
   it('keeps the operation record after a timeout if the stream has no subjects', async () => {
     timeOutDeletes();
-    await assertKeepsRecord(cluster().url, 'MIRROR', { mirror: { name: 'ORIGIN' } });
+    await assertKeepsOperationRecord(cluster().url, 'MIRROR', { mirror: { name: 'ORIGIN' } });
   });
 
   it("keeps the operation record and restores the stream's subjects after the connection is lost", async () => {
@@ -64,6 +64,6 @@ eachCluster('a delete without a reply @full', (cluster) => {
       return Promise.resolve();
     };
     const relay: Relay = cleanUp(await startRelay({ target: new URL(cluster().url).host, hold }), (each) => each.cut());
-    await assertKeepsRecord(relay.url, 'CUT', { subjects: ['cut'] });
+    await assertKeepsOperationRecord(relay.url, 'CUT', { subjects: ['cut'] });
   });
 });

@@ -7,7 +7,7 @@ describe('message distribution statistics', () => {
     for (const count of [1, 1024, 1025, 50_001]) {
       const parts = new MessageParts();
       for (let seq = 1; seq <= count; seq++) parts.add(0, seq, 100 + (seq % 2), seq * 1e6);
-      const summary = parts.parts(parts.messages());
+      const summary = parts.parts(parts.countsPerPart());
       assert.ok(summary.length <= 1024 && summary.length >= Math.min(count, 512), `${summary.length} parts`);
       let next = 1;
       for (const [at, { messages, bytes, oldest }] of summary.entries()) {
@@ -23,7 +23,7 @@ describe('message distribution statistics', () => {
   it('reports the oldest timestamp of a part if timestamps are out of order', () => {
     const parts = new MessageParts();
     for (let seq = 1; seq <= 1025; seq++) parts.add(0, seq, 1, seq === 2 ? 0 : 5e6);
-    assert.equal(parts.parts(parts.messages())[0]?.oldest, 0);
+    assert.equal(parts.parts(parts.countsPerPart())[0]?.oldest, 0);
   });
 
   it('counts the messages that exceed a per-subject limit', () => {

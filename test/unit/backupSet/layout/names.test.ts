@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import {
-  assignConsumerNames,
-  assignStreamNames,
+  assignConsumerFileNameParts,
+  assignStreamFileNameParts,
   consumerFileName,
   contextFolderName,
   streamFileName,
 } from '../../../../src/engine/backupSet/layout/names';
 
-const encodeStreamName = (name: string) => assignStreamNames([name]).get(name);
+const encodeStreamName = (name: string) => assignStreamFileNameParts([name]).get(name);
 
 describe('file and folder naming', () => {
   it('leaves ordinary names unchanged', () => {
@@ -41,18 +41,18 @@ describe('file and folder naming', () => {
   });
 
   it('adds a hash to names that differ only in case or Unicode form, independent of other names', () => {
-    const names = assignStreamNames(['ORDERS', 'orders', 'Orders', 'caf\u00e9', 'cafe\u0301', 'OTHER']);
+    const names = assignStreamFileNameParts(['ORDERS', 'orders', 'Orders', 'caf\u00e9', 'cafe\u0301', 'OTHER']);
     assert.match(names.get('ORDERS') ?? '', /^ORDERS~[0-9a-f]{8}$/);
     assert.match(names.get('orders') ?? '', /^orders~[0-9a-f]{8}$/);
     assert.equal(names.get('OTHER'), 'OTHER');
     assertDistinct([...names.values()]);
-    assert.deepEqual(assignStreamNames(['orders', 'Orders', 'ORDERS']).get('ORDERS'), names.get('ORDERS'));
+    assert.deepEqual(assignStreamFileNameParts(['orders', 'Orders', 'ORDERS']).get('ORDERS'), names.get('ORDERS'));
   });
 
   it('detects name collisions for every character that has an uppercase or lowercase variant', () => {
     // File systems fold case further than a single conversion does: ẞ lowercases to ß, and ß uppercases to SS.
     const names = ['straße', 'STRAẞE', 'STRASSE', 'ǰ', 'J̌', 'ﬀ', 'FF', 'ς', 'σ', 'Σ'];
-    const parts = assignStreamNames(names);
+    const parts = assignStreamFileNameParts(names);
     for (const name of names) assert.match(parts.get(name) ?? '', /~[0-9a-f]{8}$/, name);
     const codePoints = Array.from({ length: 0x1ffff }, (_, code) => code).filter(
       (code) => code < 0xd800 || code > 0xdfff,
@@ -60,7 +60,7 @@ describe('file and folder naming', () => {
     for (const character of codePoints.map((code) => String.fromCodePoint(code))) {
       for (const other of [character.toLowerCase(), character.toUpperCase()]) {
         if (other === character || other === '') continue;
-        const [one, two] = assignStreamNames([`x${character}`, `x${other}`]).values();
+        const [one, two] = assignStreamFileNameParts([`x${character}`, `x${other}`]).values();
         assert.ok(one?.includes('~') && two?.includes('~'), `${character} and ${other}`);
       }
     }
@@ -69,7 +69,7 @@ describe('file and folder naming', () => {
   it('shortens long names to distinct names without splitting a character or an escape', () => {
     const longNames = [...'ab:é注😀'].map((character) => character.repeat(255));
     const longerNames = longNames.map((name) => `${name}x`);
-    const names = assignStreamNames([...longNames, ...longerNames]);
+    const names = assignStreamFileNameParts([...longNames, ...longerNames]);
     for (const part of names.values()) {
       assert.match(part, /^(?:[^%]|%[0-9A-F]{2})*~[0-9a-f]{8}$/u);
       assert.equal(Buffer.from(part).toString(), part);
@@ -90,8 +90,8 @@ describe('file and folder naming', () => {
       'A_consumer_consumer',
     ];
     const names = [...parts, ...parts.flatMap((a) => parts.map((b) => `${a}_consumer_${b}`))];
-    const streams = assignStreamNames(names);
-    const consumers = assignConsumerNames(names);
+    const streams = assignStreamFileNameParts(names);
+    const consumers = assignConsumerFileNameParts(names);
     const files = [...streams.values()].flatMap((stream) => [
       streamFileName(stream),
       ...[...consumers.values()].map((consumer) => consumerFileName(stream, consumer)),

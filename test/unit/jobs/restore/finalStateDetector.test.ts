@@ -11,7 +11,8 @@ describe('detecting the final stream state after a restore loses its connection'
     ...states: (StreamState | undefined)[]
   ) {
     const detector = new FinalStateDetector(summary);
-    for (let count = 1; ; count += 1) if (detector.isFinal(states[Math.min(count, states.length) - 1])) return count;
+    for (let count = 1; ; count += 1)
+      if (detector.recordAndCheckFinal(states[Math.min(count, states.length) - 1])) return count;
   }
 
   it("treats the state as final once the server's 5-second timeout has passed", () => {

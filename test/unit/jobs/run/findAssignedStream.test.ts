@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { BackupError } from '../../../../src/engine/errors';
-import { resumeIntake } from '../../../../src/engine/jobs/delete/intake/intakePause';
+import { restoreOriginalSubjects } from '../../../../src/engine/jobs/delete/intake/intakePause';
 import { findAssignedStream } from '../../../../src/engine/jobs/run/findAssignedStream';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 
@@ -23,7 +23,7 @@ describe('a stream that the server reports as not found', () => {
 
   it('causes resumeIntake to fail with a timeout if the cluster still lists its name', async () => {
     const original = { name: 'ORDERS', subjects: ['orders'] };
-    await assert.rejects(resumeIntake(createApi(['ORDERS']), original, 'paused'), { code: 'timeout' });
+    await assert.rejects(restoreOriginalSubjects(createApi(['ORDERS']), original, 'paused'), { code: 'timeout' });
   });
 
   it('does not count as deleted if the request for the stream names fails', async () => {

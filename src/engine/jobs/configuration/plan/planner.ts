@@ -129,7 +129,7 @@ export class Planner {
     });
     const readError = this.findReadError(source);
     if (readError !== undefined) return createItem('refused', [], readError);
-    const command = this.checkNewCommand(source, live);
+    const command = this.findPublishedCommandError(source, live);
     if (command !== undefined) return createItem('refused', [], command);
     if (live === undefined) return this.planCreate(source, createItem);
     const server = this.buildRuleContext(source);
@@ -198,13 +198,16 @@ export class Planner {
    * Returns an error if the configuration would make the server publish commands, unless the live configuration already
    * does so on the same subject.
    */
-  private checkNewCommand(source: SourceConfiguration, live: JsonObject | undefined): BackupError | undefined {
+  private findPublishedCommandError(
+    source: SourceConfiguration,
+    live: JsonObject | undefined,
+  ): BackupError | undefined {
     const findCommand = source.kind === 'stream' ? findStreamCommand : findConsumerCommand;
     const command = findCommand(source.config, this.server.apiPrefix);
     if (command === undefined || command.byMessages) return undefined;
     if (live !== undefined && findCommand(live, this.server.apiPrefix)?.subject === command.subject) return undefined;
-    const what = formatEntityLabel(source);
-    return publishedCommandError(`${what.charAt(0).toUpperCase()}${what.slice(1)}`, command);
+    const entityLabel = formatEntityLabel(source);
+    return publishedCommandError(`${entityLabel.charAt(0).toUpperCase()}${entityLabel.slice(1)}`, command);
   }
 
   /**

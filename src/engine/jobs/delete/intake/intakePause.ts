@@ -1,4 +1,4 @@
-import { createPausedSubject } from '../../../config/names/pausedSubject';
+import { createPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { toBackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
@@ -6,14 +6,14 @@ import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { findAssignedStream } from '../../run/findAssignedStream';
 import { leaderlessStreamError } from '../../run/streamAvailability';
-import { acceptsPublishes, buildCopiedMessageWarnings, describePauseRejection } from './intakeWarnings';
+import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapRejection } from './intakeWarnings';
 
 /**
  * Stops a stream from accepting messages by replacing its subjects with an unused placeholder subject. Unlike sealing,
  * this can be undone, and unlike lowering a limit, it removes nothing.
  */
 export class IntakePause {
-  readonly subject = createPausedSubject();
+  readonly subject = createPlaceholderSubject();
   /**
    * Whether the stream has its own subjects (`open`) or the placeholder subject (`paused`). `unconfirmed` means that
    * the update was sent but got no reply, so it may still take effect.
@@ -53,7 +53,7 @@ export class IntakePause {
       const isRejected = code === 'permissionDenied' || serverCode !== undefined;
       if (isRejected) this.state = 'open';
       if (!isRejected || code === 'streamNotFound' || unavailableCodes.has(serverCode)) throw thrown;
-      this.warnings.push(describePauseRejection(this.original.name, { code: serverCode ?? code }));
+      this.warnings.push(describeSubjectSwapRejection(this.original.name, { code: serverCode ?? code }));
     }
   }
 }
@@ -70,7 +70,11 @@ const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, 
  *
  * @returns Whether the stream had the placeholder subject.
  */
-export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pausedSubject: string): Promise<boolean> {
+export async function restoreOriginalSubjects(
+  api: JetStreamApi,
+  original: StreamConfig,
+  pausedSubject: string,
+): Promise<boolean> {
   const config = (await findStreamWithLeader(api, original.name))?.config;
   if (config?.subjects?.includes(pausedSubject) !== true) return false;
   const addedSubjects = config.subjects.filter((subject) => subject !== pausedSubject);

@@ -1,4 +1,8 @@
-import { createPausedSubject, isPaused, pausedStreamError } from '../../../config/names/pausedSubject';
+import {
+  createPlaceholderSubject,
+  hasPlaceholderSubject,
+  createPlaceholderSubjectError,
+} from '../../../config/names/pausedSubject';
 import { toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { requestExpectingRejection, serverCodes } from '../../../nats/api/apiRequest';
@@ -15,11 +19,11 @@ export async function planIntakeWarnings(
   config: StreamConfig,
   operation: 'replace' | 'delete' = 'replace',
 ): Promise<string[]> {
-  if (isPaused(config)) return [pausedStreamError(config.name).message];
+  if (hasPlaceholderSubject(config)) return [createPlaceholderSubjectError(config.name).message];
   const copyWarnings = buildCopiedMessageWarnings(config);
   if (!acceptsPublishes(config)) return copyWarnings;
-  const rejection = await probePause(api, config);
-  if (rejection !== undefined) return [describePauseRejection(config.name, rejection)];
+  const rejection = await probeSubjectSwap(api, config);
+  if (rejection !== undefined) return [describeSubjectSwapRejection(config.name, rejection)];
   const publisherWarning =
     operation === 'replace'
       ? 'Publishers get errors while the stream is being replaced and must retry.'
@@ -49,7 +53,7 @@ export function buildCopiedMessageWarnings({ name, mirror, sources = [], sealed 
 /**
  * Returns the warning that late messages may be lost because the server rejects the update that would block publishers.
  */
-export function describePauseRejection(stream: string, rejection: { code: string | number }): string {
+export function describeSubjectSwapRejection(stream: string, rejection: { code: string | number }): string {
   const reason =
     rejection.code === 'permissionDenied'
       ? 'this user may not update the stream to stop publishers'
@@ -66,8 +70,11 @@ function describeLateMessageRisk(stream: string, reason: string): string {
  * cannot. The update has another stream name in its body, so that it cannot take effect. This tests both the user's
  * permission and the configuration: 2.9 rejects the update for most streams with `republish`.
  */
-async function probePause(api: JetStreamApi, config: StreamConfig): Promise<{ code: string | number } | undefined> {
-  const body = { ...config, name: generateUnusedName(), subjects: [createPausedSubject()] };
+async function probeSubjectSwap(
+  api: JetStreamApi,
+  config: StreamConfig,
+): Promise<{ code: string | number } | undefined> {
+  const body = { ...config, name: generateUnusedName(), subjects: [createPlaceholderSubject()] };
   const description = `Checking whether stream ${config.name} can be updated`;
   try {
     const rejection = await requestExpectingRejection(

@@ -49,10 +49,10 @@ export function buildOfflineSteps(offline: OfflineState): RunbookStep[] {
 }
 
 function describeStartServersStep(servers: readonly string[], last: RecoveryReport | undefined): RunbookText {
-  const needed = last?.quorumOfMeta?.needed ?? Math.floor(servers.length / 2) + 1;
+  const quorumSize = last?.quorumOfMeta?.needed ?? Math.floor(servers.length / 2) + 1;
   const quorumNote =
     servers.length > 1
-      ? ` The cluster resumes once ${needed} of its servers ${needed === 1 ? 'is' : 'are'} online.`
+      ? ` The cluster resumes once ${quorumSize} of its servers ${quorumSize === 1 ? 'is' : 'are'} online.`
       : '';
   return {
     text: `Start ${servers.length === 0 ? 'the servers' : formatNamesOrCount(servers, 'servers')} with the original disks.`,

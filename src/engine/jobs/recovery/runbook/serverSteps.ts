@@ -8,15 +8,15 @@ export const unknownServersPlaceholder = 'each unresponsive server';
 const isOnline = (name: string, { report }: RunbookState) =>
   report.servers.some((server) => server.name === name && server.online);
 
-const listOfflineServers = ({ deadServers: dead, hasMetaQuorum: hasMajority }: RunbookState) =>
-  hasMajority || dead.length > 0 ? [...dead] : [unknownServersPlaceholder];
+const listOfflineServers = ({ deadServers: dead, hasMetaQuorum: hasQuorum }: RunbookState) =>
+  hasQuorum || dead.length > 0 ? [...dead] : [unknownServersPlaceholder];
 
 export const startServersRule: StepRule = {
   kind: 'startServers',
   phase: 'first',
   findAffected: listOfflineServers,
   getSettledState: (name, runbookState) => (isOnline(name, runbookState) ? 'done' : undefined),
-  describe: (names, { report: { quorumOfMeta: meta }, hasMetaQuorum: hasMajority }) => {
+  describe: (names, { report: { quorumOfMeta: meta }, hasMetaQuorum: hasQuorum }) => {
     const online = (meta?.size ?? 0) - names.length;
     const missing = (meta?.needed ?? 0) - online;
     const quorumNote =
@@ -26,7 +26,7 @@ export const startServersRule: StepRule = {
         `Start ${formatNamesOrCount(names, 'servers')} if ${singularOrPlural(names, 'its disk is', 'their disks are')} intact. ` +
         'Do not remove any server from the cluster yet.',
       why:
-        `A server that comes back online still has its streams.${hasMajority ? '' : quorumNote} Once a server is removed, ` +
+        `A server that comes back online still has its streams.${hasQuorum ? '' : quorumNote} Once a server is removed, ` +
         'any stream that existed only on it is recreated empty on another server, and the data on the old disk is not reused.',
     };
   },
@@ -50,12 +50,12 @@ export const updateServerRule: StepRule = {
 export const evacuateServerRule: StepRule = {
   kind: 'evacuate',
   phase: 'first',
-  findAffected: ({ report, streams, deadServers: dead, hasMetaQuorum: hasMajority, rules }) => {
+  findAffected: ({ report, streams, deadServers: dead, hasMetaQuorum: hasQuorum, rules }) => {
     const reachableStreams = [...streams.values()].filter(({ peers }) => peers.some((peer) => !isOffline(peer)));
     // Observed on 2.15.2: if no server is free, the stream loses the replica.
     const hasSpareServer =
       reachableStreams.length > 0 && reachableStreams.every(({ conditions }) => conditions.freeServer.state === 'met');
-    if (!rules.supportsServerEvacuation || !hasMajority || !hasSpareServer || dead.length === 0) return [];
+    if (!rules.supportsServerEvacuation || !hasQuorum || !hasSpareServer || dead.length === 0) return [];
     return report.servers.filter(({ online }) => online).map(({ name }) => name);
   },
   getSettledState: () => undefined,
@@ -71,7 +71,7 @@ export const regainQuorumRule: StepRule = {
   kind: 'regainMajority',
   phase: 'ifGone',
   findAffected: (runbookState) => (runbookState.hasMetaQuorum ? [] : listOfflineServers(runbookState)),
-  getSettledState: (_, { hasMetaQuorum: hasMajority }) => (hasMajority ? 'done' : undefined),
+  getSettledState: (_, { hasMetaQuorum: hasQuorum }) => (hasQuorum ? 'done' : undefined),
   describe: (names, { rules, streams, report }) => {
     if (rules.supportsMetaRescue) {
       const online = report.servers.filter((server) => server.online);

@@ -260,17 +260,17 @@ export const compareConfigurationRule: StepRule = {
   findAffected: ({ restoredStreams: restored }) => [...restored],
   getSettledState: () => undefined,
   describe: (names, { streams }) => {
-    const readers = names.flatMap((name) => [
+    const dependentStreams = names.flatMap((name) => [
       ...(streams.get(name)?.mirrors ?? []),
       ...(streams.get(name)?.sourcedBy ?? []),
     ]);
-    const readersText = `${formatNamesOrCount(readers)} ${singularOrPlural(readers, 'reads', 'read')} from a restored stream`;
+    const dependentsText = `${formatNamesOrCount(dependentStreams)} ${singularOrPlural(dependentStreams, 'reads', 'read')} from a restored stream`;
     return {
       text: "Compare the server's configuration with the configuration files.",
       why:
-        readers.length === 0
+        dependentStreams.length === 0
           ? 'A backup does not include changes made after it was created.'
-          : `${readersText} and may be ahead of the backup. A stream that is ahead will miss the next messages.`,
+          : `${dependentsText} and may be ahead of the backup. A stream that is ahead will miss the next messages.`,
       commands: [{ id: 'compareWithLive', targets: [{}] }],
     };
   },

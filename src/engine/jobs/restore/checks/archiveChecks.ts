@@ -53,7 +53,7 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
  * blocks, which still contain the messages that limits removed. Messages that exceed `max_msgs` are removed again. The
  * estimate ignores per-subject limits.
  */
-export function checkIndexSupport(
+export function buildReappearingMessageWarnings(
   { max_msgs: limit = -1 }: StreamConfig,
   summary: ArchiveSummary,
   rules: ServerRules,

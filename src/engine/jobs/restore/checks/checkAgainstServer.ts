@@ -9,7 +9,7 @@ import {
 import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
 import { checkMaxAge } from './checkMaxAge';
 import { describeMalformedMessages } from '../../verify/compareArchive';
-import { checkArchive, checkIndexSupport } from './archiveChecks';
+import { checkArchive, buildReappearingMessageWarnings } from './archiveChecks';
 import { checkConfiguration } from './checkConfiguration';
 import { checkMessageIds } from './checkMessageIds';
 import { checkPlacement } from './checkPlacement';
@@ -49,7 +49,7 @@ export async function checkAgainstServer(
     ...checkPlacement(config, server),
     ...describeDeliveriesToStreams(config, consumers, server),
     ...checkMessageIds(config, summary, server),
-    ...checkIndexSupport(config, summary, server.rules),
+    ...buildReappearingMessageWarnings(config, summary, server.rules),
     ...buildStateMismatchWarnings(summary, state, predictLimitRemovals(limitedArchive)),
     ...(summary.oddMessages === undefined ? [] : [`The archive ${describeMalformedMessages(summary.oddMessages)}`]),
     ...limitWarnings,

@@ -13,12 +13,12 @@ export function checkMessageIds(
 ): string[] {
   // Clients cannot publish to a mirror.
   if (!rules.v2RestoreForgetsMessageIds || lastMessageIdTime === undefined || config.mirror !== undefined) return [];
-  const window = Number(config['duplicate_window'] ?? 0) || defaultDuplicateWindowNs;
-  const windowEnd = lastMessageIdTime + window / 1e6;
+  const duplicateWindowNs = Number(config['duplicate_window'] ?? 0) || defaultDuplicateWindowNs;
+  const windowEnd = lastMessageIdTime + duplicateWindowNs / 1e6;
   if (windowEnd <= now.getTime()) return [];
   return [
     `A publisher's retry may be stored twice: the backup has message IDs (Nats-Msg-Id) inside the duplicate window of ` +
-      `${formatDuration(window)}, and nats-server ${rules.version} does not restore them. Do not resend these ` +
+      `${formatDuration(duplicateWindowNs)}, and nats-server ${rules.version} does not restore them. Do not resend these ` +
       `messages, or restore to nats-server 2.15.4 or later.`,
   ];
 }

@@ -14,11 +14,17 @@ export function checkQuota(stream: StreamToRestore, server: TargetServer): void 
   const { account, plannedBytes: planned } = server;
   if (account.tiers !== undefined) return;
   const { name, storage } = stream.config;
-  const needed = computeStoredBytes(stream);
+  const requiredBytes = computeStoredBytes(stream);
   const [storageLabel, code, maxBytes, used, streamBytes] =
     storage === 'memory'
-      ? (['memory', 10028, account.limits.maxMemory, account.memory + planned.memory, needed.memory] as const)
-      : (['file storage', 10047, account.limits.maxStorage, account.storage + planned.file, needed.file] as const);
+      ? (['memory', 10028, account.limits.maxMemory, account.memory + planned.memory, requiredBytes.memory] as const)
+      : ([
+          'file storage',
+          10047,
+          account.limits.maxStorage,
+          account.storage + planned.file,
+          requiredBytes.file,
+        ] as const);
   const createRejection = (text: string) =>
     new BackupError('serverError', `Stream ${name} ${text}`, { serverCode: code });
   const limit = Number(maxBytes);

@@ -2,7 +2,7 @@
  * A restored stream (`origin`), a stream that mirrors or sources it (`reader`), and the origin's last sequence in the
  * backup (`end`).
  */
-export interface OriginReaderPair {
+export interface OriginDependentPair {
   origin: string;
   reader: string;
   end: bigint;
@@ -13,7 +13,7 @@ export interface OriginReaderPair {
  *
  * @param isExact Whether the stream misses only the sequences that the text names.
  */
-export function describeSkippedMessages(pair: OriginReaderPair, position: bigint, isExact: boolean): string {
+export function describeSkippedMessages(pair: OriginDependentPair, position: bigint, isExact: boolean): string {
   const { origin, reader } = pair;
   const inexactNote = isExact ? '' : ', and it may miss others too';
   return `${describeReadPosition(pair, position)}. ${reader} will never receive new messages that ${origin} stores at ${describeMissedRange(pair, position)}${inexactNote}.`;
@@ -23,7 +23,7 @@ export function describeSkippedMessages(pair: OriginReaderPair, position: bigint
  * Returns the warning for servers on which a sourcing stream resumes after the sequence that its origin has reached
  * when it reconnects.
  */
-export function describeReaderResumeRisk(pair: OriginReaderPair, position: bigint): string {
+export function describeSourceResumeRisk(pair: OriginDependentPair, position: bigint): string {
   const { origin, reader } = pair;
   const advice = `Do not publish to ${origin} until then.`;
   return (
@@ -32,28 +32,28 @@ export function describeReaderResumeRisk(pair: OriginReaderPair, position: bigin
   );
 }
 
-function describeReadPosition({ origin, reader, end }: OriginReaderPair, position: bigint): string {
+function describeReadPosition({ origin, reader, end }: OriginDependentPair, position: bigint): string {
   return `${reader} has read ${origin} up to sequence ${position}, but the backup ends at ${end}`;
 }
 
-function describeMissedRange({ end }: OriginReaderPair, position: bigint): string {
+function describeMissedRange({ end }: OriginDependentPair, position: bigint): string {
   const first = end + 1n;
   return first === position ? `sequence ${first}` : `sequences ${first} to ${position}`;
 }
 
-export function describeUnknownPosition({ origin, reader, end }: OriginReaderPair): string {
+export function describeUnknownPosition({ origin, reader, end }: OriginDependentPair): string {
   return (
     `Could not determine how far ${reader} has read ${origin}. If it has read past sequence ${end}, where the backup ends, ` +
     `it will miss new messages of ${origin} up to the last sequence that it read.`
   );
 }
 
-export function describeFullRecopy({ origin, reader }: OriginReaderPair, version: string): string {
+export function describeFullRecopy({ origin, reader }: OriginDependentPair, version: string): string {
   return `${reader} will copy all of ${origin} again, because nats-server ${version} treats a restored stream as a new stream.`;
 }
 
 /** Returns advice for a mirror or sourcing stream whose start position cannot be changed. */
-export function adviseRecreatingReader({ reader }: OriginReaderPair): string {
+export function adviseRecreatingDependent({ reader }: OriginDependentPair): string {
   return `Back up ${reader} if you need its messages, delete it, and recreate it after the restore.`;
 }
 
@@ -61,14 +61,14 @@ export function adviseRecreatingReader({ reader }: OriginReaderPair): string {
  * Returns advice on changing a source's start sequence before the restore, for servers that identify a source by its
  * filter subject.
  */
-export function adviseResettingSource({ origin, reader, end }: OriginReaderPair): string {
+export function adviseResettingSource({ origin, reader, end }: OriginDependentPair): string {
   return (
     `Before the restore, update source ${origin} of ${reader}: set opt_start_seq ${end + 1n} and a different ` +
     `filter_subject that matches the same messages.`
   );
 }
 
-export function adviseStartSequence({ origin, reader }: OriginReaderPair, sequence: bigint): string {
+export function adviseStartSequence({ origin, reader }: OriginDependentPair, sequence: bigint): string {
   return `To receive each message exactly once, set opt_start_seq ${sequence} on source ${origin} of ${reader} before the restore.`;
 }
 
@@ -76,7 +76,7 @@ export function adviseStartSequence({ origin, reader }: OriginReaderPair, sequen
  * Returns advice on changing a source's start sequence, for a sourcing stream that is restored together with its
  * origin.
  */
-export function adviseResettingSourceAfterRestore({ origin, reader, end }: OriginReaderPair): string {
+export function adviseResettingSourceAfterRestore({ origin, reader, end }: OriginDependentPair): string {
   return (
     `Do not publish to ${origin} until you have updated source ${origin} of ${reader}: set opt_start_seq ${end + 1n} ` +
     `and a different filter_subject that matches the same messages.`
@@ -106,6 +106,6 @@ export function describeExternalOrigin(origin: string, reader: string, position:
   );
 }
 
-export function adviseConfigurationOnly({ origin, reader }: OriginReaderPair): string {
+export function adviseConfigurationOnly({ origin, reader }: OriginDependentPair): string {
   return `Restore only the configuration of ${reader}. It will then copy the messages from ${origin}.`;
 }

@@ -9,16 +9,16 @@ import { inParallel } from '../../../util/inParallel';
 import type { PlannedStream, PlannedUpload } from './restorePlan';
 import {
   describeFullRecopy,
-  adviseRecreatingReader,
+  adviseRecreatingDependent,
   describeSkippedMessages,
   adviseResettingSource,
   adviseStartSequence,
   describeUnknownPosition,
-  describeReaderResumeRisk,
+  describeSourceResumeRisk,
 } from './dependentTexts';
 import {
   buildUnrestoredOriginWarnings,
-  buildRestoredReaderWarnings,
+  buildMirrorAndSourceWarnings,
   readsFromOrigin,
   findSourcesReadingOrigin,
 } from './restoredReaders';
@@ -26,7 +26,7 @@ import { countOf } from '../../../util/countOf';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
 
 /** Maximum number of mirrors and sourcing streams that are reported individually. The rest are only counted. */
-const maxReportedReaders = 5;
+const maxReportedDependents = 5;
 
 /**
  * Adds warnings about how a restore affects the streams that mirror or source the restored streams. Such a stream
@@ -45,7 +45,10 @@ export async function addDependentWarnings(
 ): Promise<PlannedStream[]> {
   const [earlierUploads, currentUploads] = [uploadsOf(before), uploadsOf(planned)];
   // Filter once, because few streams have a mirror or sources, and each of those is checked against every origin.
-  const [restoredReaders, liveReaders] = [readersOf([...earlierUploads, ...currentUploads]), readersOf(live)];
+  const [restoredDependents, liveDependents] = [
+    filterMirrorsAndSourcingStreams([...earlierUploads, ...currentUploads]),
+    filterMirrorsAndSourcingStreams(live),
+  ];
   const knownNames = new Set([...earlierUploads, ...currentUploads, ...live].map(({ config }) => config.name));
   const yielder = new EventLoopYielder();
   return await inParallel(planned, maxConcurrentApiRequests, async (stream) => {
@@ -53,16 +56,16 @@ export async function addDependentWarnings(
     const [upload] = uploadsOf([stream]);
     if (upload === undefined) return stream;
     const warnings = [
-      ...(await collectLiveReaderWarnings(api, upload, liveReaders)),
-      ...restoredReaders.flatMap((reader) => buildRestoredReaderWarnings(api.rules, upload, reader)),
-      ...earlierUploads.flatMap((origin) => buildRestoredReaderWarnings(api.rules, origin, upload)),
+      ...(await collectLiveDependentWarnings(api, upload, liveDependents)),
+      ...restoredDependents.flatMap((reader) => buildMirrorAndSourceWarnings(api.rules, upload, reader)),
+      ...earlierUploads.flatMap((origin) => buildMirrorAndSourceWarnings(api.rules, origin, upload)),
       ...buildUnrestoredOriginWarnings(api.rules, upload, knownNames),
     ];
     return { ...stream, warnings: [...stream.warnings, ...warnings] };
   });
 }
 
-function readersOf<T extends Pick<StreamInfo, 'config'>>(streams: readonly T[]): T[] {
+function filterMirrorsAndSourcingStreams<T extends Pick<StreamInfo, 'config'>>(streams: readonly T[]): T[] {
   return streams.filter(({ config }) => originStreamNamesOf(config).length > 0);
 }
 
@@ -70,20 +73,20 @@ function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
   return planned.flatMap(({ action, upload }) => (action === 'restore' && upload !== undefined ? [upload] : []));
 }
 
-async function collectLiveReaderWarnings(
+async function collectLiveDependentWarnings(
   api: JetStreamApi,
   origin: PlannedUpload,
-  liveReaders: readonly StreamInfo[],
+  liveDependents: readonly StreamInfo[],
 ): Promise<string[]> {
-  const readers = liveReaders.filter(({ config }) => readsFromOrigin(config, origin));
-  const readerWarnings = await inParallel(readers.slice(0, maxReportedReaders), 1, async (reader) =>
+  const dependents = liveDependents.filter(({ config }) => readsFromOrigin(config, origin));
+  const dependentWarnings = await inParallel(dependents.slice(0, maxReportedDependents), 1, async (reader) =>
     reader.config.mirror === undefined
       ? await collectLiveSourceWarnings(api, origin, reader)
       : buildLiveMirrorWarnings(api.rules, origin, reader),
   );
-  const unlistedCount = readers.length - maxReportedReaders;
+  const unlistedCount = dependents.length - maxReportedDependents;
   return [
-    ...readerWarnings.flat(),
+    ...dependentWarnings.flat(),
     ...(unlistedCount > 0
       ? [`${origin.config.name} is read by ${countOf(unlistedCount, 'more stream')}, which you should also check.`]
       : []),
@@ -96,7 +99,7 @@ function buildLiveMirrorWarnings(rules: ServerRules, { config, summary }: Planne
   return lastSeq <= pair.end
     ? []
     : [
-        `${describeSkippedMessages(pair, lastSeq, rules.mirrorsKeepPositionAfterRollback)} ${adviseRecreatingReader(pair)}`,
+        `${describeSkippedMessages(pair, lastSeq, rules.mirrorsKeepPositionAfterRollback)} ${adviseRecreatingDependent(pair)}`,
       ];
 }
 
@@ -155,11 +158,11 @@ function buildSourceWarnings(
   }
   if (position === undefined) {
     return [
-      `${describeUnknownPosition(pair)} ${rules.identifiesSourcesByFilter ? adviseResettingSource(pair) : adviseRecreatingReader(pair)}`,
+      `${describeUnknownPosition(pair)} ${rules.identifiesSourcesByFilter ? adviseResettingSource(pair) : adviseRecreatingDependent(pair)}`,
     ];
   }
   if (position <= pair.end) return [];
-  if (!rules.sourcesSkipReadSequences) return [describeReaderResumeRisk(pair, position)];
+  if (!rules.sourcesSkipReadSequences) return [describeSourceResumeRisk(pair, position)];
   return [`${describeSkippedMessages(pair, position, true)} ${adviseResettingSource(pair)}`];
 }
 

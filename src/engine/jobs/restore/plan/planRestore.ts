@@ -253,9 +253,11 @@ async function planStream(
     if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
     const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
     const check = await checkAgainstServer(toRestore, server);
-    const backupError = source.manifestEntry?.error?.message;
+    const savedErrorMessage = source.manifestEntry?.error?.message;
     const incompleteWarnings =
-      backupError === undefined ? [] : [`This backup is incomplete. It was saved with this error: ${backupError}`];
+      savedErrorMessage === undefined
+        ? []
+        : [`This backup is incomplete. It was saved with this error: ${savedErrorMessage}`];
     const dataRiskWarnings = [incompleteWarnings, buildInterestRetentionWarnings(upload)].flat();
     return { ...base, ...check, action: 'restore', warnings: [...warnings, ...dataRiskWarnings, ...check.warnings] };
   } catch (error) {

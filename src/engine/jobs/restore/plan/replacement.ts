@@ -1,4 +1,4 @@
-import { isPaused, pausedStreamError } from '../../../config/names/pausedSubject';
+import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
 import type { AccountInfo, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { planIntakeWarnings } from '../../delete/intake/intakeWarnings';
@@ -50,13 +50,14 @@ export async function planReplacement(
   // Plans that check a safety backup or resolve an interrupted operation need no check for a placeholder subject and no
   // warnings about blocked publishers. Their callers handle both.
   const isInternal = askServer === false && safetyFolder === undefined;
-  if (!isInternal && isPaused(live.config)) return rejectPlannedStream(planned, pausedStreamError(live.config.name));
+  if (!isInternal && hasPlaceholderSubject(live.config))
+    return rejectPlannedStream(planned, createPlaceholderSubjectError(live.config.name));
   const isPlacementVerified = !api.clustered || fitsExistingPlacement(live, upload.config);
   const clusterSizeError = isPlacementVerified ? undefined : checkClusterSize(upload.config, api, listed);
   if (clusterSizeError !== undefined) return rejectPlannedStream(planned, clusterSizeError);
   const newerMessages = await findNewerMessages(api, live, upload);
   const consumers = await api.readConsumerListing(live.config.name);
-  const intakeWarnings = isInternal ? [] : await planIntakeWarnings(api, live.config);
+  const publisherWarnings = isInternal ? [] : await planIntakeWarnings(api, live.config);
   const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
   const hasCosts = newerMessages.count > 0 || newerMessages.hasReusedSequences || consumerChanges.length > 0;
   return {
@@ -65,7 +66,12 @@ export async function planReplacement(
     action: 'replace',
     exists: true,
     ...(isPlacementVerified ? {} : { needsPlacementProbe: true }),
-    warnings: [describeMessagesLost(live, newerMessages), ...consumerChanges, ...intakeWarnings, ...planned.warnings],
+    warnings: [
+      describeMessagesLost(live, newerMessages),
+      ...consumerChanges,
+      ...publisherWarnings,
+      ...planned.warnings,
+    ],
   };
 }
 

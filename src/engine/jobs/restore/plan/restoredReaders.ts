@@ -3,14 +3,14 @@ import type { ArchiveSummary, JsonObject, StreamConfig } from '../../../model';
 import { textOf } from '../../../nats/api/replies';
 import type { ServerRules } from '../../../nats/api/serverRules';
 import { findArchivedSourcePosition } from '../../../nats/api/sourcePosition';
-import { streamIdentity } from '../../../nats/api/streamIdentity';
+import { computeStreamIdentity } from '../../../nats/api/streamIdentity';
 import {
   describeMissingOrigin,
   describeExternalOrigin,
   describeSkippedMessages,
   adviseConfigurationOnly,
   adviseResettingSourceAfterRestore,
-  describeReaderResumeRisk,
+  describeSourceResumeRisk,
 } from './dependentTexts';
 import type { PlannedUpload } from './restorePlan';
 
@@ -18,7 +18,7 @@ import type { PlannedUpload } from './restorePlan';
  * Returns warnings about the messages that a restored mirror or sourcing stream will miss from an origin that is also
  * restored. The two backups are rarely from the same instant.
  */
-export function buildRestoredReaderWarnings(
+export function buildMirrorAndSourceWarnings(
   rules: ServerRules,
   origin: PlannedUpload,
   reader: PlannedUpload,
@@ -36,9 +36,9 @@ export function buildRestoredReaderWarnings(
     const position = findArchivedSourcePosition(reader.summary, source);
     if (position === undefined || position.seq <= pair.end) return [];
     // A V1 archive restores the origin with the same identity that the sourcing stream recorded.
-    const isSameOrigin = position.identity === streamIdentity(origin.summary.created ?? '');
+    const isSameOrigin = position.identity === computeStreamIdentity(origin.summary.created ?? '');
     if (mayRecopySource(rules, reader.summary, source) && !isSameOrigin) return [];
-    if (!rules.sourcesSkipReadSequences) return [describeReaderResumeRisk(pair, position.seq)];
+    if (!rules.sourcesSkipReadSequences) return [describeSourceResumeRisk(pair, position.seq)];
     return [`${describeSkippedMessages(pair, position.seq, true)} ${adviseResettingSourceAfterRestore(pair)}`];
   });
 }

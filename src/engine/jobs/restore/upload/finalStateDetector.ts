@@ -31,7 +31,7 @@ export class FinalStateDetector {
    *
    * @param state Undefined if the stream does not exist.
    */
-  isFinal(state: StreamState | undefined): boolean {
+  recordAndCheckFinal(state: StreamState | undefined): boolean {
     const fingerprint = state === undefined ? '' : `${state.messages} ${state.bytes} ${state.lastSeq}`;
     this.identicalReplies = fingerprint === this.lastFingerprint ? this.identicalReplies + 1 : 1;
     this.lastFingerprint = fingerprint;

@@ -61,7 +61,7 @@ function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessag
   const limits = predictLimitRemovals(stream).map((removal) => ({
     removal,
     cause: removal.cause,
-    maxRemoved: removal.messages + countEvicted(removal, stream, state, newMessageCount),
+    maxRemoved: removal.messages + countEvictedMessages(removal, stream, state, newMessageCount),
   }));
   const oldestFirstLimits = limits.filter(({ removal }) => removal.field !== 'max_msgs_per_subject');
   const perSubject = limits.filter(({ removal }) => removal.field === 'max_msgs_per_subject');
@@ -85,7 +85,7 @@ function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessag
 }
 
 /** Returns the maximum number of additional messages that a limit removes because new messages have arrived. */
-function countEvicted(
+function countEvictedMessages(
   { field, messages }: LimitRemoval,
   { summary, sent }: RestoredStream,
   state: StreamState,

@@ -2,7 +2,7 @@ import type { ArchiveSummary, JsonObject, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { bigintOf, textOf } from '../../../nats/api/replies';
 import { findArchivedSourcePosition } from '../../../nats/api/sourcePosition';
-import { findFirstSequenceSince, streamIdentity } from '../../../nats/api/streamIdentity';
+import { findFirstSequenceSince, computeStreamIdentity } from '../../../nats/api/streamIdentity';
 import type { Explained, StreamRestoreResult } from '../../../results/runResults';
 import { mayRecopySource } from '../plan/restoredReaders';
 import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
@@ -65,7 +65,7 @@ async function findSourceStart(
   // Start at the time of the stream's last message, as older servers do automatically.
   if (position === undefined) return await findFirstSequenceSince(api, origin, lastTime);
   const { seq, identity } = position;
-  if (identity === streamIdentity(origin.created)) return undefined;
+  if (identity === computeStreamIdentity(origin.created)) return undefined;
   if (identity === undefined && Date.parse(origin.created) < Date.parse(lastTime)) return seq + 1n;
   // Messages stored after the origin was recreated are new, even if the origin's backup ends before the last sequence
   // that was read.

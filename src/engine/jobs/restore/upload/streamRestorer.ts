@@ -164,7 +164,7 @@ export class StreamRestorer {
       return await retryRequest(this.api.connection, `Checking stream ${name}`, this.querySignal, async () => {
         const state = (await this.api.findStream(name))?.state;
         if (state !== undefined && isComplete(state)) return state;
-        if (detector.isFinal(state)) return undefined;
+        if (detector.recordAndCheckFinal(state)) return undefined;
         throw new BackupError('timeout', `Stream ${name} is not complete yet.`);
       });
     } catch {
