@@ -92,7 +92,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.pickQuickPick('In the context file');
     await vscode.quickPickRow('TLS handshake first').waitFor();
     await vscode.clickQuickInputButton('Test Connection');
-    await vscode.waitForNotification(/Context "clicked" works with these settings: nats-server/);
+    await vscode.waitForNotification(/Context "clicked" connected successfully: nats-server/);
     await vscode.screenshotInBothThemes('contexts-add-test');
     await vscode.pickMany(['Description']);
     await vscode.waitForInputPrompt(/^Description/);

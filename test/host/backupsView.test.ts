@@ -25,47 +25,12 @@ import type { RowTree } from '../../src/extension/views/rowTree';
 import { createAbandonedSet, createBackup, createSampleSet } from '../support/disk/backupSetFixtures';
 import { eventually } from '../support/eventually';
 import { createInMemoryMemento } from '../support/vscode/extensionState';
+import { accessibleLabelOf, readRowTexts, row, textOf, tooltipOf, withoutAge } from '../support/vscode/rowText';
 import { runNatsCliOrThrow, backUpWithOldNatsCli } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
 import { createSampleStreams } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 import { archiveBytes, buildManifestContent, startSampleSet, writeStreamData } from '../unit/backupSet/sampleSet';
-
-/** Returns the visible text of the rows at a path in the tree. */
-async function readRowTexts(tree: RowTree, ...path: RegExp[]): Promise<string[]> {
-  let rows = await tree.getChildren();
-  for (const pattern of path) rows = await tree.getChildren(row(rows, pattern));
-  return rows.map(textOf);
-}
-
-function row(rows: Row[], pattern: RegExp): Row {
-  const found = rows.find((each) => pattern.test(textOf(each)));
-  assert.ok(found, `no row matches ${pattern} among: ${rows.map(textOf).join(' | ')}`);
-  return found;
-}
-
-function textOf(each: Row): string {
-  const { label, description } = each.item();
-  const name = typeof label === 'string' ? label : label?.label;
-  const text = [name, description].filter((part) => typeof part === 'string' && part !== '').join(' | ');
-  // On a busy machine, a minute can pass before the row is read.
-  return text.replace(/\d+ min ago/, 'just now');
-}
-
-/** Returns the screen reader label of a row, such as `local, verified, 3 streams`. */
-function accessibleLabelOf(each: Row): string {
-  return each.item().accessibilityInformation?.label ?? '';
-}
-
-/** Returns the tooltip of a row without its Markdown markup. */
-function tooltipOf(each: Row): string {
-  return (each.tooltip()?.value ?? '').replaceAll('&nbsp;', ' ').replace(/[*\\]/g, '');
-}
-
-/** Removes the age from a row's text, because the sample set has a fixed date. */
-function withoutAge(text: string): string {
-  return text.replace(/\d+ (h|days) ago · /, '');
-}
 
 describe('the rows of the Backups view', () => {
   const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');

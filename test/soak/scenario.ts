@@ -139,7 +139,7 @@ function withBusyBucket(scenario: Scenario, random: Random): Scenario {
     streams: [bucket, ...scenario.streams.slice(1)],
     faults: scenario.faults.map((fault) => ({
       ...fault,
-      what: random.chance(0.5) ? 'nothing' : random.pick([...commonFaults, ...backupFaults]),
+      kind: random.chance(0.5) ? 'nothing' : random.pick([...commonFaults, ...backupFaults]),
     })),
   };
 }

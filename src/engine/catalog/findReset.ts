@@ -21,7 +21,7 @@ export function findReset(stream: string, older: StreamSample, newer: StreamSamp
   // Consumers empty work queues and interest streams, and a crash can bring their acknowledged messages back.
   if ((textOf(newer.config['retention']) || 'limits') !== 'limits') return undefined;
   if (newer.messages > 0 && BigInt(newer.firstSeq) < BigInt(older.firstSeq)) {
-    return `it starts at sequence ${newer.firstSeq}, but it started at ${older.firstSeq}`;
+    return `its first sequence moved back from ${older.firstSeq} to ${newer.firstSeq}`;
   }
   if (!hasLostNearlyAll(older, newer) || isExplainedByLimits(stream, older, newer, time)) return undefined;
   const survivorCount = countSurvivors(older, newer);

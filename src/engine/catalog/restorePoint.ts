@@ -65,6 +65,14 @@ export function toVerifiedBackup({ set, takenAt, sample, consumers }: DataRestor
  * Extracts the message count, sequences and times from a recorded stream state, omitting the fields that results do not
  * expose.
  */
-export function messageRangeOf({ bytes, subjects, withoutTtl, config, ...range }: StreamSample): MessageRange {
-  return range;
+export function messageRangeOf(sample: StreamSample): MessageRange {
+  const { messages, firstSeq, lastSeq, firstTime, lastTime, lastTimeSeq } = sample;
+  return {
+    messages,
+    firstSeq,
+    lastSeq,
+    ...(firstTime !== undefined && { firstTime }),
+    ...(lastTime !== undefined && { lastTime }),
+    ...(lastTimeSeq !== undefined && { lastTimeSeq }),
+  };
 }

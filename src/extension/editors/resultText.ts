@@ -70,12 +70,18 @@ function renderComparison(result: StreamRestoreResult): string[] {
     t('backup {0}, server {1}: {2}', expected, actual, because),
   ]);
   return [
-    ...compared(result),
+    ...describeComparison(result),
     ...(explained.length === 0 ? [] : ['', t('Expected differences:'), '', ...alignLabels(explained)]),
   ];
 }
 
-function compared({ compared: outcome, notComparedBecause, differences, explained, expected }: StreamRestoreResult) {
+function describeComparison({
+  compared: outcome,
+  notComparedBecause,
+  differences,
+  explained,
+  expected,
+}: StreamRestoreResult) {
   if (outcome === 'notCompared')
     return [t('Restored, but not compared with the backup. {0}', notComparedBecause ?? '')];
   if (differences.length === 0) {

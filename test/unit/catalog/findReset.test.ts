@@ -54,7 +54,7 @@ describe('findReset', () => {
       /sequence 1 is now a different/,
       { first: 1, last: 900, created: streamCreatedAt - dayMs },
     ],
-    'was rewound and grew again': [/starts at sequence 1, but/, { first: 1, last: 900 }, { first: 501, last: 600 }],
+    'was rewound and grew again': [/moved back from 501 to 1/, { first: 1, last: 900 }, { first: 501, last: 600 }],
     'is a queue of another server with later sequences': [
       /its first message \(sequence 9000\) is older than/,
       { first: 9000, last: 9010, created: streamCreatedAt - dayMs, config: { retention: 'workqueue' } },

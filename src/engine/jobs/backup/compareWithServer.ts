@@ -10,7 +10,6 @@ import type { ListedStream } from './buildBackupManifest';
 import { checkCompleteness, explainMissingMessages } from './completeness';
 import { findOmittedConsumers, type OmittedConsumers } from './omittedConsumers';
 import { countOf } from '../../util/countOf';
-import { groupDigits } from '../../util/groupDigits';
 
 /** Result of comparing a snapshot with the live stream. */
 interface SnapshotComparison extends OmittedConsumers {
@@ -72,9 +71,7 @@ function explainDifference(config: StreamConfig, summary: ArchiveSummary, announ
   const reappearedCount = countRemovedMessages(summary, announced);
   const causes = [
     ...(extraCount > reappearedCount
-      ? [
-          `${groupDigits(extraCount - reappearedCount)} more ${extraCount - reappearedCount === 1 ? 'was' : 'were'} published during the snapshot`,
-        ]
+      ? [`${countOf(extraCount - reappearedCount, 'more message')} arrived during the snapshot`]
       : []),
     ...(reappearedCount > 0
       ? [`${countOf(reappearedCount, 'message')} had been removed, but the server did not record which`]

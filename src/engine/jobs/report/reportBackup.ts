@@ -20,7 +20,7 @@ export function reportBackup(result: BackupResult): RunReport {
   const keptSummary =
     directory === undefined
       ? 'Nothing was kept.'
-      : `${complete.length} of ${countOf(streams.length, 'stream')} complete in ${directory}`;
+      : `Backed up ${complete.length} of ${countOf(streams.length, 'stream')} to ${directory}`;
   if (streams.some(({ outcome }) => outcome === 'cancelled')) {
     return { status: 'cancelled', details, summary: `The backup was canceled. ${keptSummary}` };
   }

@@ -89,7 +89,7 @@ export class ContextConnectionPrompts {
       const serverDescription = await JetStreamApi.open(connection)
         .then(describeServer)
         .finally(() => connection.close());
-      this.notifier.info(t('Context "{0}" works with these settings: {1}.', context, serverDescription));
+      this.notifier.info(t('Context "{0}" connected successfully: {1}.', context, serverDescription));
     } catch (error) {
       // Show a plain warning without an action to edit the context, because the context form is still open.
       if (!isCancelled(error)) this.notifier.warn(messageOf(error), this.notifier.showLogAction());

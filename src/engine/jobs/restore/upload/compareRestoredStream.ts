@@ -60,8 +60,8 @@ export async function compareRestoredStream(
     }
     return startedAt > deadline;
   };
-  const { unsettled, ...found } = await poll(read, { delayMs: 200, isDone });
-  return found;
+  const { comparison } = await poll(read, { delayMs: 200, isDone });
+  return comparison;
 }
 
 /** Reads and compares the stream once. `unsettled` counts the differences that a cluster may still resolve. */
@@ -70,7 +70,7 @@ async function readAndCompareOnce(
   expected: StreamFigures,
   upload: PlannedUpload,
   reply: RestoreSuccessReply,
-): Promise<RestoreComparison & { unsettled: number }> {
+): Promise<{ comparison: RestoreComparison; unsettled: number }> {
   const { source, summary, config: sent } = upload;
   const recreated = source.missingConsumers;
   // Read the stream before its consumers, so that the consumer positions account for every message that has been
@@ -110,11 +110,7 @@ async function readAndCompareOnce(
     return live.has(saved.name) && started.some((each) => BigInt(each.actual) < BigInt(each.expected));
   });
   return {
-    actual,
-    differences,
-    explained,
-    lost: messages.lost,
-    earlyConsumers: early,
+    comparison: { actual, differences, explained, lost: messages.lost, earlyConsumers: early },
     unsettled: consumerDifferences.length,
   };
 }
