@@ -1,10 +1,6 @@
 /** Checks whether a server version is 2.`minor`.`patch` or later. An unparsable version counts as the oldest. */
 export function isServerVersionAtLeast(version: string, minor: number, patch = 0): boolean {
-  const match = /^v?(\d+)\.(\d+)\.(\d+)/.exec(version);
-  if (match === null) return false;
-  const [actualMajor, actualMinor, actualPatch] = [Number(match[1]), Number(match[2]), Number(match[3])];
-  if (actualMajor !== 2) return actualMajor > 2;
-  return actualMinor > minor || (actualMinor === minor && actualPatch >= patch);
+  return compareVersions(parseVersion(version), [2, minor, patch]) >= 0;
 }
 
 /** Returns the minor number of a 2.x server version, or 0 if the version cannot be parsed. */
@@ -14,6 +10,16 @@ export function minorVersionOf(version: string): number {
 
 /** Returns the older of two versions. An unparsable version counts as the oldest. */
 export function olderVersionOf(a: string, b: string): string {
-  const [, minor, patch] = /^v?2\.(\d+)\.(\d+)/.exec(b) ?? [];
-  return isServerVersionAtLeast(a, Number(minor ?? 0), Number(patch ?? 0)) ? b : a;
+  return compareVersions(parseVersion(a), parseVersion(b)) < 0 ? a : b;
+}
+
+type Version = readonly [major: number, minor: number, patch: number];
+
+function parseVersion(version: string): Version {
+  const [, major = 0, minor = 0, patch = 0] = /^v?(\d+)\.(\d+)\.(\d+)/.exec(version) ?? [];
+  return [Number(major), Number(minor), Number(patch)];
+}
+
+function compareVersions(a: Version, b: Version): number {
+  return a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
 }
