@@ -3,8 +3,8 @@ import { redact } from './redact';
 /**
  * Error categories that a caller can act on. Callers check `code`, never the message text.
  *
- * Every error message names the affected object, the cause and the next step. It never contains a password, token, seed
- * or the content of a credentials file.
+ * An error message names the affected object, the cause and, if there is one, the next step. It must never contain a
+ * password, token, seed or the content of a credentials file.
  */
 export type ErrorCode =
   /** An option is missing, contradictory or malformed. `option` contains its name. */

@@ -33,8 +33,9 @@ export interface TransferProgress {
   bytes: number;
   /** Total bytes, or 0 if unknown. */
   total: number;
-  /** Archive bytes and chunks transferred so far. */
+  /** Archive bytes transferred so far. */
   archiveBytes: number;
+  /** Number of chunks transferred so far. */
   chunks: number;
 }
 

@@ -41,7 +41,7 @@ describe('a runbook', () => {
     await expectText(/^Checked at .* updates automatically[^]*^✓ 1\./m);
   });
 
-  it('does not connect until it is reopened if it is left over from a previous window', async () => {
+  it('shows only a notice and a CodeLens to reopen it if it is from a previous window', async () => {
     const uri = Uri.from({ scheme: 'jetstream-runbook', path: '/Runbook for other', query: 'other' });
     const document = await workspace.openTextDocument(uri);
     assert.equal(document.getText(), 'This runbook is from a previous window.');

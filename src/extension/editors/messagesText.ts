@@ -22,7 +22,7 @@ export async function renderMessagesDocument({
   const title =
     'context' in of
       ? t('Messages of Stream {0} in {1}', of.stream, of.context)
-      : t('Messages of Stream {0} in the backup {1}', of.stream, basename(of.source));
+      : t('Messages of Stream {0} in Backup {1}', of.stream, basename(of.source));
   return [
     escapeInvisible(title),
     ...(query.subject === undefined ? [] : [escapeInvisible(t('Subject filter: {0}', query.subject))]),

@@ -3,8 +3,8 @@ import { runModels } from '../../model/modelRuns';
 import { natsServerVersions } from '../../support/servers/tools';
 
 /**
- * Fixed random seeds for this suite. `npm run model` uses any number of new seeds on each run, and also covers more
- * servers and streams that are in use.
+ * Fixed random seeds for this suite. `npm run model` uses new seeds on each run. It also covers more servers, as well
+ * as streams that are in use during the backup.
  */
 const seeds = [300, 301];
 

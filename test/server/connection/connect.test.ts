@@ -100,7 +100,7 @@ describe('a failing connection attempt', () => {
     });
   });
 
-  it('lists every address of the context that failed', async () => {
+  it("lists each failed address if none of the context's servers can be reached", async () => {
     const closed = await record('');
     await closed.close();
     await assert.rejects(attemptConnection(settingsOf([`127.0.0.1:${closed.port}`, `localhost:${closed.port}`])), {

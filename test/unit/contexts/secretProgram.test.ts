@@ -11,7 +11,7 @@ const creds = `-----BEGIN NATS USER JWT-----\n${jwt}\n------END NATS USER JWT---
 
 // These tests put fake op and nsc shell scripts first on the PATH.
 if (process.platform !== 'win32') {
-  describe('credential programs that the user has allowed', () => {
+  describe('context resolution with an allowed credential program', () => {
     const temp = useTempDir();
     const writeFakeProgram = (name: string, script: string) => {
       mkdirSync(temp('bin'), { recursive: true });

@@ -18,7 +18,7 @@ const hashSeparator = '~';
  */
 const unsafeCharacterPattern = /[<>:"/\\|?*%~\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
 
-/** Pattern for names that need no escaping, used as a fast path. */
+/** Fast path for names with only safe characters. Windows device names also match and need their own check. */
 const plainNamePattern = /^[\w$-]+$/;
 const printableAsciiPattern = /^[\x20-\x7e]*$/;
 

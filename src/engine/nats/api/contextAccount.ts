@@ -34,7 +34,7 @@ export async function findClientAccount(
 /** A JetStream server that a client reaches, possibly across a leaf connection. */
 export interface ReachableServer {
   id: string;
-  /** Id of the client's account on that server. A leaf connection can join accounts with different ids. */
+  /** ID of the client's account on that server. A leaf connection can join accounts with different IDs. */
   account: string;
 }
 

@@ -85,8 +85,8 @@ export async function buildPlannedServer(
 }
 
 /**
- * Returns the account info, or undefined if the user is not permitted to read it. The account's limits are then left to
- * the server to enforce.
+ * Returns the account info, or undefined if the request fails, for example because the user lacks permission. The
+ * server is then left to enforce the account's limits.
  */
 export async function tryReadAccount(api: JetStreamApi): Promise<AccountInfo | undefined> {
   return await api.accountInfo().catch(() => undefined);
