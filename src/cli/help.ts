@@ -6,7 +6,7 @@ Usage: node cli.js <command> [options]
 Commands:
   backup              Create a verified backup set in <directory>/<context>/<UTC time>
   verify [source]     Verify that a backup is intact, without a server
-                      (default source: the context's latest backup set)
+                      (default source: the context's newest backup set)
   drift [source]      Compare configuration files or a backup with the server
                       (default source: <directory>/<context>/config)
 

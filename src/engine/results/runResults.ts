@@ -65,8 +65,10 @@ export interface FoundReset {
   stream: string;
   /** Clause that describes the evidence of the reset. */
   reason: string;
-  /** Absolute path of the set with the last good backup before the reset. */
+  /** Absolute path of the set with the last good backup before the reset, or the last backup if none is good. */
   directory: string;
+  /** False if that backup is damaged or was not verified. */
+  isVerified: boolean;
   /** Number of messages in that backup. */
   messages: number;
 }

@@ -102,7 +102,7 @@ describe('the command-line tool', () => {
         child.kill(signal);
         const { code, out } = await ended;
         assert.equal(code, 130);
-        assert.match(out, /The backup was canceled\. Nothing was kept\./);
+        assert.match(out, /The backup was canceled\. No backup was created\./);
         const remainingPaths = readdirSync(folder(), { recursive: true, encoding: 'utf8' });
         assert.deepEqual(
           remainingPaths.filter((path) => /partial|manifest/.test(path)),

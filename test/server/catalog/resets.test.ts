@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { appendFileSync, existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { DiscardPolicy, RetentionPolicy, AckPolicy, nanos, type StreamConfig } from 'nats';
 import { acceptResets } from '../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
@@ -87,6 +88,17 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     await acceptResets(await readCatalog(temp(), 'test'), new Map([['ORDERS', undefined]]));
     assert.deepEqual(await readRecoveryStatus(), ['healthy', third.directory]);
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 3 })), [goodBackup.directory]);
+  });
+
+  it('reports a reset and keeps the earlier backup even if that backup is damaged', async () => {
+    await recreateStream(40);
+    const { directory } = await backUp();
+    appendFileSync(join(directory, 'config', 'stream_ORDERS.json'), '\n');
+    await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
+    const afterPurge = await backUp();
+    assert.match(reportBackup(afterPurge).details[0] ?? '', /^Stream ORDERS was reset: .* is damaged or unverified/);
+    assert.deepEqual([afterPurge.resets?.[0]?.directory, afterPurge.resets?.[0]?.isVerified], [directory, false]);
+    assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), []);
   });
 
   it('can accept a reset that is visible on the server but not yet in any backup', async () => {

@@ -53,7 +53,7 @@ function requireSingleArchive(listing: FolderListing): string {
     const expected = Object.values(archiveNames).join(' or ');
     throw new BackupError(
       'notABackup',
-      `${listing.path} does not contain an archive (${expected}). The backup was not completed.`,
+      `${listing.path} does not contain an archive (${expected}). The backup was interrupted, or the file was removed.`,
     );
   }
   if (secondFormat !== undefined) {

@@ -30,10 +30,12 @@ export async function compareWithCatalog(
     catalog = await readCatalog(backupFolder, settings.context, { signal });
   }
   const resets = [...catalog.histories].flatMap(([stream, history]) =>
-    history.resets.flatMap(({ before, after, seenAt, reason }): FoundReset[] => {
+    history.resets.flatMap(({ lost, before, after, seenAt, reason }): FoundReset[] => {
       const isNew = after === undefined ? seenAt === time : after.set.directory === result.directory;
-      if (!isNew || before === undefined) return [];
-      return [{ stream, reason, directory: before.set.directory, messages: before.sample.messages }];
+      const point = before ?? lost.findLast(({ sample }) => sample.messages > 0);
+      if (!isNew || point === undefined) return [];
+      const { set, sample } = point;
+      return [{ stream, reason, directory: set.directory, isVerified: point === before, messages: sample.messages }];
     }),
   );
   return { ...(resets.length > 0 && { resets }), ...(missingStreams.length > 0 && { missingStreams }) };

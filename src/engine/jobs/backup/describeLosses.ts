@@ -1,4 +1,4 @@
-import type { BackupResult } from '../../results/runResults';
+import type { BackupResult, FoundReset } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { joinNames } from '../../util/joinNames';
 
@@ -11,16 +11,22 @@ export function describeLosses({
 }: Pick<BackupResult, 'resets' | 'missingStreams'>): string[] {
   const resetStreams = new Set(resets.map(({ stream }) => stream));
   const missing = missingStreams.filter((stream) => !resetStreams.has(stream));
-  const warnings = resets.slice(0, maxListedStreams).map(({ stream, reason, messages, directory }) => {
-    return `Stream ${stream} was reset: ${reason}. Its last backup before the reset has ${countOf(messages, 'message')}: ${directory}.`;
-  });
+  const warnings = resets.slice(0, maxListedStreams).map(describeReset);
   if (resets.length > maxListedStreams) warnings.push(`In total, ${countOf(resets.length, 'stream')} were reset.`);
   if (resets.length > 0)
     warnings.push('The backups from before a reset are kept until you restore the data or accept the reset.');
   if (missing.length > 0) {
     const more = missing.length > maxListedStreams ? [`${missing.length - maxListedStreams} more`] : [];
     const names = joinNames([...missing.slice(0, maxListedStreams), ...more]);
-    warnings.push(`Missing from the account since the previous backup: ${names}. The last backup of each is kept.`);
+    warnings.push(`These streams no longer exist, and their last backups are kept: ${names}.`);
   }
   return warnings;
+}
+
+function describeReset({ stream, reason, messages, directory, isVerified }: FoundReset): string {
+  const count = countOf(messages, 'message');
+  const backup = isVerified
+    ? `Its last good backup before the reset has ${count}`
+    : `Its last backup before the reset has ${count}, but is damaged or unverified`;
+  return `Stream ${stream} was reset: ${reason}. ${backup}: ${directory}.`;
 }

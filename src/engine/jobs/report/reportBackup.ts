@@ -19,7 +19,7 @@ export function reportBackup(result: BackupResult): RunReport {
   const complete = streams.filter(isComplete);
   const keptSummary =
     directory === undefined
-      ? 'Nothing was kept.'
+      ? 'No backup was created.'
       : `Backed up ${complete.length} of ${countOf(streams.length, 'stream')} to ${directory}`;
   if (streams.some(({ outcome }) => outcome === 'cancelled')) {
     return { status: 'cancelled', details, summary: `The backup was canceled. ${keptSummary}` };

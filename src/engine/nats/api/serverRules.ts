@@ -197,7 +197,7 @@ export function clampWindowSize(bytes: number): number {
 
 function describeSnapshotRestrictions(version: string): string {
   const isVersionAtLeast = (minor: number, patch = 0) => isServerVersionAtLeast(version, minor, patch);
-  if (isVersionAtLeast(15)) return 'A snapshot does not block anything: publishing, deletes and limits work as usual.';
+  if (isVersionAtLeast(15)) return 'Snapshots do not block publishing, deletes or limits.';
   if ((isVersionAtLeast(11, 12) && !isVersionAtLeast(12)) || isVersionAtLeast(12, 3)) {
     return 'Publishing, deletes and limits work as usual during a snapshot. A second snapshot of the same stream is rejected.';
   }
