@@ -2,12 +2,12 @@
 import { exitCodes, reportError, toPlainError, type RunStatus } from '../engine';
 import { helpText } from './help';
 import { readVersion } from './installation';
-import { printOutcome, type CommandOutcome } from './output';
+import { printOutcome, type Outcome } from './output';
 import { readArguments } from './readArguments';
 import { runCommand } from './runCommand';
 
 async function main(args: string[]): Promise<RunStatus> {
-  let outcome: CommandOutcome;
+  let outcome: Outcome;
   try {
     const invocation = readArguments(args);
     if (typeof invocation === 'string') {

@@ -2,13 +2,13 @@ import { exitCodes, type PlainError, type RunEvent, type RunProgress, type RunRe
 import { countOf, formatBytes, redact, stringifyRedacted, escapeInvisible } from '../engine/helpers';
 
 /** A report together with the result or error that it describes. */
-export type CommandOutcome = RunReport & ({ result: object } | { error: PlainError });
+export type Outcome = RunReport & ({ result: object } | { error: PlainError });
 
 /** Minimum interval between progress lines. The interval is long because a CI log keeps every line. */
 const progressIntervalMs = 5000;
 
 /** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */
-export function printOutcome(outcome: CommandOutcome, asJson: boolean): void {
+export function printOutcome(outcome: Outcome, asJson: boolean): void {
   if (asJson) {
     process.stdout.write(`${stringifyRedacted({ exitCode: exitCodes[outcome.status], ...outcome })}\n`);
     return;

@@ -11,7 +11,7 @@ import {
 } from '../engine';
 import { resolveContextName, resolveReadOnlySettings } from './resolveContextName';
 import { readVersion, workerFile } from './installation';
-import { createEventLogger, type CommandOutcome } from './output';
+import { createEventLogger, type Outcome } from './output';
 import type { Invocation } from './readArguments';
 
 /**
@@ -19,14 +19,14 @@ import type { Invocation } from './readArguments';
  *
  * @throws BackupError if the command cannot start.
  */
-export function runCommand(invocation: Invocation, signal: AbortSignal): Promise<CommandOutcome> {
+export function runCommand(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   return { backup: runBackupCommand, verify: runVerifyCommand, drift: runDriftCommand }[invocation.command](
     invocation,
     signal,
   );
 }
 
-async function runBackupCommand(invocation: Invocation, signal: AbortSignal): Promise<CommandOutcome> {
+async function runBackupCommand(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   const { directory, streams, data, consumers, parallel, quiet } = invocation;
   const request = {
     settings: await resolveReadOnlySettings(invocation, signal),
@@ -44,7 +44,7 @@ async function runBackupCommand(invocation: Invocation, signal: AbortSignal): Pr
   return { ...reportBackup(result), result };
 }
 
-async function runVerifyCommand(invocation: Invocation, signal: AbortSignal): Promise<CommandOutcome> {
+async function runVerifyCommand(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   const { directory, parallel, quiet } = invocation;
   const source = invocation.source ?? (await findNewestSet(directory, await resolveContextName(invocation)));
   const result = await forwardRunEvents(
@@ -54,7 +54,7 @@ async function runVerifyCommand(invocation: Invocation, signal: AbortSignal): Pr
   return { ...reportVerification(result), result };
 }
 
-async function runDriftCommand(invocation: Invocation, signal: AbortSignal): Promise<CommandOutcome> {
+async function runDriftCommand(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   const { directory, streams, quiet } = invocation;
   const settings = await resolveReadOnlySettings(invocation, signal);
   const source = invocation.source ?? configurationFolderOf(directory, settings.context);

@@ -42,7 +42,7 @@ describe('context file format', () => {
     ['null', 'null', /does not contain a JSON object/],
     ['a number for a string', '{"password":1234}', /field "password" that must be a string/],
     ['a string for a boolean', '{"tls_first":"true"}', /"tls_first" that must be true or false/],
-    ['numbers in an array of strings', '{"windows_ca_certs_match":[1]}', /must be a list of strings/],
+    ['numbers in an array of strings', '{"windows_ca_certs_match":[1]}', /must be an array of strings/],
     ['a duplicate field', '{"url":"nats://a",\n"URL":"nats://elsewhere"}', /both "url" and "URL".*\(line 2\)/],
     ['a duplicate field whose name is a secret', '{"geheim":1,"geheim":2}', /has a duplicate field \(line 1\)/],
     ['a field with a letter that Go treats as s', '{"u\u017fer":"elsewhere"}', /must be spelled "user"/],

@@ -23,9 +23,9 @@ const damagedError = { code: 'archiveDamaged' };
 describe('s2Block', () => {
   it('reads length prefixes of up to five bytes and rejects longer ones', () => {
     const lengthOf = (...bytes: number[]) => readBlockLength(Uint8Array.from(bytes), 0, bytes.length);
-    assert.deepEqual(lengthOf(0x40, 9), { length: 64, used: 1 });
-    assert.deepEqual(lengthOf(0xfe, 0xff, 0x7f), { length: 2097150, used: 3 });
-    assert.deepEqual(lengthOf(0xff, 0xff, 0xff, 0xff, 0x0f), { length: 0xffffffff, used: 5 });
+    assert.deepEqual(lengthOf(0x40, 9), { length: 64, prefixBytes: 1 });
+    assert.deepEqual(lengthOf(0xfe, 0xff, 0x7f), { length: 2097150, prefixBytes: 3 });
+    assert.deepEqual(lengthOf(0xff, 0xff, 0xff, 0xff, 0x0f), { length: 0xffffffff, prefixBytes: 5 });
     assert.throws(() => lengthOf(0x80), damagedError);
     assert.throws(() => lengthOf(0x80, 0x80, 0x80, 0x80, 0x80, 1), damagedError);
   });
