@@ -48,12 +48,15 @@ describe('the command-line tool', () => {
     assert.match(out, /^Backed up and verified 3 streams \(561 messages, .*jetstream-backups.local.\S+Z\n$/);
     const { result } = await runWithJson<VerifyResult>(0, 'verify');
     truncateSync(result.archives[0]?.path ?? '', 100);
-    assert.match((await runExpectingExit(4, 'verify', result.source)).out, /EVENTS[^]*is incomplete/);
+    assert.match(
+      (await runExpectingExit(4, 'verify', result.source)).out,
+      /EVENTS.* is 100 bytes long, but the manifest lists/,
+    );
   });
 
   it('reports a set as incomplete in both "backup" and "verify" if a requested stream does not exist', async () => {
     const { out } = await runExpectingExit(3, 'backup', '--stream', 'ORDERS', '--stream', 'GONE');
-    assert.match(out, /^GONE: .*\nThe backup is incomplete\. 1 of 2 streams/);
+    assert.match(out, /^GONE: .*\nThe backup is incomplete\. Backed up 1 of 2 streams/);
     assert.match((await runExpectingExit(3, 'verify')).out, /^GONE: /);
   });
 
