@@ -60,7 +60,7 @@ describe('commands on the rows of the Backups view', () => {
     await eventually(async () => {
       const document = window.activeTextEditor?.document;
       assert.ok(document, 'no editor is active');
-      assert.match(document.getText(), /EVENTS in the backup\s+\S+\s+59 /);
+      assert.match(document.getText(), /EVENTS in Backup\s+\S+\s+59 /);
       assert.ok((await readLensTitles(document.uri)).includes('Subject: All'));
     });
   });

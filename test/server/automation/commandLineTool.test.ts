@@ -50,7 +50,7 @@ describe('the command-line tool', () => {
     truncateSync(result.archives[0]?.path ?? '', 100);
     assert.match(
       (await runExpectingExit(4, 'verify', result.source)).out,
-      /EVENTS.* is 100 bytes long, but the manifest lists/,
+      /EVENTS.* is 100 bytes long, but the manifest lists[^]*is damaged/,
     );
   });
 
