@@ -195,7 +195,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.runCommand('JetStream: Show Messages');
     await vscode.pickQuickPick('In a backup');
     await vscode.pickNewestBackup();
-    await expectInEditor(/ORDERS in the backup [^]*1199 /);
+    await expectInEditor(/ORDERS in Backup [^]*1199 /);
     await eventually(async () => {
       const offered = (await vscode.findMatchingCommands('JetStream: Delete')).join();
       assert.match(offered, /Delete Stream/);
