@@ -37,7 +37,11 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
             backupRequest(plainSettings(server().url), folder(), { streams: [stream] }),
           );
           const { directory = '', streams } = result;
-          if (reportBackup(result).status !== 'ok') continue;
+          const { status, details } = reportBackup(result);
+          if (status !== 'ok') {
+            console.log(`      ${status}: ${details.join(' ')}`);
+            continue;
+          }
           totals.complete += 1;
           if (streams[0]?.differsBecause?.includes('extended')) totals.extended += 1;
           const [restored] = (await runRestore(restoreRequest(plainSettings(url), directory))).result.streams;

@@ -137,7 +137,7 @@ const defineCopyTests = (replicas: number) => (server: () => { url: string }, ve
         inactive: 'copiesInSameAccount',
         overrides: { config: { subjects: ['a.>'] } },
       });
-      assert.match(inactive.warnings?.[0] ?? '', /inactive: republish is removed, message schedules are off/);
+      assert.match(inactive.warnings?.[0] ?? '', /inactive stream: republish is removed, message schedules are off/);
       const active = await restoreCopy({ renameTo: 'ACTIVE', overrides: {} });
       assert.match(
         active.warnings?.join(' ') ?? '',
