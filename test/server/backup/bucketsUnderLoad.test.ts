@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { waitTimeoutMs } from '../../support/waitTimeout';
@@ -39,7 +40,7 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
           const { directory = '', streams } = result;
           const { status, details } = reportBackup(result);
           if (status !== 'ok') {
-            console.log(`      ${status}: ${details.join(' ')}`);
+            assert.match(`${status}: ${details.join(' ')}`, /^incomplete: .*requires nats-server 2\.15 or later/);
             continue;
           }
           totals.complete += 1;
@@ -100,9 +101,10 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
         },
       );
       assert.equal(lost, 0);
-      // Snapshots of nats-server 2.9.10 omit objects that are replaced during the snapshot, so those backups are
-      // reported as incomplete.
-      if (version !== '2.9.10') assert.equal(complete, backupCount);
+      // Snapshots before 2.15 can omit the chunks of a replaced object and cannot be extended, so those backups are
+      // reported as incomplete. This is common on 2.9.10 and rare on later versions.
+      if (isServerVersionAtLeast(version, 15)) assert.equal(complete, backupCount);
+      else if (version !== '2.9.10') assert.ok(complete > 0, 'every backup was incomplete');
     });
   });
 });
