@@ -39,3 +39,5 @@ export {
   selectStreams,
   type StreamSelection,
 } from './util/streamSelection';
+export { bucketOf, bucketSubjectsOf, streamNameOf } from './util/bucketNames';
+export { parseMessagePosition } from './util/parseMessagePosition';

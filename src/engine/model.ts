@@ -216,6 +216,20 @@ export interface ArchiveSummary {
   archiveBytes: number;
 }
 
+/** Selects the messages of an archive that a restore keeps. A message must meet both conditions. */
+export interface MessageFilter {
+  /** The last sequence or time (RFC 3339) to keep, inclusive. */
+  until?: { seq: bigint } | { time: string };
+  /** Subject filters with optional wildcards. A message must match at least one. */
+  subjects?: string[];
+}
+
+/** A KV bucket or an object store. `name` has no `KV_` or `OBJ_` prefix. */
+export interface Bucket {
+  kind: 'kv' | 'object';
+  name: string;
+}
+
 /** TLS settings, with PEM contents instead of paths. If present, the connection requires TLS. */
 export interface TlsSettings {
   /** Whether to perform the TLS handshake before the server's INFO line (`tls_first`). */

@@ -2,6 +2,7 @@ import { RateLimiter, type TransferProgress } from '../progress';
 import type { BackupReceiver } from './backup/backupReceiver';
 import type { MessageReader } from './messageReader';
 import type { RestoreSender } from './restoreSender';
+import { transferRewrite } from './rewrite/transferRewrite';
 import { appendTail } from './tail/appendTail';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import { transferCopy } from './transferCopy';
@@ -42,6 +43,8 @@ export async function runTransfer(
         return await transferVerify(task, progress, signal, { workerFile: thread.workerFile });
       case 'restore':
         return await thread.restores.send(task, progress, signal, waitForLock);
+      case 'rewrite':
+        return await transferRewrite(task, progress, signal, thread.workerFile);
       case 'extract':
         await transferExtract(task, progress, signal);
         return undefined;

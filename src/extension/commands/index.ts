@@ -60,7 +60,6 @@ import { DeletePrompts } from './delete/deletePrompts';
 import { MessageLossPrompts } from './plan/messageLossPrompts';
 import { createExportTgzCommand } from './restore/exportTgz';
 import { createExtractToStoreCommand } from './restore/extractToStore';
-import { ExistingStreamPrompts } from './restore/existingStreamPrompts';
 import { createOpenBackupFolderCommand } from './backup/openBackupFolder';
 import { createMessagesCommands } from './messages/messagesCommands';
 import { createShowMessagesCommand } from './messages/showMessages';
@@ -78,8 +77,8 @@ import { SystemContexts } from './recovery/systemContexts';
 import { createRefreshCommand } from './refresh';
 import { createRemoveContextCommand } from './contexts/removeContext';
 import { createRestoreConfigurationCommand } from './plan/restoreConfiguration';
-import { createEditedRestorePlanner, RestoreChangePrompts } from './restore/restoreChangePrompts';
-import { RestorePrompts } from './restore/restorePrompts';
+import { createEditedRestorePlanner } from './restore/restoreChangePrompts';
+import { createRestorePrompts } from './restore/createRestorePrompts';
 import { createRestoreStreamCommand } from './restore/restoreStream';
 import { createAddContextCommand, createEditContextCommand } from './contexts/saveContext';
 import { createScheduleBackupsCommand } from './schedules/scheduleBackups';
@@ -131,7 +130,7 @@ export function createCommands(services: CommandServices): {
   table: CommandTable;
   rows: Readonly<Record<RowCommandName, RowCommand>>;
 } {
-  const { log, notifier, requests, runner, transfers, pages, configurations, plans, drafts, guard } = services;
+  const { log, notifier, requests, runner, transfers, configurations, plans, drafts, guard } = services;
   const connection = createContextConnection(services);
   const writePrompts = new WritePrompts(guard);
   const contextPrompts = new ContextPrompts(services.access, connection);
@@ -152,16 +151,11 @@ export function createCommands(services: CommandServices): {
   const configurationBackups = new ConfigurationBackupPrompts(configurations, backupPrompts, notifier);
   const { backupSets, comparisons, fileContexts } = services;
   const comparisonPrompts = new ComparisonPrompts(comparisons, backupSets, contextPrompts, fileContexts, notifier);
-  const restorePrompts = new RestorePrompts(
-    transfers,
-    backupSets,
-    contextPrompts,
-    new ExistingStreamPrompts(contextPrompts, configurationPrompts),
-    new RestoreChangePrompts(contextPrompts, drafts, notifier),
-    writePrompts,
-    pages,
-    notifier,
-  );
+  const restorePrompts = createRestorePrompts(services, {
+    contexts: contextPrompts,
+    configurations: configurationPrompts,
+    writes: writePrompts,
+  });
   const copyPrompts = new CopyPrompts(services.copies, contextPrompts, writePrompts, restorePrompts);
   const promotionPrompts = new PromotionPrompts(
     services.promotions,

@@ -15,6 +15,7 @@ import type { MessagePage, MessageQuery } from '../../results/messageResults';
 import type { StoreOwner } from '../../serverStore/findStore';
 import type { RestoreStep } from '../../nats/stream/restoreStream';
 import type { SnapshotRequest } from '../../nats/stream/snapshot';
+import type { RewriteTask, RewriteTaskResult } from './rewriteTask';
 
 /** A task that writes one stream's snapshot to a folder. */
 export interface BackupTask extends SnapshotRequest {
@@ -219,19 +220,19 @@ export interface HashTask {
 export type HashTaskResult = { path: string; error: PlainError }[];
 
 export type TransferTask =
-  HashTask | BackupTask | TailTask | VerifyTask | RestoreTask | ExtractTask | CopyTask | MessagesTask;
+  HashTask | BackupTask | TailTask | VerifyTask | RestoreTask | RewriteTask | ExtractTask | CopyTask | MessagesTask;
+
+interface ResultsByKind {
+  backup: BackupTaskResult;
+  copy: undefined;
+  extract: undefined;
+  hash: HashTaskResult;
+  messages: MessagesTaskResult;
+  restore: RestoreTaskResult;
+  rewrite: RewriteTaskResult;
+  tail: TailTaskResult;
+  verify: VerifyTaskResult;
+}
 
 /** The result type of each task type. */
-export type TransferResult<T extends TransferTask> = T extends BackupTask
-  ? BackupTaskResult
-  : T extends VerifyTask
-    ? VerifyTaskResult
-    : T extends RestoreTask
-      ? RestoreTaskResult
-      : T extends MessagesTask
-        ? MessagesTaskResult
-        : T extends TailTask
-          ? TailTaskResult
-          : T extends HashTask
-            ? HashTaskResult
-            : undefined;
+export type TransferResult<T extends TransferTask> = ResultsByKind[T['kind']];

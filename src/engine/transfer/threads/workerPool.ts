@@ -262,6 +262,7 @@ const taskDescriptions = {
   tail: 'backup of stream',
   verify: 'verification of stream',
   restore: 'restore of stream',
+  rewrite: 'rewriting of stream',
   extract: 'extraction of stream',
   copy: 'copy of',
   hash: 'verification of',

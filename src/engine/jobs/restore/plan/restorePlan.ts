@@ -4,7 +4,14 @@ import { inspectSource } from '../../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { sortOriginsFirst } from '../../../config/names/origins';
 import { BackupError, toPlainError, type PlainError } from '../../../errors';
-import type { ArchiveSummary, ConnectionSettings, JsonObject, StreamConfig } from '../../../model';
+import type {
+  ArchiveSummary,
+  ConnectionSettings,
+  JsonObject,
+  MessageFilter,
+  StreamConfig,
+  StreamState,
+} from '../../../model';
 import type { RunEvent } from '../../../progress';
 import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
@@ -32,6 +39,13 @@ export interface RestoreRequest {
   overrides: RestoreOverrides;
   /** New name of the only restored stream, or new names keyed by the names in the backup. */
   renameTo?: string | Record<string, string>;
+  /**
+   * Whether a bucket that gets the stream name of another bucket is rewritten, so that clients can use it under that
+   * name. This changes its subjects and the metadata of its objects. Default: false.
+   */
+  renameBuckets?: boolean;
+  /** The messages to restore, for every stream of the request. Default: all. */
+  filter?: MessageFilter;
   /**
    * Streams for which the user confirmed deletions: cleaning up after a failed restore, and configuration updates that
    * delete messages.
@@ -84,6 +98,10 @@ export interface PlannedStream {
   needsPlacementProbe?: true;
   /** Set if a replace deletes messages that the backup lacks, or moves or deletes a consumer. */
   hasCosts?: true;
+  /** The existing stream, and the effect of replacing it. Present if `action` is `replace` and the stream responds. */
+  replaces?: ReplacementEffect;
+  /** Exact numbers of the backup's messages that the request's filter keeps and drops. Absent without a filter. */
+  filtered?: { kept: number; dropped: number };
   /**
    * Whether the push consumers, `republish` and message schedules of a renamed copy or an inactive stream are enabled.
    * Absent if the stream has none of these.
@@ -104,6 +122,14 @@ export interface PlannedStream {
   error?: PlainError;
   /** The data to upload. Undefined if the source could not be read. */
   upload?: PlannedUpload;
+}
+
+export interface ReplacementEffect {
+  state: StreamState;
+  /** Upper bound for the number of existing messages that the restored stream does not have. */
+  lostMessages: number;
+  /** Number of existing consumers that are moved or deleted. */
+  changedConsumers: number;
 }
 
 /** A source stream with the archive, configuration and state that a restore requires. */

@@ -1,0 +1,42 @@
+import type { FileIdentity } from '../../disk/archiveFile';
+import type { ArchiveFormat, ArchiveSummary, Bucket, JsonObject, MessageFilter, StreamConfig } from '../../model';
+
+/** The changes that a rewrite makes. Sequences, timestamps, headers and the stream's last sequence are preserved. */
+export interface ArchiveChanges {
+  /** Format of the new archive. Default: the format of the original. */
+  format?: ArchiveFormat;
+  filter?: MessageFilter;
+  /** Moves the messages of a bucket to the subjects of another. `filter` applies to the original subjects. */
+  rename?: { from: Bucket; to: Bucket };
+}
+
+/** A task that verifies an archive, and writes and verifies a changed copy. */
+export interface RewriteTask {
+  kind: 'rewrite';
+  archivePath: string;
+  /** Name of the stream in the backup. A V1 copy contains the same name. */
+  stream: string;
+  /** Whether `stream` is only a guess, so that the archive may contain any stream. */
+  anyStream?: boolean;
+  /** Expected hash of the original, from the manifest. */
+  sha256?: string;
+  /** Stream configuration and state from `backup.json`. Absent for a standalone archive. */
+  config?: StreamConfig;
+  state?: JsonObject;
+  /** Known fields of the configuration that a restore will send. See `VerifierOptions.sent`. */
+  sent?: Partial<StreamConfig>;
+  changes: ArchiveChanges;
+  /** Absolute path of the copy, which must not exist yet. A partial copy is not removed after a failure. */
+  path: string;
+}
+
+export interface RewriteTaskResult {
+  /** Contents of the original archive. */
+  original: ArchiveSummary;
+  /** The verified copy. */
+  copy: { summary: ArchiveSummary; sha256: string; identity: FileIdentity };
+  /** Stream state of the copy, in the form of `backup.json`. */
+  state: JsonObject;
+  /** Number of messages that the filter dropped. */
+  dropped: number;
+}
