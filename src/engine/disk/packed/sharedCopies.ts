@@ -7,7 +7,8 @@ import { BackupError } from '../../errors';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import { readFileFingerprint } from '../readFileFingerprint';
 import { ifExists } from '../readJson';
-import { createUnpackedCopy, isInUnpackedCopy, type UnpackedCopy } from './unpackedCopy';
+import { isInTemporaryFolder } from '../temporaryFolder';
+import { createUnpackedCopy, type UnpackedCopy } from './unpackedCopy';
 
 const idleTimeoutMs = 30 * 60_000;
 
@@ -74,7 +75,7 @@ export function reserveSharedCopy(path: string): void {
  * @throws BackupError `changedMeanwhile`, before `body` runs, if a copy no longer exists.
  */
 export async function withPlannedCopies<T>(paths: readonly string[], body: () => Promise<T>): Promise<T> {
-  const unpackedPaths = paths.filter(isInUnpackedCopy);
+  const unpackedPaths = paths.filter((path) => isInTemporaryFolder('unpacked', path));
   const used = [...new Set(unpackedPaths.flatMap((path) => findCopy(path) ?? []))];
   const releases = used.map(({ file }) => holdSharedCopies(file));
   try {

@@ -1,0 +1,77 @@
+import { rmSync } from 'node:fs';
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { withFileErrors } from './fileError';
+import { claimFolder, isAbandoned } from './owner';
+
+const purposes = ['unpacked', 'rewritten'] as const;
+/** The contents of a temporary folder: an unpacked tar file, or rewritten archives. */
+export type TemporaryFolderPurpose = (typeof purposes)[number];
+
+const removeOptions = { recursive: true, force: true };
+
+/** A private folder in the system's temporary folder. It contains an owner file. */
+export interface TemporaryFolder {
+  path: string;
+  /** Removes the folder. Never throws. */
+  remove: () => Promise<void>;
+}
+
+const ownFolders = new Set<string>();
+
+/**
+ * Creates a temporary folder that is removed at the latest when the process exits. Also removes the folders of killed
+ * processes.
+ *
+ * @param action Verb phrase for error messages, such as "unpack backup.tgz".
+ * @throws BackupError `fileAccess`
+ */
+export async function createTemporaryFolder(purpose: TemporaryFolderPurpose, action: string): Promise<TemporaryFolder> {
+  await removeAbandonedFolders();
+  const path = await withFileErrors(action, tmpdir(), () => mkdtemp(pathPrefixOf(purpose)));
+  if (ownFolders.size === 0) process.on('exit', removeOwnFolders);
+  ownFolders.add(path);
+  const claimed = claimFolder(path);
+  const remove = async () => {
+    await claimed.then((heartbeat) => heartbeat.stop()).catch(() => undefined);
+    await rm(path, removeOptions).catch(() => undefined);
+    ownFolders.delete(path);
+    if (ownFolders.size === 0) process.off('exit', removeOwnFolders);
+  };
+  try {
+    await claimed;
+  } catch (error) {
+    await remove();
+    throw error;
+  }
+  return { path, remove };
+}
+
+/** Returns whether a path is inside a temporary folder, which may no longer exist. */
+export function isInTemporaryFolder(purpose: TemporaryFolderPurpose, path: string): boolean {
+  return path.startsWith(pathPrefixOf(purpose));
+}
+
+function pathPrefixOf(purpose: TemporaryFolderPurpose): string {
+  return join(tmpdir(), `jetstream-backup-${purpose}-`);
+}
+
+function removeOwnFolders(): void {
+  for (const path of ownFolders) {
+    try {
+      rmSync(path, removeOptions);
+    } catch {
+      // The next process that creates a temporary folder removes this one.
+    }
+  }
+}
+
+async function removeAbandonedFolders(): Promise<void> {
+  for (const name of await readdir(tmpdir()).catch(() => [])) {
+    const path = join(tmpdir(), name);
+    if (!purposes.some((purpose) => isInTemporaryFolder(purpose, path)) || ownFolders.has(path)) continue;
+    // The folder can belong to another user.
+    if (await isAbandoned(path).catch(() => false)) await rm(path, removeOptions).catch(() => undefined);
+  }
+}
