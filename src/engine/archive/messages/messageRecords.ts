@@ -5,7 +5,7 @@ import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
 import { VarintReader } from '../bytes/varint';
 
-/** A message in an archive, with its parts as offsets into `bytes`. A long body may be only partly included. */
+/** A message in an archive, with its parts as offsets into `bytes`. A preview lacks the end of a long body. */
 export interface MessageRecord {
   bytes: Buffer;
   seq: bigint;
@@ -28,22 +28,31 @@ type RecordHeaderParser = (bytes: Buffer) => MessageRecord | number;
  */
 const maxBufferedBytes = 2 * limits.record + limits.entryName;
 
+/** How much of each record a reader delivers: the subject, headers and start of the body, or everything. */
+export type RecordExtent = 'preview' | 'complete';
+
 /**
  * Creates a reader for the records of one section of a verified archive. It accepts slices of any size. Erased records
  * and tombstones in V1 keep their flag bits in the sequence, which makes it greater than that of any message.
  *
  * @param onRecord Receives each record. Its bytes are valid only during the call.
  */
-export function createRecordReader(format: ArchiveFormat, onRecord: (record: MessageRecord) => void): ItemReader {
+export function createRecordReader(
+  format: ArchiveFormat,
+  extent: RecordExtent,
+  onRecord: (record: MessageRecord) => void,
+): ItemReader {
   const parseHeader = format === 'v1' ? readBlockRecord : readEntry;
+  const [maxBodyBytes, maxBytes] =
+    extent === 'preview' ? [mostShownOfBody, maxBufferedBytes] : [Infinity, limits.message];
   return new ItemReader((bytes, start, end) => {
     const record = parseHeader(Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start));
     if (typeof record === 'number') return -record;
-    const requiredBytes = record.headersAt + record.headersSize + Math.min(record.bodySize, mostShownOfBody);
+    const requiredBytes = record.headersAt + record.headersSize + Math.min(record.bodySize, maxBodyBytes);
     if (end - start < requiredBytes) return -requiredBytes;
     onRecord(record);
     return record.size;
-  }, maxBufferedBytes);
+  }, maxBytes);
 }
 
 /**
@@ -86,3 +95,18 @@ const readEntry: RecordHeaderParser = (bytes) => {
   const size = headersAt + headersSize + bodySize;
   return { bytes, seq, nanoseconds, subjectAt, subjectSize, headersAt, headersSize, bodySize, size };
 };
+
+/** Returns a view of the record's subject, which need not be valid UTF-8. */
+export function subjectBytesOf({ bytes, subjectAt, subjectSize }: MessageRecord): Buffer {
+  return bytes.subarray(subjectAt, subjectAt + subjectSize);
+}
+
+/** Returns a view of the record's headers, which is empty if the message has none. */
+export function headersOf({ bytes, headersAt, headersSize }: MessageRecord): Buffer {
+  return bytes.subarray(headersAt, headersAt + headersSize);
+}
+
+/** Returns a view of the record's body. */
+export function bodyOf({ bytes, headersAt, headersSize, bodySize }: MessageRecord): Buffer {
+  return bytes.subarray(headersAt + headersSize, headersAt + headersSize + bodySize);
+}
