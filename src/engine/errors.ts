@@ -35,6 +35,10 @@ export type ErrorCode =
   | 'timeout'
   | 'streamNotFound'
   | 'streamExists'
+  /** A key or object does not exist, is deleted, or lacks the requested revision. */
+  | 'entryNotFound'
+  /** An object's metadata is invalid, or its chunks do not match the metadata. */
+  | 'objectDamaged'
   /** The server returned any other error. `serverCode` contains its `err_code`. */
   | 'serverError'
   /** The server stopped sending or accepting data in the middle of a transfer. */

@@ -2,6 +2,7 @@
 export * from './errors';
 export * from './model';
 export * from './progress';
+export * from './results/bucketResults';
 export * from './results/configurationResults';
 export * from './results/peerResults';
 export * from './results/recoveryResults';
@@ -74,6 +75,8 @@ export { backupAccounts } from './jobs/backup/backupAccounts';
 export type { BackupRequest } from './jobs/backup/backupRequest';
 export { describeComparison } from './jobs/backup/describeComparison';
 export { describeLosses } from './jobs/backup/describeLosses';
+export { BucketClient } from './jobs/buckets/bucketClient';
+export type * from './jobs/buckets/bucketRequests';
 export { applyConfiguration } from './jobs/configuration/apply';
 export { backupConfiguration, type BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export {
