@@ -36,12 +36,22 @@ export const commandTable = {
     connects: true,
     flags: [
       ...selection,
-      ...(['existing', 'rename-to', 'keep-outputs', ...placement, 'parallel', ...approval] as const),
+      ...([
+        'existing',
+        'rename-to',
+        'until',
+        'subject',
+        'keep-outputs',
+        ...placement,
+        'parallel',
+        ...approval,
+      ] as const),
       ...(['confirm', 'assume-lost', 'safety-directory', 'from-mirror', 'resolve'] as const),
     ],
     examples: [
       'restore --context new-cluster --name prod --directory /mnt/backups --yes',
       'restore --context prod --stream ORDERS --existing replace --confirm ORDERS',
+      'restore --context prod --stream ORDERS --until 2026-03-01T10:00:00Z --existing replace',
       'restore /mnt/backups/prod/2026-03-01T02-30-00Z --context staging --replicas 1 --dry-run',
     ],
   },

@@ -67,6 +67,8 @@ export const flags = {
   'from-mirror': text('mirror', "Replace this mirror's lost origin with a copy of the mirror"),
   resolve: text('action', 'Instead of restoring, finish or roll-back the interrupted replaces'),
   'rename-to': text('name', 'Restore one stream under this name'),
+  until: text('point', 'Restore messages up to this sequence or time, inclusive'),
+  subject: list('subject', 'Restore only messages on this subject; * and > are wildcards'),
   'keep-outputs': toggle('Keep push consumers, republish and schedules of a renamed copy active'),
   replicas: text('1-5', 'Number of replicas'),
   cluster: text('name', 'Cluster in which to place the streams'),

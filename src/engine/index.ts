@@ -157,10 +157,12 @@ export { planRestore } from './jobs/restore/plan/planRestore';
 export { mergeRestorePlans, planRestoreFromSources } from './jobs/restore/plan/planRestoreFromSources';
 export {
   createRejectedStream,
+  discardRestorePlan,
   type PlannedStream,
   type RestorePlan,
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
+export { describeMessageFilter, parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
 export { restore } from './jobs/restore/restore';
 export { describeLeftBehind } from './jobs/restore/upload/cleanUpFailedRestore';
 export { forwardRunEvents } from './jobs/run/forwardRunEvents';

@@ -22,6 +22,8 @@ import { usageError } from '../usageError';
 const restoreOnlyFlags = [
   'existing',
   'rename-to',
+  'until',
+  'subject',
   'keep-outputs',
   'replicas',
   'cluster',

@@ -1,4 +1,4 @@
-import { identifySource, type RestoreRequest } from '../../engine';
+import { identifySource, parseMessageFilter, type RestoreRequest } from '../../engine';
 import { workerFile } from '../installation';
 import { findBackupLocation, findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
@@ -17,6 +17,7 @@ export async function runRestore(invocation: Invocation, signal: AbortSignal): P
   const { flags, parallel } = invocation;
   if (flags.resolve !== undefined) return await runResolve(invocation, signal);
   const [existing, overrides] = [readExistingMode(invocation), await readOverrides(invocation)];
+  const filter = parseMessageFilter(flags.until, flags.subject, { until: '--until', subjects: '--subject' });
   const source = invocation.source === undefined ? undefined : await identifySource(invocation.source);
   const settings = await resolveWritableSettings(invocation, signal, source && (source.set?.context ?? unnamedServer));
   const safetyFolder = findSafetyLocation(invocation, source);
@@ -25,6 +26,8 @@ export async function runRestore(invocation: Invocation, signal: AbortSignal): P
     ...{ cleanUp: flags.confirm ?? [], assumeLost: flags['assume-lost'] ?? [] },
     otherLocations: [findBackupLocation(invocation, source)],
     inactive: flags['keep-outputs'] ? false : ('copiesInSameAccount' as const),
+    renameBuckets: true,
+    ...(filter && { filter }),
     ...(flags['rename-to'] !== undefined && { renameTo: flags['rename-to'] }),
   };
   if (flags['from-mirror'] !== undefined)

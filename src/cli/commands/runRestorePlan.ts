@@ -95,6 +95,7 @@ function summarizePlannedStream({
   renamedFrom,
   action,
   expected,
+  filtered,
   warnings,
   error,
   upload,
@@ -105,6 +106,7 @@ function summarizePlannedStream({
     action,
     source: upload?.source.folder,
     expected,
+    filtered,
     warnings,
     error,
   };

@@ -195,6 +195,8 @@ export interface StreamRestoreResult {
   restoredAs: string;
   outcome: RestoreOutcome;
   expected: StreamFigures;
+  /** Numbers of the backup's messages that a filter kept and dropped. `expected` describes the kept messages. */
+  filtered?: { kept: number; dropped: number };
   /** Statistics of the restored stream. Absent unless the stream was read back. */
   actual?: StreamFigures;
   /** Outcome of the comparison. `equal` if the only differences are those in `explained`. */

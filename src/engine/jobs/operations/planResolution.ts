@@ -8,6 +8,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
 import { planRestore } from '../restore/plan/planRestore';
 import type { RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
+import { parseMessageFilter } from '../restore/rewrite/messageFilter';
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { assertSameServer, identifyServer, omitStreamFromIdentity, type KnownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
@@ -112,14 +113,17 @@ function buildResolutionRestoreRequest(
     return { ...buildRollbackRequest(request, original.savedIn, stream), existing: 'replace' };
   }
   if (replacement === undefined) return undefined;
+  const filter = parseMessageFilter(replacement.until, replacement.subjects, { until: 'until', subjects: 'subjects' });
   return {
     ...buildRollbackRequest(request, replacement.source, replacement.stream),
     ...{
       existing: 'replace',
       overrides: replacement.overrides,
       inactive: replacement.inactive === true,
+      renameBuckets: replacement.renameBuckets === true,
       cleanUp: [stream],
     },
+    ...(filter && { filter }),
     ...(replacement.stream === stream ? {} : { renameTo: stream }),
   };
 }

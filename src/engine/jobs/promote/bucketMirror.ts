@@ -1,5 +1,6 @@
-import { listOf, objectOf, textOf } from '../../nats/api/replies';
 import type { SeenMirror } from '../../results/recoveryResults';
+import { bucketOf, streamNameOf } from '../../util/bucketNames';
+import { findStoredBucket } from '../restore/rewrite/renameBucket';
 
 /**
  * Returns the stream name under which clients can use the mirror of a KV bucket or object store. A client derives both
@@ -13,17 +14,8 @@ export function findUsableBucketName({
   origin,
   mirror,
 }: Pick<SeenMirror, 'name' | 'origin' | 'mirror'>): string | undefined {
-  if (subjectPrefixOf(origin) === undefined) return undefined;
-  const ownPrefix = subjectPrefixOf(name);
-  const destinations = listOf(mirror['subject_transforms']).map((transform) => textOf(objectOf(transform)['dest']));
-  const isRenamed = ownPrefix !== undefined && destinations.some((subject) => subject.startsWith(ownPrefix));
-  return isRenamed ? name : origin;
-}
-
-/** Returns the subjects that the stream of a KV bucket or object store listens on. */
-export function bucketSubjectsOf(stream: string): string[] {
-  const prefix = subjectPrefixOf(stream) ?? '';
-  return stream.startsWith('KV_') ? [`${prefix}>`] : [`${prefix}C.>`, `${prefix}M.>`];
+  const bucket = bucketOf(origin) && findStoredBucket({ name, mirror: { ...mirror, name: origin } });
+  return bucket && streamNameOf(bucket);
 }
 
 /** Returns a warning if clients cannot use a bucket's mirror that is promoted under the name `as`. */
@@ -34,9 +26,4 @@ export function describeUnusableBucket(mirror: SeenMirror, as: string): string[]
     `Clients cannot use ${as} as a bucket, because its messages have the subjects of ${usable}. ` +
       `Copy it to a stream named ${usable} with those subjects.`,
   ];
-}
-
-function subjectPrefixOf(stream: string): string | undefined {
-  const [, kind, bucket] = /^(KV|OBJ)_(.+)$/.exec(stream) ?? [];
-  return kind === undefined ? undefined : `${kind === 'KV' ? '$KV' : '$O'}.${bucket}.`;
 }

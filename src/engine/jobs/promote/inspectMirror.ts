@@ -13,7 +13,8 @@ import { identifyServer, type KnownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { assignedStreamsOf } from '../run/streamAvailability';
-import { bucketSubjectsOf, findUsableBucketName } from './bucketMirror';
+import { bucketOf, bucketSubjectsOf } from '../../util/bucketNames';
+import { findUsableBucketName } from './bucketMirror';
 
 export interface MirrorRequest {
   settings: ConnectionSettings;
@@ -69,8 +70,8 @@ export async function readMirrorStatus(api: JetStreamApi, stream: string, listin
     originInfo !== undefined && hasRestartedBehindMirror(contentsOf(originInfo), contentsOf(info), readAt);
   const isSubjectInUse = (subject: string) =>
     otherStreams.overlapWith({ name: stream, subjects: [subject] }) !== undefined;
-  const bucketName = findUsableBucketName({ name: stream, origin, mirror });
-  const originSubjects = bucketName === undefined ? (originInfo?.config.subjects ?? []) : bucketSubjectsOf(bucketName);
+  const bucket = bucketOf(findUsableBucketName({ name: stream, origin, mirror }) ?? '');
+  const originSubjects = bucket === undefined ? (originInfo?.config.subjects ?? []) : bucketSubjectsOf(bucket);
   return {
     name: stream,
     serverVersion: api.rules.version,

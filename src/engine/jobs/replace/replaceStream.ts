@@ -108,12 +108,16 @@ function buildReplacement({ source }: RestorePlan, planned: PlannedStream): Repl
   if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
   const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
   const { archivePath, folder } = upload.source;
+  const { filter: { until, subjects } = {}, rename } = upload.rewritten?.changes ?? {};
   return {
     // The record must outlive the temporary copy of a packed backup.
     source: findPackedFile(archivePath) ?? (isInsideFolder(source, archivePath) ? source : folder),
     stream: renamedFrom,
     overrides: { config: { ...clearedFields, ...upload.config } },
     inactive: planned.outputs === 'inactive',
+    ...(rename && { renameBuckets: true }),
+    ...(until && { until: 'seq' in until ? String(until.seq) : until.time }),
+    ...(subjects && { subjects }),
   };
 }
 

@@ -2,6 +2,8 @@ import type { ErrorCode, PlainError } from '../../errors';
 import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
+import { groupDigits } from '../../util/groupDigits';
+import { describeMessageFilter } from '../restore/rewrite/messageFilter';
 import type { PlannedStream, RestorePlan } from '../restore/plan/restorePlan';
 import { describeLeftBehind } from '../restore/upload/cleanUpFailedRestore';
 import { describeKnownServer } from '../run/knownServer';
@@ -25,13 +27,26 @@ export function describeRestorePlan({ context, server, streams, caution, configu
   ];
 }
 
-function describePlannedStream({ name, renamedFrom, action, expected, upload, error }: PlannedStream): string {
+function describePlannedStream({
+  name,
+  renamedFrom,
+  action,
+  expected,
+  filtered,
+  upload,
+  error,
+}: PlannedStream): string {
   const label = renamedFrom === undefined ? name : `${renamedFrom} as ${name}`;
   if (action === 'refused') return `  cannot restore ${label}: ${error?.message ?? ''}`;
   if (action === 'skip' || action === 'update') return `  ${action} ${label}: it already exists`;
   const contents = `${countOf(expected.messages, 'message')}, ${formatBytes(expected.bytes)}, ${countOf(expected.consumers, 'consumer')}, ${countOf(upload?.config.num_replicas || 1, 'replica')}`;
+  const filter = upload?.rewritten?.changes.filter;
+  const dropped =
+    filtered === undefined || filter === undefined
+      ? ''
+      : `; keeps ${groupDigits(filtered.kept)} ${describeMessageFilter(filter)} and drops ${groupDigits(filtered.dropped)}`;
   const takenAt = upload?.source.manifestEntry?.takenAt?.replace(/\.\d+Z$/, 'Z');
-  return `  ${action} ${label}: ${contents}${takenAt === undefined ? '' : `, backed up at ${takenAt}`}`;
+  return `  ${action} ${label}: ${contents}${takenAt === undefined ? '' : `, backed up at ${takenAt}`}${dropped}`;
 }
 
 /** Returns the status that a restore would have if every planned change succeeded. */
@@ -89,11 +104,10 @@ export function reportRestore(
   ) {
     return { status: 'incomplete', details, summary: `The result was not confirmed to match the backup. ${totals}` };
   }
-  return {
-    status,
-    details,
-    summary: restored.length === 0 ? totals : `${totals} The restored state matches the backup.`,
-  };
+  const dropped = restored.reduce((sum, { filtered }) => sum + (filtered?.dropped ?? 0), 0);
+  const exception = dropped === 0 ? '' : `, without the ${countOf(dropped, 'message')} that the filter dropped`;
+  const summary = restored.length === 0 ? totals : `${totals} The restored state matches the backup${exception}.`;
+  return { status, details, summary };
 }
 
 function describeStreamResult(stream: StreamRestoreResult): string[] {

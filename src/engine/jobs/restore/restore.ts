@@ -9,7 +9,7 @@ import { buildRestoreObservations, replaceStream, type ReplaceRequest } from '..
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { omitStreamFromIdentity } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
-import type { PlannedStream, RestorePlan } from './plan/restorePlan';
+import { discardRestorePlan, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { uploadStreams } from './upload/uploadStreams';
 
 type Emit = (event: RunEvent<RestoreResult>) => void;
@@ -33,7 +33,7 @@ export function restore(
     withPlannedCopies(
       plan.streams.flatMap(({ upload }) => upload?.source.archivePath ?? []),
       () => withReadLock(listBackupPaths(plan), () => executePlan(request, plan, emit, signal), signal),
-    ),
+    ).finally(() => discardRestorePlan(plan)),
   );
 }
 

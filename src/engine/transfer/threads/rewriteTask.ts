@@ -39,4 +39,6 @@ export interface RewriteTaskResult {
   state: JsonObject;
   /** Number of messages that the filter dropped. */
   dropped: number;
+  /** Lowest sequence that the filter dropped. Absent if it dropped nothing. */
+  firstDroppedSeq?: bigint;
 }

@@ -44,6 +44,10 @@ export interface Replacement {
   overrides: RestoreOverrides;
   /** True if the stream is restored with its push consumers, `republish` and message schedules disabled. */
   inactive?: boolean;
+  renameBuckets?: boolean;
+  /** The last sequence or time to restore, and the subjects to restore. See `parseMessageFilter`. */
+  until?: string;
+  subjects?: string[];
 }
 
 const recordFormatVersion = 1;
@@ -88,7 +92,11 @@ function isOperationRecord(json: JsonObject): boolean {
     hasStringFields(original, 'created', 'savedIn', 'pausedSubject') &&
     isObject(original['config']) &&
     isStringArray(original['config']['subjects'] ?? []);
-  const isReplacementValid = hasStringFields(replacement, 'source', 'stream') && isObject(replacement['overrides']);
+  const isReplacementValid =
+    hasStringFields(replacement, 'source', 'stream') &&
+    isObject(replacement['overrides']) &&
+    typeof (replacement['until'] ?? '') === 'string' &&
+    isStringArray(replacement['subjects'] ?? []);
   return (
     json['format'] === recordFormatVersion &&
     hasStringFields(json, 'context', 'startedAt') &&

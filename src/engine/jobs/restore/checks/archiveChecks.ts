@@ -17,11 +17,6 @@ const maxMissingSequences = 2 ** 34;
  */
 export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rules: ServerRules): void {
   const createRejection = (text: string) => new BackupError('notSupported', `Stream ${config.name}: ${text}`);
-  if (summary.format === 'v2' && !rules.readsArchiveV2) {
-    throw createRejection(
-      `nats-server ${rules.version} cannot read the archive, which was created by version 2.15 or later. Restore it to 2.15 or later.`,
-    );
-  }
   if (summary.hasTombstones && !rules.readsTombstones) {
     throw createRejection(
       `restoring it would corrupt its sequences. The archive contains deletion markers, introduced in 2.10, that ` +

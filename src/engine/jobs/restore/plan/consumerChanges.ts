@@ -6,7 +6,8 @@ import type { PlannedUpload } from './restorePlan';
 const maxListedConsumers = 5;
 
 /**
- * Returns the plan's warnings about how a replace affects the consumers of the existing stream.
+ * Returns the plan's warnings about how a replace affects the consumers of the existing stream, and the number of
+ * consumers that it moves or deletes.
  *
  * @param hasReusedSequences Whether the same sequence refers to different messages in the stream and in the backup.
  */
@@ -14,7 +15,7 @@ export function describeConsumerChanges(
   { consumers, missing }: ConsumerListing,
   { summary, source }: PlannedUpload,
   hasReusedSequences: boolean,
-): string[] {
+): { warnings: string[]; count: number } {
   const saved = new Map([...summary.consumers, ...source.missingConsumers].map((each) => [each.name, each]));
   const deleted = [...consumers.map(({ name }) => name), ...missing].filter((name) => !saved.has(name));
   const moves = consumers.flatMap((live) => {
@@ -25,7 +26,7 @@ export function describeConsumerChanges(
       : describeAckFloorMove(live, backedUp, summary);
   });
   const unlistedCount = moves.length - maxListedConsumers;
-  return [
+  const warnings = [
     ...moves.slice(0, maxListedConsumers),
     ...(unlistedCount > 0 ? [`The position of ${countOf(unlistedCount, 'more consumer')} changes too.`] : []),
     ...(missing.length > 0
@@ -37,6 +38,7 @@ export function describeConsumerChanges(
       ? [`Consumers that are not in the backup will be deleted: ${formatNameList(deleted)}.`]
       : []),
   ];
+  return { warnings, count: moves.length + deleted.length };
 }
 
 type Archive = PlannedUpload['summary'];

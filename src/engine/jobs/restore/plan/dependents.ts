@@ -23,6 +23,7 @@ import {
   readsFromOrigin,
   findSourcesReadingOrigin,
 } from './restoredReaders';
+import { joinNames } from '../../../util/joinNames';
 import { countOf } from '../../../util/countOf';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
 
@@ -87,11 +88,19 @@ async function collectLiveDependentWarnings(
   );
   const unlistedCount = dependents.length - maxReportedDependents;
   return [
+    ...describeKeptCopies(origin, dependents),
     ...dependentWarnings.flat(),
     ...(unlistedCount > 0
       ? [`${origin.config.name} is read by ${countOf(unlistedCount, 'more stream')}, which you should also check.`]
       : []),
   ];
+}
+
+/** Names the streams that still hold the messages that a filter drops from their origin. */
+function describeKeptCopies({ rewritten }: PlannedUpload, dependents: readonly StreamInfo[]): string[] {
+  if (rewritten === undefined || rewritten.dropped === 0 || dependents.length === 0) return [];
+  const names = joinNames(dependents.map(({ config }) => config.name));
+  return [`Dropped messages that were already copied to ${names} stay there. Remove them separately.`];
 }
 
 function buildLiveMirrorWarnings(rules: ServerRules, { config, summary }: PlannedUpload, mirror: StreamInfo): string[] {

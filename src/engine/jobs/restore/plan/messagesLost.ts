@@ -25,11 +25,12 @@ export interface NewerMessages {
 export async function findNewerMessages(
   api: JetStreamApi,
   live: StreamInfo,
-  { summary, source }: PlannedUpload,
+  upload: PlannedUpload,
 ): Promise<NewerMessages> {
+  const { original: summary = upload.summary, originalState = upload.source.state } = upload.rewritten ?? {};
   const { messages, lastSeq, lastTime } = live.state;
   // The state that the server announced covers deleted last messages. On a busy stream it can be ahead of the archive.
-  const state = toStreamState(source.state);
+  const state = toStreamState(originalState);
   const announced = state.lastSeq > summary.lastSeq ? 0n : parseTimeOrZero(state.lastTime);
   const archived = parseTimeOrZero(summary.lastTime);
   const backupEnd = announced > archived ? announced : archived;

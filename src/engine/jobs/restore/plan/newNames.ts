@@ -1,8 +1,10 @@
 import type { SourceStream } from '../../../backupSet/read/source';
-import { originStreamNamesOf, relatedStreamName } from '../../../config/names/origins';
+import { originStreamNamesOf } from '../../../config/names/origins';
 import { findEntityNameProblem } from '../../../config/names/entityName';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
+import { streamNameOf } from '../../../util/bucketNames';
+import { findBucketRename, findStoredBucket } from '../rewrite/renameBucket';
 import type { RestoreRequest } from './restorePlan';
 
 /** New stream names, keyed by the name in the backup. */
@@ -52,12 +54,16 @@ function invalidRenameError(what: string): BackupError {
  * Returns warnings about the effects of renaming streams.
  *
  * @param before The configuration in the backup.
+ * @param isBucketRewritten Whether the messages get the subjects of the bucket's new name.
  */
-export function buildRenameWarnings(before: StreamConfig, config: StreamConfig, names: StreamRenames): string[] {
-  // A mirror's messages have the subjects of its origin.
-  const from = relatedStreamName({ kind: 'stream', config: before }) ?? before.name;
+export function buildRenameWarnings(
+  before: StreamConfig,
+  config: StreamConfig,
+  names: StreamRenames,
+  isBucketRewritten = false,
+): string[] {
   return [
-    ...(names.has(before.name) ? describeRenamedBucket(from, config) : []),
+    ...(names.has(before.name) && !isBucketRewritten ? describeUnusableBucket(before, config) : []),
     ...describeRenamedOrigins(config, names),
   ];
 }
@@ -76,13 +82,17 @@ function describeRenamedOrigins(config: StreamConfig, names: StreamRenames): str
   });
 }
 
-function describeRenamedBucket(from: string, { name }: StreamConfig): string[] {
-  if (name === from) return [];
-  const [, kind] = /^(KV|OBJ)_/.exec(from) ?? [];
-  if (kind === undefined) return [];
-  const what = kind === 'KV' ? 'keys' : 'objects';
+function describeUnusableBucket(before: StreamConfig, config: StreamConfig): string[] {
+  const bucket = findStoredBucket(before);
+  if (bucket === undefined || streamNameOf(bucket) === config.name) return [];
+  const what = bucket.kind === 'kv' ? 'keys' : 'objects';
+  const advice =
+    config.mirror !== undefined
+      ? 'To get a usable bucket, remove "mirror" from its configuration.'
+      : findBucketRename(before, config) === undefined
+        ? `To get a usable bucket, choose a name such as ${streamNameOf({ ...bucket, name: `${bucket.name}_restored` })}.`
+        : 'To get a usable bucket, set the option "renameBuckets".';
   return [
-    `The messages keep the subjects of bucket ${from.slice(kind.length + 1)}, so clients will find no ${what} in the renamed ` +
-      `bucket. Read them as stream messages, or restore the bucket under its original name to another account.`,
+    `The messages keep the subjects of bucket ${bucket.name}, so clients will find no ${what} in the renamed bucket. ${advice}`,
   ];
 }

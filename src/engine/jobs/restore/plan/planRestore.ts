@@ -18,17 +18,19 @@ import { assertFieldSpelling } from '../../configuration/plan/overrides';
 import { findOperationWarnings } from '../../operations/record/operationWarnings';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { replicasByPlacement } from '../checks/checkPlacement';
-import { buildRestoreConfig } from '../checks/buildRestoreConfig';
 import { computeStoredBytes, addStoredBytes } from '../checks/storedBytes';
 import type { StoredBytes, TargetServer } from '../checks/targetServer';
 import { addDependentWarnings } from './dependents';
 import { buildInterestRetentionWarnings } from './interest';
-import { resolveNewNames, buildRenameWarnings, type StreamRenames } from './newNames';
+import { resolveNewNames } from './newNames';
 import { subtractStreamUsage, planReplacement, partitionReplacedStreams } from './replacement';
 import { readTarget } from './readTarget';
 import { planServerOwnedObjects } from './serverOwnedObjects';
 import { planRestoreOverMissingStream } from './lostStreams';
-import { planOutputs } from './outputs';
+import { describeFilterEffects } from './filterWarnings';
+import { findArchiveChanges } from './findArchiveChanges';
+import { prepareUpload, type PreparedStream, type PreparedUpload } from './prepareUpload';
+import { RewrittenArchives } from '../rewrite/rewrittenArchives';
 import {
   chooseStreams,
   createRejectedStream,
@@ -38,7 +40,7 @@ import {
   type RestorePlan,
   type RestoreRequest,
 } from './restorePlan';
-import { verifySources, type SourceVerification } from './verifySources';
+import { verifySources } from './verifySources';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import type { RunProgress } from '../../../progress';
 import { runEvents } from '../../run/runEvents';
@@ -69,11 +71,27 @@ type Emit = (event: PlanEvent) => void;
 
 async function createPlan(request: RestoreRequest, emit: Emit, signal: AbortSignal): Promise<RestorePlan> {
   assertFieldSpelling('config', request.overrides.config);
-  return await withWorkers(request.workerFile, 'verify', (pool) => planWithWorkers(pool, request, emit, signal));
+  if (request.filter !== undefined && request.existing === 'update') {
+    const text =
+      'A restore that updates the configuration of existing streams sends no messages, so it cannot filter them.';
+    throw new BackupError('invalidOption', `${text} Replace the streams, or restore them under a new name.`, {
+      option: 'existing',
+    });
+  }
+  return await withWorkers(request.workerFile, 'verify', async (pool) => {
+    const archives = new RewrittenArchives(pool, signal);
+    let plan: RestorePlan | undefined;
+    try {
+      return (plan = await planWithWorkers(pool, archives, request, emit, signal));
+    } finally {
+      await archives.discardUnused(uploadsOf(plan?.streams ?? []).flatMap(({ rewritten }) => rewritten?.path ?? []));
+    }
+  });
 }
 
 async function planWithWorkers(
   pool: WorkerPool,
+  archives: RewrittenArchives,
   request: RestoreRequest,
   emit: Emit,
   signal: AbortSignal,
@@ -96,7 +114,14 @@ async function planWithWorkers(
     const update = updates.length === 0 ? undefined : await planUpdates(request, updates, reportProgress, signal);
     const toVerify = chosen.filter((source) => !updates.includes(source));
     if (toVerify.some((source) => !listed.has(restoredNameOf(source)))) await assertOwnAccount(connection);
-    const verified = await verifySources(toVerify, request, pool, emit, signal);
+    const verified = await verifySources(toVerify, request, pool, emit, signal, {
+      archives,
+      // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
+      findChanges: (source, format) =>
+        listed.has(restoredNameOf(source))
+          ? undefined
+          : findArchiveChanges(request, api.rules, source, restoredNameOf(source), format),
+    });
     const before = uploadsOf(request.before ?? []);
     const server: TargetServer = {
       rules: api.rules,
@@ -170,36 +195,6 @@ function storedBytesOf({ summary, config, source }: PlannedUpload): StoredBytes 
   return computeStoredBytes({ config, summary, state: toStreamState(source.state) });
 }
 
-/** A stream and the upload that is prepared for it. */
-interface PreparedUpload extends Pick<PlannedStream, 'outputs'> {
-  name: string;
-  renamedFrom?: string;
-  upload: PlannedUpload;
-  warnings: string[];
-}
-
-/** A stream that is ready to upload, or the error that prevents its upload. */
-type PreparedStream = PreparedUpload | (Pick<PreparedUpload, 'name' | 'renamedFrom'> & { error: BackupError });
-
-function prepareUpload(
-  verified: SourceVerification,
-  names: StreamRenames,
-  request: RestoreRequest,
-  server: TargetServer,
-  isOwnBackup: boolean,
-): PreparedStream {
-  const from = 'error' in verified ? verified.name : verified.source.name;
-  const name = names.get(from) ?? from;
-  const renamed = name === from ? {} : { renamedFrom: from };
-  if ('error' in verified) return { name, ...renamed, error: verified.error };
-  const { source, found } = verified;
-  const { summary, sha256, identity } = found;
-  const { config, warnings } = buildRestoreConfig({ ...source.config, name }, summary, request.overrides, server);
-  const planned = planOutputs({ source, summary, sha256, identity, config }, request, server, isOwnBackup);
-  const allWarnings = [...planned.warnings, ...buildRenameWarnings(source.config, config, names), ...warnings];
-  return { name, ...renamed, ...planned, warnings: allWarnings };
-}
-
 /** Has the server validate the configurations of the streams that do not exist yet. Creates nothing. */
 async function validateNewStreamsOnServer(
   api: JetStreamApi,
@@ -264,7 +259,11 @@ async function planStream(
       savedErrorMessage === undefined
         ? []
         : [`This backup is incomplete. It was saved with this error: ${savedErrorMessage}`];
-    const dataRiskWarnings = [incompleteWarnings, buildInterestRetentionWarnings(upload)].flat();
+    const dataRiskWarnings = [
+      incompleteWarnings,
+      describeFilterEffects(upload),
+      buildInterestRetentionWarnings(upload),
+    ].flat();
     return { ...base, ...check, action: 'restore', warnings: [...warnings, ...dataRiskWarnings, ...check.warnings] };
   } catch (error) {
     const rejected = createRejectedStream(name, toBackupError(error));

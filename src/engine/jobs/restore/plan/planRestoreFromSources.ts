@@ -5,7 +5,7 @@ import { forwardRunEvents } from '../../run/forwardRunEvents';
 import { runEvents } from '../../run/runEvents';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { planRestore } from './planRestore';
-import type { PlanEvent, RestorePlan, RestoreRequest } from './restorePlan';
+import { discardRestorePlan, type PlanEvent, type RestorePlan, type RestoreRequest } from './restorePlan';
 
 export interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source' | 'streams' | 'before'> {
   /** Absolute path of the backup of each stream, by stream name. */
@@ -24,11 +24,16 @@ export function planRestoreFromSources(
 ): AsyncGenerator<PlanEvent, void> {
   return runEvents(async (emit) => {
     const plans: RestorePlan[] = [];
-    for (const part of await splitIntoParts(sources, signal)) {
-      const before = plans.flatMap(({ streams }) => streams);
-      plans.push(await forwardRunEvents(planRestore({ ...request, ...part, before }, signal), emit));
+    try {
+      for (const part of await splitIntoParts(sources, signal)) {
+        const before = plans.flatMap(({ streams }) => streams);
+        plans.push(await forwardRunEvents(planRestore({ ...request, ...part, before }, signal), emit));
+      }
+      return mergeRestorePlans(plans);
+    } catch (error) {
+      for (const plan of plans) await discardRestorePlan(plan);
+      throw error;
     }
-    return mergeRestorePlans(plans);
   });
 }
 

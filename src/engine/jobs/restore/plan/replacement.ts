@@ -70,19 +70,23 @@ export async function planReplacement(
   const consumers = await api.readConsumerListing(live.config.name);
   const publisherWarnings = isInternal ? [] : await planIntakeWarnings(api, live.config);
   const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
-  const hasCosts = newerMessages.count > 0 || newerMessages.hasReusedSequences || consumerChanges.length > 0;
+  const { state } = live;
+  const lostMessages = Math.min(state.messages, newerMessages.count + (planned.filtered?.dropped ?? 0));
+  const hasCosts = lostMessages > 0 || newerMessages.hasReusedSequences || consumerChanges.warnings.length > 0;
+  const description = describeMessagesLost(live, newerMessages);
   return {
     ...planned,
     ...(hasCosts && { hasCosts }),
     action: 'replace',
     exists: true,
+    replaces: {
+      state,
+      lostMessages: newerMessages.hasReusedSequences && newerMessages.count === 0 ? state.messages : lostMessages,
+      changedConsumers: consumerChanges.count,
+      description,
+    },
     ...(isPlacementVerified ? {} : { needsPlacementProbe: true }),
-    warnings: [
-      describeMessagesLost(live, newerMessages),
-      ...consumerChanges,
-      ...publisherWarnings,
-      ...planned.warnings,
-    ],
+    warnings: [description, ...consumerChanges.warnings, ...publisherWarnings, ...planned.warnings],
   };
 }
 

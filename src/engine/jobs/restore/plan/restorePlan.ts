@@ -18,6 +18,7 @@ import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { KnownServer } from '../../run/knownServer';
 import { emptyStatistics } from '../../verify/archiveStatistics';
+import type { RewrittenArchive } from '../rewrite/rewrittenArchives';
 import type { LossEvidence } from './streamAvailability';
 
 export interface RestoreRequest {
@@ -130,6 +131,8 @@ export interface ReplacementEffect {
   lostMessages: number;
   /** Number of existing consumers that are moved or deleted. */
   changedConsumers: number;
+  /** The entry of the stream's `warnings` that describes the deletion. */
+  description: string;
 }
 
 /** A source stream with the archive, configuration and state that a restore requires. */
@@ -146,6 +149,13 @@ export interface PlannedUpload {
    * the new subjects.
    */
   redirectsConsumers?: true;
+  /** The temporary copy that is uploaded instead of the backup's archive. The other fields then describe the copy. */
+  rewritten?: RewrittenUpload;
+}
+
+export interface RewrittenUpload extends RewrittenArchive {
+  /** The stream state that the backup recorded. */
+  originalState: JsonObject;
 }
 
 export interface RestorePlan {
@@ -198,6 +208,11 @@ function buildStateFromSummary({
     last_ts: lastTime ?? zeroTime,
     consumer_count: consumers.length,
   };
+}
+
+/** Removes the temporary archives of a plan that will not run. Running a plan removes them too. Never throws. */
+export async function discardRestorePlan({ streams }: Pick<RestorePlan, 'streams'>): Promise<void> {
+  for (const { upload } of streams) await upload?.rewritten?.discard();
 }
 
 export type PlanEvent = RunEvent<RestorePlan>;

@@ -1,6 +1,8 @@
 import type { SourceStream } from '../../../backupSet/read/source';
-import { isCancelled, toBackupError, type BackupError } from '../../../errors';
-import type { RunProgress } from '../../../progress';
+import { BackupError, isCancelled, toBackupError } from '../../../errors';
+import type { ArchiveFormat, ArchiveSummary } from '../../../model';
+import type { RunProgress, TransferProgress } from '../../../progress';
+import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import type { VerifyTaskResult } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { withOverrides } from '../../configuration/plan/overrides';
@@ -8,13 +10,38 @@ import { RunMeter } from '../../run/runMeter';
 import { buildVerifyTask } from '../../verify/archiveStatistics';
 import { checkAgainstDeclaredState, checkAgainstFileName } from '../../verify/compareArchive';
 import { scheduleVerification } from '../../verify/scheduleVerification';
-import { toReadableSource, type PlanEvent, type ReadableSource, type RestoreRequest } from './restorePlan';
-import { VerificationLog } from '../../../catalog/verificationLog';
+import {
+  toReadableSource,
+  type PlanEvent,
+  type ReadableSource,
+  type RestoreRequest,
+  type RewrittenUpload,
+} from './restorePlan';
+import type { RewrittenArchive, RewrittenArchives } from '../rewrite/rewrittenArchives';
+import { isDamageCode, VerificationLog } from '../../../catalog/verificationLog';
 import { recordDamage } from '../../verify/recordVerification';
 
 /** A source stream with its verification result, or the error that prevents restoring it. */
-export type SourceVerification =
-  { source: ReadableSource; found: VerifyTaskResult } | { name: string; error: BackupError };
+export type SourceVerification = VerifiedSource | { name: string; error: BackupError };
+
+export interface VerifiedSource {
+  /** The stream in the backup. With `rewritten`, its `state` is that of the copy. */
+  source: ReadableSource;
+  /** The archive to upload. */
+  found: VerifyTaskResult;
+  rewritten?: RewrittenUpload;
+}
+
+/** Decides which archives need changes, and writes their copies. */
+export interface Rewriting {
+  archives: RewrittenArchives;
+  /**
+   * Returns the changes that a stream's archive needs, or undefined if it can be uploaded as it is.
+   *
+   * @param format The archive's format, if it is already known.
+   */
+  findChanges(source: SourceStream, format?: ArchiveFormat): ArchiveChanges | undefined;
+}
 
 /**
  * Verifies each archive to its last record, and counts the messages that the limits of the new configuration would
@@ -29,6 +56,7 @@ export async function verifySources(
   pool: WorkerPool,
   emit: (event: PlanEvent) => void,
   signal: AbortSignal,
+  rewriting?: Rewriting,
 ): Promise<SourceVerification[]> {
   const meter = new RunMeter(
     'verify',
@@ -38,12 +66,20 @@ export async function verifySources(
   const reportProgress = (progress: RunProgress) => emit({ kind: 'progress', progress });
   return await scheduleVerification(chosen, request.parallel, async (source, isSmall): Promise<SourceVerification> => {
     const sent = withOverrides(source.config ?? { name: source.name }, request.overrides);
+    const onProgress = (progress: TransferProgress) => reportProgress(meter.report(progress));
+    const verify = () => pool.run({ ...buildVerifyTask(source), sent, isSmall }, onProgress, signal);
     try {
-      const task = { ...buildVerifyTask(source), sent, isSmall };
-      return checkVerifiedSource(
-        source,
-        await pool.run(task, (progress) => reportProgress(meter.report(progress)), signal),
-      );
+      // A rewrite verifies the archive itself.
+      const found = rewriting?.findChanges(source) === undefined ? await verify() : undefined;
+      const changes = rewriting?.findChanges(source, found?.summary.format);
+      if (rewriting === undefined || changes === undefined) {
+        const verified = found ?? (await verify());
+        return { source: checkSource(source, verified.summary), found: verified };
+      }
+      const archive = await rewriting.archives
+        .write(source, changes, sent, onProgress)
+        .catch(async (error: unknown) => await rethrowRewriteError(source, error, verify));
+      return toRewrittenSource(source, archive);
     } catch (error) {
       if (isCancelled(error)) throw error;
       const problem = toBackupError(error);
@@ -61,8 +97,27 @@ export async function verifySources(
  *
  * @throws BackupError `archiveMismatch`, `notABackup`
  */
-function checkVerifiedSource(source: SourceStream, found: VerifyTaskResult): SourceVerification {
-  checkAgainstFileName(source, found.summary);
-  checkAgainstDeclaredState(source.name, source.state ?? {}, found.summary);
-  return { source: toReadableSource(source, found.summary), found };
+function checkSource(source: SourceStream, summary: ArchiveSummary): ReadableSource {
+  checkAgainstFileName(source, summary);
+  checkAgainstDeclaredState(source.name, source.state ?? {}, summary);
+  return toReadableSource(source, summary);
+}
+
+function toRewrittenSource(source: SourceStream, archive: RewrittenArchive): VerifiedSource {
+  const original = checkSource(source, archive.original);
+  const rewritten = { ...archive, originalState: original.state };
+  return { source: { ...original, state: archive.state }, found: archive.copy, rewritten };
+}
+
+/** Reports damage only if the original fails verification, so that a faulty copy never marks a backup as damaged. */
+async function rethrowRewriteError(
+  source: SourceStream,
+  thrown: unknown,
+  verify: () => Promise<unknown>,
+): Promise<never> {
+  const error = toBackupError(thrown);
+  if (!isDamageCode(error.code)) throw error;
+  await verify();
+  const text = `The backup of stream ${source.name} is intact, but its changed copy could not be written. ${error.message}`;
+  throw new BackupError('internal', text, { cause: error });
 }

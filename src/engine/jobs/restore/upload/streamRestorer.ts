@@ -96,7 +96,8 @@ export class StreamRestorer {
     const { name: stream } = planned;
     const { source, config, sha256, identity, summary, redirectsConsumers } = upload;
     const { archiveBytes, format, index, ahead } = summary;
-    const { archivePath, state } = source;
+    const { state } = source;
+    const archivePath = upload.rewritten?.path ?? source.archivePath;
     const { settings, idleTimeoutMs, cleanUp } = this.request;
     const idleTimeoutOption = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
     const abortOptions = cleanUp.includes(stream) ? { abortReplyTimeoutMs: cleanupAbortReplyTimeoutMs } : {};
@@ -191,6 +192,7 @@ export class StreamRestorer {
       restoredAs: name,
       outcome: 'restored' as const,
       expected,
+      ...(planned.filtered && { filtered: planned.filtered }),
       leftBehind: 'nothing' as const,
     };
     const withRetries = <T>(description: string, sendRequest: () => Promise<T>) =>

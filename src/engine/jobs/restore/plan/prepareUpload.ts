@@ -1,0 +1,76 @@
+import type { BackupError } from '../../../errors';
+import { toStreamState } from '../../../nats/api/replies';
+import { buildRestoreConfig } from '../checks/buildRestoreConfig';
+import { buildStateMismatchWarnings } from '../checks/buildStateMismatchWarnings';
+import type { TargetServer } from '../checks/targetServer';
+import { renameBucketConfig, renameConsumerFilters, type BucketRename } from '../rewrite/renameBucket';
+import { buildRenameWarnings, type StreamRenames } from './newNames';
+import { planOutputs } from './outputs';
+import type { PlannedStream, PlannedUpload, RestoreRequest, RewrittenUpload } from './restorePlan';
+import type { SourceVerification } from './verifySources';
+
+/** A stream and the upload that is prepared for it. */
+export interface PreparedUpload extends Pick<PlannedStream, 'outputs' | 'filtered'> {
+  name: string;
+  renamedFrom?: string;
+  upload: PlannedUpload;
+  warnings: string[];
+}
+
+/** A stream that is ready to upload, or the error that prevents its upload. */
+export type PreparedStream = PreparedUpload | (Pick<PreparedUpload, 'name' | 'renamedFrom'> & { error: BackupError });
+
+/**
+ * Builds the configuration and consumers that are sent with a verified archive.
+ *
+ * @param isOwnBackup Whether the backup was created from the context that it is restored into.
+ */
+export function prepareUpload(
+  verified: SourceVerification,
+  names: StreamRenames,
+  request: RestoreRequest,
+  server: TargetServer,
+  isOwnBackup: boolean,
+): PreparedStream {
+  const from = 'error' in verified ? verified.name : verified.source.name;
+  const name = names.get(from) ?? from;
+  const renamed = name === from ? {} : { renamedFrom: from };
+  if ('error' in verified) return { name, ...renamed, error: verified.error };
+  const { source, found, rewritten } = verified;
+  const { summary, sha256, identity } = found;
+  const { config, warnings } = buildRestoreConfig({ ...source.config, name }, summary, request.overrides, server);
+  const upload = { source, summary, sha256, identity, config, ...(rewritten && { rewritten }) };
+  const rename = rewritten?.changes.rename;
+  const planned = planOutputs(
+    rename === undefined ? upload : withBucketName(upload, rename),
+    request,
+    server,
+    isOwnBackup,
+  );
+  return {
+    name,
+    ...renamed,
+    ...planned,
+    ...(rewritten?.changes.filter && { filtered: { kept: summary.messages, dropped: rewritten.dropped } }),
+    warnings: [
+      ...planned.warnings,
+      ...buildRenameWarnings(source.config, config, names, rename !== undefined),
+      ...(rewritten === undefined ? [] : describeOriginalArchive(rewritten)),
+      ...warnings,
+    ],
+  };
+}
+
+function withBucketName(upload: PlannedUpload, rename: BucketRename): PlannedUpload {
+  const { source, config } = upload;
+  const missingConsumers = source.missingConsumers.map((each) => ({
+    ...each,
+    config: renameConsumerFilters(each.config, rename),
+  }));
+  return { ...upload, config: renameBucketConfig(config, rename), source: { ...source, missingConsumers } };
+}
+
+/** Returns the warnings about the backup's own archive, which the checks of its copy cannot detect. */
+function describeOriginalArchive({ original, originalState, copy }: RewrittenUpload): string[] {
+  return buildStateMismatchWarnings({ ...original, lastSeq: copy.summary.lastSeq }, toStreamState(originalState), []);
+}

@@ -1,0 +1,46 @@
+import { BackupError } from '../../../errors';
+import type { MessageFilter } from '../../../model';
+import { parseMessagePosition } from '../../../util/parseMessagePosition';
+import { isSubjectFilter } from '../../../util/subjectFilter';
+
+/** Maximum number of subjects in a filter. Every message is tested against each of them. */
+const maxFilterSubjects = 1000;
+
+/**
+ * Parses the filter options of a restore.
+ *
+ * @param until A sequence, or a time as {@link parseMessagePosition} accepts it.
+ * @param names The names of the two options, for error messages.
+ * @returns Undefined if neither option is set.
+ * @throws BackupError `invalidOption`
+ */
+export function parseMessageFilter(
+  until: string | undefined,
+  subjects: readonly string[] | undefined,
+  names: { until: string; subjects: string },
+): MessageFilter | undefined {
+  if (until === undefined && subjects === undefined) return undefined;
+  const position = until === undefined ? undefined : parseMessagePosition(until.trim());
+  if (until !== undefined && position === undefined) {
+    const expected = 'a sequence from 1, or a time such as 2026-03-01T10:00:00Z or "2026-03-01 10:00" (local time)';
+    throw invalidOptionError(names.until, `must be ${expected}, not ${JSON.stringify(until)}`);
+  }
+  if (subjects !== undefined && (subjects.length === 0 || subjects.length > maxFilterSubjects))
+    throw invalidOptionError(names.subjects, `must have 1 to ${maxFilterSubjects} subjects`);
+  const invalid = subjects?.find((subject) => !isSubjectFilter(subject));
+  if (invalid !== undefined)
+    throw invalidOptionError(names.subjects, `must be a subject such as orders.eu.>, not ${JSON.stringify(invalid)}`);
+  return { ...(position && { until: position }), ...(subjects && { subjects: [...subjects] }) };
+}
+
+function invalidOptionError(option: string, problem: string): BackupError {
+  return new BackupError('invalidOption', `The option "${option}" ${problem}.`, { option });
+}
+
+/** Returns the conditions of a filter as a phrase, such as "up to sequence 10 on orders.eu.>". */
+export function describeMessageFilter({ until, subjects }: MessageFilter): string {
+  return [
+    ...(until === undefined ? [] : ['seq' in until ? `up to sequence ${until.seq}` : `up to ${until.time}`]),
+    ...(subjects === undefined ? [] : [`on ${subjects.join(', ')}`]),
+  ].join(' ');
+}
