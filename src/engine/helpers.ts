@@ -40,4 +40,4 @@ export {
   type StreamSelection,
 } from './util/streamSelection';
 export { bucketOf, bucketSubjectsOf, streamNameOf } from './util/bucketNames';
-export { parseMessagePosition } from './util/parseMessagePosition';
+export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';

@@ -126,6 +126,13 @@ export { removePeer } from './jobs/peers/removePeer';
 export { removeServer } from './jobs/peers/removeServer';
 export { scaleReplicas } from './jobs/peers/scaleReplicas';
 export { stepDown, type StepDownRequest } from './jobs/peers/stepDown';
+export {
+  assertCanRollBack,
+  planPointInTime,
+  type PointInTimePlan,
+  type PointInTimeRequest,
+} from './jobs/pointInTime/planPointInTime';
+export { rollBackToPoint, type RollBackRequest, type RollBackResult } from './jobs/pointInTime/rollBackToPoint';
 export { inspectMirror, type MirrorOnServer } from './jobs/promote/inspectMirror';
 export { assertPromotionPlanHolds, promoteMirror } from './jobs/promote/promoteMirror';
 export { decidePromotion, listPromotedNameChoices, type MirrorPromotionOptions } from './jobs/promote/promotion';

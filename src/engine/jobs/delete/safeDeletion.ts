@@ -38,12 +38,13 @@ export class SafeDeletion {
   /**
    * Prepares the deletion of one stream. Sends no request.
    *
-   * @param replacement The backup that is restored afterward, if any.
+   * @param replacement The backup that is restored afterward, if any. A function derives it from each safety backup,
+   * and throws to prevent the deletion.
    */
   constructor(
     private readonly request: SafetyBackupRequest & { server: KnownServer },
     private readonly stream: string,
-    private readonly replacement: Replacement | undefined,
+    private readonly replacement: Replacement | ((savedIn: string) => Promise<Replacement>) | undefined,
     private readonly emit: (event: RunEvent<never>) => void,
     private readonly signal: AbortSignal,
   ) {}
@@ -60,7 +61,7 @@ export class SafeDeletion {
       // and the safety backup protects against deleting the wrong stream.
       if ((before.info.config.num_replicas ?? 1) === 1) assertSameStream(request.server, before.info);
       if (hasPlaceholderSubject(before.info.config)) throw createPlaceholderSubjectError(stream);
-      const savedIn = await this.step('backUp', async () => {
+      const [savedIn, replacement] = await this.step('backUp', async () => {
         const set = await createSafetyBackup(
           request,
           stream,
@@ -70,10 +71,10 @@ export class SafeDeletion {
         );
         this.report.savedIn = set;
         await assertRollbackPossible(request, set, stream, emit, signal);
-        return set;
+        return [set, typeof this.replacement === 'function' ? await this.replacement(set) : this.replacement] as const;
       });
       this.original = before.info;
-      if (await this.step('delete', () => this.deleteBackedUpStream(before, savedIn))) return;
+      if (await this.step('delete', () => this.deleteBackedUpStream(before, savedIn, replacement))) return;
       // Remove the outdated backup, because a busy stream would otherwise leave several behind.
       await removeSet(savedIn).catch(() => undefined);
       delete this.report.savedIn;
@@ -87,7 +88,7 @@ export class SafeDeletion {
     const { request, stream, emit, signal } = this;
     await this.step('delete', () =>
       withDeleteLock(request, stream, emit, signal, async (api) => {
-        await this.beginRecord();
+        await this.beginRecord(typeof this.replacement === 'function' ? undefined : this.replacement);
         try {
           await deleteLostStream(api, stream, signal, justification);
         } catch (thrown) {
@@ -122,8 +123,8 @@ export class SafeDeletion {
     await this.operation?.interrupt();
   }
 
-  private async beginRecord(original?: OriginalStream): Promise<void> {
-    const { stream, replacement } = this;
+  private async beginRecord(replacement: Replacement | undefined, original?: OriginalStream): Promise<void> {
+    const { stream } = this;
     const { safetyFolder, settings, server } = this.request;
     this.operation = await RecordedOperation.begin(safetyFolder, {
       ...{ kind: replacement === undefined ? 'delete' : 'replace', context: settings.context, stream, server },
@@ -132,10 +133,14 @@ export class SafeDeletion {
     });
   }
 
-  private async deleteBackedUpStream(before: StreamFingerprint, savedIn: string): Promise<boolean> {
+  private async deleteBackedUpStream(
+    before: StreamFingerprint,
+    savedIn: string,
+    replacement: Replacement | undefined,
+  ): Promise<boolean> {
     const { created, config } = before.info;
     const pause = new IntakePause(config);
-    await this.beginRecord({ created, config, savedIn, pausedSubject: pause.subject });
+    await this.beginRecord(replacement, { created, config, savedIn, pausedSubject: pause.subject });
     let isDeleted: boolean;
     try {
       isDeleted = await deleteStreamIfUnchanged(this.request, before, pause, this.emit, this.signal);

@@ -1,6 +1,6 @@
 import { BackupError, toPlainError, type PlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
-import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
+import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
 import { findPackedFile } from '../../disk/packed/sharedCopies';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import { describeMqttRestart } from '../restore/plan/mqttWarnings';
@@ -26,7 +26,7 @@ import { encodeArchiveSample } from '../../catalog/streamSample';
 
 export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
 
-type Emit = (event: RunEvent<RestoreResult>) => void;
+type Emit = (event: RunEvent<never>) => void;
 
 /** Replaces one stream: backs it up, deletes it, restores it from the plan, and rolls it back if that fails. */
 export async function replaceStream(
@@ -39,28 +39,49 @@ export async function replaceStream(
   const { name } = planned;
   const target = { ...request, server: plan.server };
   const deletion = new SafeDeletion(target, name, buildReplacement(plan, planned), emit, signal);
-  const buildReplacedReport = (now: ReplacedStream['now']) => ({ steps: deletion.steps, now, ...deletion.report });
   try {
     if (!request.cleanUp.includes(name)) throw notConfirmedError(name);
     if (planned.needsPlacementProbe === true) await withApi(target, signal, (api) => probePlacement(api, planned));
     if (planned.unanswered === true) await deletion.deleteWithoutBackup(planned);
     else await deletion.backUpAndDelete();
   } catch (thrown) {
-    const error = toPlainError(thrown);
-    const isUnchanged = deletion.report.unfinished === undefined;
-    const text = isUnchanged ? `${error.message} Stream ${name} is unchanged.` : error.message;
-    emit({ kind: 'message', level: 'error', text });
-    const outcome = outcomeOf(error);
-    return {
-      ...createNotRestoredResult(planned),
-      outcome,
-      error,
-      replaced: buildReplacedReport(isUnchanged ? 'asItWas' : 'unknown'),
-    };
+    return reportFailedDeletion(deletion, planned, thrown, emit);
   }
+  return await restoreDeletedStream(request, plan, planned, deletion, emit, signal);
+}
+
+/** Logs why a stream was not deleted for its replacement, and returns its result. */
+export function reportFailedDeletion(
+  deletion: SafeDeletion,
+  planned: PlannedStream,
+  thrown: unknown,
+  emit: Emit,
+): StreamRestoreResult {
+  const error = toPlainError(thrown);
+  const isUnchanged = deletion.report.unfinished === undefined;
+  const text = isUnchanged ? `${error.message} Stream ${planned.name} is unchanged.` : error.message;
+  emit({ kind: 'message', level: 'error', text });
+  const replaced = buildReplacedReport(deletion, isUnchanged ? 'asItWas' : 'unknown');
+  return { ...createNotRestoredResult(planned), outcome: outcomeOf(error), error, replaced };
+}
+
+function buildReplacedReport({ steps, report }: SafeDeletion, now: ReplacedStream['now']): ReplacedStream {
+  return { steps, now, ...report };
+}
+
+/** Restores the replacement of a deleted stream, and rolls the deletion back if that fails. */
+export async function restoreDeletedStream(
+  request: ReplaceRequest,
+  plan: RestorePlan,
+  planned: PlannedStream,
+  deletion: SafeDeletion,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<StreamRestoreResult> {
+  const { name } = planned;
   const deletionObservations = createChangeObservations(name, deletion.original);
   const time = Date.now();
-  const targetAfterDelete = withoutStreamIdentity(target, name);
+  const targetAfterDelete = withoutStreamIdentity({ ...request, server: plan.server }, name);
   const singleStreamPlan = {
     ...plan,
     server: targetAfterDelete.server,
@@ -75,7 +96,7 @@ export async function replaceStream(
       ...deletionObservations,
       ...buildRestoreObservations([planned], [result], time),
     ]);
-    return { ...result, replaced: buildReplacedReport('replaced') };
+    return { ...result, replaced: buildReplacedReport(deletion, 'replaced') };
   }
   const { savedIn } = deletion.report;
   if (savedIn !== undefined) {
@@ -87,7 +108,7 @@ export async function replaceStream(
       return {
         ...result,
         leftBehind: 'nothing',
-        replaced: buildReplacedReport('putBack'),
+        replaced: buildReplacedReport(deletion, 'putBack'),
         ...(nextSteps.length > 0 && { nextSteps }),
       };
     } catch (thrown) {
@@ -97,13 +118,13 @@ export async function replaceStream(
   }
   await deletion.interrupt();
   // A lost stream has no safety backup, so its only copy is the backup that was to be restored.
-  return { ...result, replaced: { savedIn: plan.source, ...buildReplacedReport('onlyInBackup') } };
+  return { ...result, replaced: { savedIn: plan.source, ...buildReplacedReport(deletion, 'onlyInBackup') } };
 }
 
 /**
  * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
  */
-function buildReplacement({ source }: RestorePlan, planned: PlannedStream): Replacement {
+export function buildReplacement({ source }: RestorePlan, planned: PlannedStream): Replacement {
   const { name, renamedFrom = name, upload } = planned;
   if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
   const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
@@ -169,7 +190,7 @@ function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {
   return code === 'cancelled' ? 'cancelled' : 'failed';
 }
 
-function notConfirmedError(stream: string): BackupError {
+export function notConfirmedError(stream: string): BackupError {
   const text = `Replacing stream ${stream} deletes it first. To confirm, specify its name in the option "confirm".`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

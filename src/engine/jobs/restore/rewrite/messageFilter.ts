@@ -22,7 +22,7 @@ export function parseMessageFilter(
   if (until === undefined && subjects === undefined) return undefined;
   const position = until === undefined ? undefined : parseMessagePosition(until.trim());
   if (until !== undefined && position === undefined) {
-    const expected = 'a sequence from 1, or a time such as 2026-03-01T10:00:00Z or "2026-03-01 10:00" (local time)';
+    const expected = 'a sequence, or a time such as 2026-03-01T10:00:00Z or "2026-03-01 10:00" (local time)';
     throw invalidOptionError(names.until, `must be ${expected}, not ${JSON.stringify(until)}`);
   }
   if (subjects !== undefined && (subjects.length === 0 || subjects.length > maxFilterSubjects))

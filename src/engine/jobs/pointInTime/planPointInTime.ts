@@ -1,0 +1,139 @@
+import { removeSet } from '../../backupSet/write/removeSet';
+import { BackupError } from '../../errors';
+import type { MessageFilter, StreamConfig } from '../../model';
+import type { RunEvent } from '../../progress';
+import { bucketOf } from '../../util/bucketNames';
+import { createSafetyBackup, type SafetyBackupRequest } from '../delete/createSafetyBackup';
+import { withApi } from '../delete/withApi';
+import type { ReplaceRequest } from '../replace/replaceStream';
+import { planRestore } from '../restore/plan/planRestore';
+import { discardRestorePlan, type PlannedStream, type RestorePlan } from '../restore/plan/restorePlan';
+import { describeMessageFilter } from '../restore/rewrite/messageFilter';
+import { forwardRunEvents } from '../run/forwardRunEvents';
+import { identifyServer, type KnownServer } from '../run/knownServer';
+import { runEvents } from '../run/runEvents';
+
+/** A request to drop the messages of a live stream after a sequence or time. */
+export interface PointInTimeRequest extends SafetyBackupRequest {
+  stream: string;
+  until: NonNullable<MessageFilter['until']>;
+}
+
+/** The effect of rolling a stream back, as of the moment when it was read. */
+export interface PointInTimePlan {
+  server: KnownServer;
+  kept: number;
+  dropped: number;
+  warnings: string[];
+}
+
+/** The replace that rolls a stream back, planned from one backup of it. */
+export interface PlannedCut {
+  request: ReplaceRequest;
+  plan: RestorePlan;
+  planned: PlannedStream;
+  summary: PointInTimePlan;
+}
+
+type Emit = (event: RunEvent<never>) => void;
+
+/**
+ * Plans rolling a stream back to a point in time. Changes nothing on the server. Reads the stream into a temporary
+ * backup, because a stream's state does not show how many messages precede a sequence.
+ *
+ * @throws BackupError if the stream cannot be rolled back, or has no message after the point.
+ */
+export function planPointInTime(
+  request: PointInTimeRequest,
+  signal: AbortSignal,
+): AsyncGenerator<RunEvent<PointInTimePlan>, void> {
+  return runEvents(async (emit) => {
+    const server = await checkLiveStream(request, signal);
+    const source = await createSafetyBackup({ ...request, server }, request.stream, 'copy', emit, signal);
+    try {
+      const { plan, summary } = await planCut(request, source, emit, signal);
+      await discardRestorePlan(plan);
+      return { ...summary, server };
+    } finally {
+      await removeSet(source).catch(() => undefined);
+    }
+  });
+}
+
+/** Checks that the stream is of a kind that can be rolled back, and returns the identity of its server. */
+export async function checkLiveStream(request: PointInTimeRequest, signal: AbortSignal): Promise<KnownServer> {
+  return await withApi(request, signal, async (api) => {
+    const info = await api.streamInfo(request.stream);
+    assertCanRollBack(info.config);
+    return request.server ?? identifyServer(api, [info]);
+  });
+}
+
+/**
+ * Plans the replace of a stream with its backup in `source`, up to the requested point. The caller must run or discard
+ * the plan.
+ */
+export async function planCut(
+  { stream, until, ...target }: PointInTimeRequest,
+  source: string,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<PlannedCut> {
+  const filter = { until };
+  const request: ReplaceRequest = {
+    ...target,
+    source,
+    streams: [stream],
+    existing: 'replace',
+    overrides: {},
+    cleanUp: [stream],
+    filter,
+  };
+  const plan = await forwardRunEvents(planRestore(request, signal), emit);
+  try {
+    const [planned] = plan.streams;
+    if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
+    const { upload, filtered, replaces } = planned ?? {};
+    if (planned === undefined || upload === undefined || filtered === undefined || replaces === undefined)
+      throw new BackupError(
+        'changedMeanwhile',
+        `Stream ${stream} was deleted or stopped responding after it was read.`,
+      );
+    assertCanRollBack(upload.source.config);
+    if (filtered.dropped === 0) {
+      const text = `There is nothing to roll back: stream ${stream} has only messages ${describeMessageFilter(filter)}.`;
+      throw new BackupError('invalidOption', `${text} Choose an earlier sequence or time.`, { option: 'until' });
+    }
+    const warnings = [
+      ...planned.warnings.filter((warning) => warning !== replaces.description),
+      ...(planned.expected.consumers > 0 ? [redeliveryWarning] : []),
+    ];
+    return { request, plan, planned, summary: { server: plan.server, ...filtered, warnings } };
+  } catch (error) {
+    await discardRestorePlan(plan);
+    throw error;
+  }
+}
+
+const redeliveryWarning = 'Messages that are acknowledged after the safety backup are delivered again.';
+
+/**
+ * Rejects the streams on which a cut would not have the intended effect.
+ *
+ * @throws BackupError `notSupported`
+ */
+export function assertCanRollBack(config: StreamConfig): void {
+  const reason = findRejectionReason(config);
+  if (reason !== undefined)
+    throw new BackupError('notSupported', `Stream ${config.name} cannot be rolled back, because ${reason}`);
+}
+
+function findRejectionReason({ name, mirror, sources = [] }: StreamConfig): string | undefined {
+  const advice = 'Roll back its origin instead, or restore an earlier backup.';
+  if (mirror !== undefined) return `it is a mirror and would fetch the dropped messages again. ${advice}`;
+  if (sources.length > 0) return `it has sources and would fetch the dropped messages again. ${advice}`;
+  const bucket = bucketOf(name);
+  if (bucket === undefined) return undefined;
+  const [kind, entries] = bucket.kind === 'kv' ? ['a KV bucket', 'keys'] : ['an object store', 'objects'];
+  return `it is ${kind}, where a cut deletes the ${entries} that changed later. Restore individual ${entries}, or an earlier backup of the bucket.`;
+}

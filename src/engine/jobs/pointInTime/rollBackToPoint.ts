@@ -1,0 +1,99 @@
+import { removeSet } from '../../backupSet/write/removeSet';
+import { BackupError, toBackupError } from '../../errors';
+import { assertWritable } from '../../nats/connection/readOnly';
+import type { RunEvent } from '../../progress';
+import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
+import { countOf } from '../../util/countOf';
+import { SafeDeletion } from '../delete/safeDeletion';
+import { withApi } from '../delete/withApi';
+import {
+  buildReplacement,
+  notConfirmedError,
+  reportFailedDeletion,
+  restoreDeletedStream,
+} from '../replace/replaceStream';
+import { probePlacement } from '../restore/plan/probePlacement';
+import { createRejectedStream, discardRestorePlan } from '../restore/plan/restorePlan';
+import { runEvents } from '../run/runEvents';
+import {
+  checkLiveStream,
+  planCut,
+  type PlannedCut,
+  type PointInTimePlan,
+  type PointInTimeRequest,
+} from './planPointInTime';
+
+export interface RollBackRequest extends PointInTimeRequest {
+  /** Names that the user confirmed. Must contain the stream's name. */
+  confirmed: readonly string[];
+  /** Number of messages that the user agreed to drop. Default: all messages after the point. */
+  maxDropped?: number;
+}
+
+export interface RollBackResult extends RestoreResult {
+  /** The plan to confirm again, if the safety backup had more than `maxDropped` messages to drop. Nothing was changed. */
+  newPlan?: PointInTimePlan;
+}
+
+/**
+ * Rolls a live stream back to a point in time: creates a safety backup, deletes the stream, and restores that backup up
+ * to the point. The dropped messages remain in the safety backup.
+ *
+ * @throws BackupError if the stream is not confirmed or cannot be rolled back. Later failures are in the result.
+ */
+export function rollBackToPoint(
+  request: RollBackRequest,
+  signal: AbortSignal,
+): AsyncGenerator<RunEvent<RollBackResult>, void> {
+  return runEvents(async (emit) => {
+    const { stream, maxDropped = Infinity } = request;
+    const startTime = performance.now();
+    assertWritable(request.settings);
+    if (!request.confirmed.includes(stream)) throw notConfirmedError(stream);
+    const target = { ...request, server: await checkLiveStream(request, signal) };
+    const cuts: PlannedCut[] = [];
+    const discardCut = () => discardRestorePlan({ streams: cuts.map(({ planned }) => planned) });
+    const planReplacement = async (savedIn: string) => {
+      await discardCut();
+      const cut = await planCut(target, savedIn, emit, signal);
+      cuts.push(cut);
+      if (cut.summary.dropped > maxDropped) throw moreMessagesError(stream, cut.summary.dropped - maxDropped);
+      if (cut.planned.needsPlacementProbe === true)
+        await withApi(target, signal, (api) => probePlacement(api, cut.planned));
+      return buildReplacement(cut.plan, cut.planned);
+    };
+    const deletion = new SafeDeletion(target, stream, planReplacement, emit, signal);
+    const toResult = (result: StreamRestoreResult) => ({
+      streams: [result],
+      seconds: (performance.now() - startTime) / 1000,
+    });
+    try {
+      await deletion.backUpAndDelete();
+    } catch (thrown) {
+      await discardCut();
+      await removeUnusedSafetyBackup(deletion);
+      const failed = reportFailedDeletion(deletion, createRejectedStream(stream, toBackupError(thrown)), thrown, emit);
+      const summary = cuts.at(-1)?.summary;
+      const hasGrown = summary !== undefined && summary.dropped > maxDropped;
+      return { ...toResult(failed), ...(hasGrown && { newPlan: { ...summary, server: target.server } }) };
+    }
+    const cut = cuts.at(-1);
+    if (cut === undefined) throw new BackupError('internal', `Stream ${stream} was deleted without a plan.`);
+    const plan = { ...cut.plan, server: target.server };
+    return toResult(
+      await restoreDeletedStream(cut.request, plan, cut.planned, deletion, emit, signal).finally(discardCut),
+    );
+  });
+}
+
+/** Removes the safety backup if the deletion never started, so that repeated attempts do not fill the disk. */
+async function removeUnusedSafetyBackup({ steps, report }: SafeDeletion): Promise<void> {
+  if (report.savedIn === undefined || steps.at(-1)?.step !== 'backUp') return;
+  await removeSet(report.savedIn).catch(() => undefined);
+  delete report.savedIn;
+}
+
+function moreMessagesError(stream: string, count: number): BackupError {
+  const text = `Rolling back stream ${stream} would now drop ${countOf(count, 'more message')} than were confirmed.`;
+  return new BackupError('changedMeanwhile', `${text} Stop the clients that publish to it, then try again.`);
+}
