@@ -217,9 +217,22 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
   /**
    * New name for the stream or, for several streams, a map from names in the backup to new names. Messages keep their
    * subjects. If the original stream also exists, use `config` to give the restored stream different subjects for new
-   * messages.
+   * messages. For a bucket, see `renameBuckets`.
    */
   renameTo?: string | Record<string, string>;
+  /**
+   * Whether a KV bucket or object store that `renameTo` gives another `KV_` or `OBJ_` name is rewritten, so that clients
+   * can use it under that name. This changes the subjects of its messages and the metadata of its objects. If false,
+   * the result's `warnings` report that the bucket is unusable. Default: false.
+   */
+  renameBuckets?: boolean;
+  /**
+   * The last message to restore: a sequence as a string, or an RFC 3339 time. The stream keeps its last sequence, so no
+   * sequence is reused. Default: all messages.
+   */
+  until?: string;
+  /** Subjects of the messages to restore, which can contain the wildcards `*` and `>`. Default: all subjects. */
+  subjects?: string | string[];
   /**
    * Names of the streams for which destructive steps are allowed: replacing the stream, deleting what a failed restore
    * left on the server, and applying a configuration update that can delete messages.
@@ -251,6 +264,8 @@ export interface CopyStreamOptions extends Cancellable, Writing {
   inactive?: boolean;
   /** New name for the copy, or a map from source names to new names. See {@link RestoreStreamOptions.renameTo}. */
   renameTo?: string | Record<string, string>;
+  /** Whether renamed buckets are rewritten for their new names. See {@link RestoreStreamOptions.renameBuckets}. */
+  renameBuckets?: boolean;
   /** Number of replicas, from 1 to 5. Default: that of the source stream. */
   replicas?: number;
   /** Placement cluster. Together with `tags`, it overrides the placement of the source stream. */
@@ -587,6 +602,21 @@ export interface PurgeStreamOptions extends DeletingOptions {
   subject?: string;
 }
 
+/**
+ * Options of `jetstream.rollBackStream`, which drops the messages of a live stream after a sequence or time. Mirrors,
+ * sourcing streams and buckets are rejected.
+ */
+export interface RollBackStreamOptions extends Cancellable, Writing {
+  context: string;
+  stream: string;
+  /** The last message to keep: a sequence as a string, or an RFC 3339 time. */
+  until: string;
+  /** Maximum number of messages to drop. If there are more, the stream is left unchanged. Default: no limit. */
+  maxDropped?: number;
+  /** The name of the stream, repeated as confirmation. */
+  confirm: string | string[];
+}
+
 /** Options of `jetstream.deleteConsumer`. */
 export interface DeleteConsumerOptions extends DeletingOptions {
   stream: string;
@@ -746,6 +776,11 @@ export interface JetStreamVerbs {
    * afterward.
    */
   restoreStream(options: RestoreStreamOptions): Promise<RestoreResult>;
+  /**
+   * Replaces a stream with its own safety backup, up to a sequence or time. In the result, `filtered` has the numbers of
+   * kept and dropped messages, and `replaced.savedIn` is the backup that still has the dropped ones.
+   */
+  rollBackStream(options: RollBackStreamOptions): Promise<RestoreResult>;
   /** Copies streams and resolves with the outcome for each, like `restoreStream`. */
   copyStream(options: CopyStreamOptions): Promise<RestoreResult>;
   /** Promotes a mirror and resolves with the outcome: `restored` if it was copied, or `updated`. */

@@ -38,6 +38,7 @@ import { FailedRestores } from './services/runs/failedRestores';
 import { MessagePageReader } from './services/runs/messagePageReader';
 import { Operations } from './services/runs/operations';
 import { Promotions } from './services/runs/promotions';
+import { Rollbacks } from './services/runs/rollbacks';
 import { Runner } from './services/runs/runner';
 import { Removals } from './services/runs/removals';
 import { Transfers } from './services/runs/transfers';
@@ -106,7 +107,7 @@ export function createServices(context: ExtensionContext): Services {
 
   const pages = new ResultPages((name, stream) => access.readRestoredStream(name, stream));
   const messageReading = new MessagePageReader(access, runner, workerFile);
-  const messages = new MessagePages((of, query, token) => messageReading.read(of, query, token));
+  const messages = new MessagePages((of, query, token) => messageReading.read(of, query, token), requests);
   const plans = new PlanPages();
   const liveDocuments = new LiveDocuments(connections, requests);
   const backupDocuments = new BackupDocuments();
@@ -163,6 +164,7 @@ export function createServices(context: ExtensionContext): Services {
       peers,
       transfers,
       copies,
+      rollbacks: new Rollbacks(transfers, runner),
       promotions,
       backupSets,
       setManager,

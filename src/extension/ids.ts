@@ -119,6 +119,7 @@ export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | O
   retry: 'reads',
   revealBackup: 'local',
   revealBackupInOS: 'local',
+  rollBackStream: 'destroys',
   scaleReplicas: 'destroys',
   scheduleBackups: 'reads',
   selectContext: 'local',

@@ -23,6 +23,7 @@ const optionsByWriteCommand: Partial<Record<ApiCommandName, object>> = {
   restoreStream: { source: join('jetstream-backups', 'none') },
   cleanUpRestore: { streams: 'ORDERS', confirm: 'ORDERS' },
   deleteStream: { streams: 'ORDERS', confirm: 'ORDERS' },
+  rollBackStream: { stream: 'ORDERS', until: '1', confirm: 'ORDERS' },
   purgeStream: { streams: 'ORDERS', confirm: 'ORDERS' },
   deleteConsumer: { stream: 'ORDERS', consumer: 'NEW', confirm: 'NEW' },
   deleteMessage: { stream: 'ORDERS', seq: '1', confirm: 'ORDERS' },

@@ -24,6 +24,7 @@ import type { Recoveries } from '../services/recovery/recoveries';
 import type { Resets } from '../services/recovery/resets';
 import type { Runbooks } from '../services/recovery/runbooks';
 import type { Settings } from '../services/settings';
+import type { Rollbacks } from '../services/runs/rollbacks';
 import type { Runner } from '../services/runs/runner';
 import type { Removals } from '../services/runs/removals';
 import type { Transfers } from '../services/runs/transfers';
@@ -85,6 +86,8 @@ import { createScheduleBackupsCommand } from './schedules/scheduleBackups';
 import { createSelectContextCommand } from './contexts/selectContext';
 import { createShowConfigurationCommand, createShowInformationCommand } from './contexts/showLive';
 import { createTestContextCommand } from './contexts/testContext';
+import { createRollBackStreamCommand } from './rollBack/rollBackStream';
+import { RollbackPrompts } from './rollBack/rollbackPrompts';
 import { createShowLogCommand } from './showLog';
 import { createVerifyBackupCommand } from './backup/verifyBackup';
 import { WritePrompts } from './contexts/writePrompts';
@@ -103,6 +106,7 @@ export interface CommandServices {
   transfers: Transfers;
   removals: Removals;
   copies: Copies;
+  rollbacks: Rollbacks;
   promotions: Promotions;
   recoveries: Recoveries;
   runbooks: Runbooks;
@@ -190,6 +194,11 @@ export function createCommands(services: CommandServices): {
     compareBackups: createCompareBackupsCommand(comparisons, comparisonPrompts),
     changeStreams: createChangeStreamsCommand(configurations, guard, drafts, contextPrompts),
     restoreStream: createRestoreStreamCommand(transfers, guard, restorePrompts),
+    rollBackStream: createRollBackStreamCommand(
+      services.rollbacks,
+      guard,
+      new RollbackPrompts(services, contextPrompts, writePrompts),
+    ),
     copyStream: createCopyStreamCommand(services.copies, guard, copyPrompts),
     openRunbook: createOpenRunbookCommand(services.runbooks, contextPrompts),
     cleanUpRestore: createCleanUpRestoreCommand(services.restoreCleanUps, services.recoveries, guard, {

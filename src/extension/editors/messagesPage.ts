@@ -1,4 +1,5 @@
 import { CodeLens, EventEmitter, languages, Range, type Disposable } from 'vscode';
+import { bucketOf } from '../../engine/helpers';
 import { commandId, uriSchemes, type CommandTarget, type MessagesCommandName } from '../ids';
 import { Disposables } from '../services/disposables';
 import type { MessagePages, ShownMessages } from '../services/documents/messagePages';
@@ -53,8 +54,9 @@ export function registerMessagePages(pages: MessagePages): Disposable {
 function buildLenses(page: ShownMessages | undefined, lineCount: number): CodeLens[] {
   if (page === undefined) return [];
   const { query, form, page: messagePage } = page;
+  const canRollBack = 'context' in page.of && bucketOf(page.of.stream) === undefined && messagePage.messages.length > 0;
   const target = new MessagesTarget(page.uri.toString());
-  const createLens = (line: number, title: string, commandName: MessagesCommandName) =>
+  const createLens = (line: number, title: string, commandName: MessagesCommandName | 'rollBackStream') =>
     new CodeLens(new Range(line, 0, line, 0), {
       ...{ title: escapeIcons(sanitizeLine(title)), command: commandId(commandName), arguments: [target] },
     });
@@ -67,6 +69,7 @@ function buildLenses(page: ShownMessages | undefined, lineCount: number): CodeLe
     createLens(0, query.subject === undefined ? t('Subject: All') : t('Subject: {0}', query.subject), 'filterMessages'),
     createLens(0, t('Go to Sequence or Time'), 'goToMessage'),
     createLens(0, form === 'bytes' ? t('Show Text') : t('Show Hex'), 'toggleMessageBytes'),
+    ...(canRollBack ? [createLens(0, t('Roll Back…'), 'rollBackStream')] : []),
     ...createOlderPageLenses(lineCount - 1),
   ];
 }

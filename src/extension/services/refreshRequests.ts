@@ -5,6 +5,8 @@ export interface RefreshRequest {
   context?: string;
   /** Name of the stream to refresh within `context`. If omitted, the entire context is refreshed. */
   stream?: string;
+  /** Whether messages in `context` may have been replaced, so that open messages documents must be reloaded. */
+  hasChangedMessages?: true;
 }
 
 /** Event channel through which operations ask views to refresh after a change. */

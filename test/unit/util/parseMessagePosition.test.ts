@@ -1,16 +1,38 @@
 import assert from 'node:assert/strict';
-import { parseMessagePosition } from '../../../src/extension/commands/messages/parseMessagePosition';
+import { parseMessagePosition } from '../../../src/engine/util/parseMessagePosition';
+
+const utc = (year: number, month: number, ...rest: number[]) =>
+  new Date(year, month, ...rest).toISOString().replace('.000', '');
 
 describe('parsing a message position', () => {
   it('accepts a sequence or a time, which is local unless it has an offset', () => {
-    assert.deepEqual(parseMessagePosition('2026'), { from: 2026n });
-    assert.deepEqual(parseMessagePosition('2026-12-23'), { since: new Date(2026, 11, 23).toISOString() });
-    assert.deepEqual(parseMessagePosition('2026-12-23 10:05'), { since: new Date(2026, 11, 23, 10, 5).toISOString() });
-    assert.deepEqual(parseMessagePosition('2026-12-23 10:05+01:00'), { since: '2026-12-23T10:05:00+01:00' });
+    assert.deepEqual(parseMessagePosition('2026'), { seq: 2026n });
+    assert.deepEqual(parseMessagePosition('2026-12-23'), { time: utc(2026, 11, 23) });
+    assert.deepEqual(parseMessagePosition('2026-12-23 10:05'), { time: utc(2026, 11, 23, 10, 5) });
+    assert.deepEqual(parseMessagePosition('2026-12-23 10:05+01:00'), { time: '2026-12-23T10:05:00+01:00' });
+  });
+
+  it('reads a time without a date as today', () => {
+    assert.deepEqual(parseMessagePosition('00:30', new Date(2026, 11, 23, 23, 59)), { time: utc(2026, 11, 23, 0, 30) });
+  });
+
+  it('keeps the nanoseconds of a local time', () => {
+    const time = utc(2026, 11, 23, 10, 5, 7).replace('Z', '.123456789Z');
+    assert.deepEqual(parseMessagePosition('2026-12-23 10:05:07.123456789'), { time });
   });
 
   it('rejects invalid or ambiguous input', () => {
-    for (const text of ['', 'order 12', '1,200', '-5', '2026-02-30', '2026-12-23 10:00+99:99', String(2n ** 64n)]) {
+    for (const text of [
+      '',
+      'order 12',
+      '1,200',
+      '-5',
+      '25:00',
+      '10:05.5',
+      '2026-02-30',
+      '2026-12-23 10:00+99:99',
+      String(2n ** 64n),
+    ]) {
       assert.equal(parseMessagePosition(text), undefined, text);
     }
   });

@@ -23,6 +23,7 @@ const knownOptions = [
   'streams',
   'existing',
   'renameTo',
+  'renameBuckets',
   'assumeLost',
   'inactive',
   ...placementOptions,
@@ -51,6 +52,7 @@ export function createCopyStreamCommand(
         overrides: readOverrides(raw),
         cleanUp: readOptionalStrings(raw, 'confirm') ?? [],
         assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],
+        renameBuckets: readBooleanOption(raw, 'renameBuckets', false),
         inactive: readBooleanOption(raw, 'inactive', false),
         ...(renameTo === undefined ? {} : { renameTo }),
       };

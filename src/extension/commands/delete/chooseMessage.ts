@@ -7,16 +7,19 @@ import { describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Prompts for one of the messages in a document, preselecting the message at the cursor. */
-export async function chooseMessage(shownMessages: ShownMessages): Promise<StoredMessage | undefined> {
+export async function chooseMessage(
+  shownMessages: ShownMessages,
+  title: string,
+  prompt: string,
+): Promise<StoredMessage | undefined> {
   const messages = shownMessages.page.messages.toReversed();
-  if (messages.length === 0) throw new BackupError('invalidOption', t('There are no messages to delete on this page.'));
+  if (messages.length === 0) throw new BackupError('invalidOption', t('There are no messages on this page.'));
   const choices = messages.map(({ seq, subject, time }) => ({
     label: String(seq),
     description: joinWithDots(escapeInvisible(subject), describeTime(Date.parse(time))),
     value: String(seq),
   }));
-  const title = t('Delete Message from {0}', shownMessages.of.stream);
-  const chosen = await pickOne(title, t('Which message?'), choices, sequenceAtCursor(shownMessages));
+  const chosen = await pickOne(title, prompt, choices, sequenceAtCursor(shownMessages));
   return messages.find(({ seq }) => String(seq) === chosen);
 }
 

@@ -105,7 +105,7 @@ async function promptForMessage({ messages }: Selection, pages: MessagePages, ui
       t('These messages cannot be deleted because they are in a backup, and backups are read-only.'),
     );
   const { context, stream } = shown.of;
-  const message = await chooseMessage(shown);
+  const message = await chooseMessage(shown, t('Delete Message from {0}', stream), t('Which message?'));
   if (message === undefined) return;
   const removal: Removal = { kind: 'message', seq: message.seq, time: message.time };
   if (await ui.deletes.remove({ context, streams: [stream], removal })) await pages.reload(shown);

@@ -1,11 +1,10 @@
 import type { MessageQuery } from '../../../engine';
-import { isSubjectFilter } from '../../../engine/helpers';
+import { isSubjectFilter, parseMessagePosition } from '../../../engine/helpers';
 import type { MessagesCommandName } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import { runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
-import { parseMessagePosition } from './parseMessagePosition';
 
 /** Creates the commands that navigate, filter and format a messages document. */
 export function createMessagesCommands(pages: MessagePages): Readonly<Record<MessagesCommandName, RowCommand>> {
@@ -51,7 +50,8 @@ export function createMessagesCommands(pages: MessagePages): Readonly<Record<Mes
           parseMessagePosition(text) === undefined ? t('Enter a valid sequence number or time.') : undefined,
       });
       const parsedPosition = position === undefined ? undefined : parseMessagePosition(position);
-      if (parsedPosition !== undefined) await goToPage(shown, parsedPosition);
+      if (parsedPosition === undefined) return;
+      await goToPage(shown, 'seq' in parsedPosition ? { from: parsedPosition.seq } : { since: parsedPosition.time });
     }),
     toggleMessageBytes: createPageCommand(async (shown) => {
       pages.setBodyFormat(shown, shown.form === 'bytes' ? 'readable' : 'bytes');

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { BackupError, type MessageQuery } from '../../../engine';
+import { isRfc3339Timestamp } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { MessageOrigin, MessagePages } from '../../services/documents/messagePages';
 import { t } from '../../ui/l10n';
@@ -19,7 +20,6 @@ import {
   type RawOptions,
 } from '../options/readOptions';
 import { chooseMessageOrigin } from './chooseOrigin';
-import { isRfc3339Timestamp } from './parseMessagePosition';
 
 /** Default number of messages per page. */
 const defaultPageSize = 20;

@@ -1,12 +1,7 @@
 import { BackupError } from '../../../engine';
-import { isSubjectFilter } from '../../../engine/helpers';
+import { isSequence, isSubjectFilter } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { readOptionalString, type RawOptions } from './readOptions';
-
-/** Returns whether the text is a number that a server accepts as a sequence. */
-export function isSequence(text: string): boolean {
-  return /^\d{1,20}$/.test(text) && BigInt(text) < 2n ** 64n;
-}
 
 /**
  * Parses the text of an option as a sequence.

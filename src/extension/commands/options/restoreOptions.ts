@@ -1,4 +1,10 @@
-import type { JsonObject, RestoreOverrides, RestoreRequest } from '../../../engine';
+import {
+  parseMessageFilter,
+  type JsonObject,
+  type MessageFilter,
+  type RestoreOverrides,
+  type RestoreRequest,
+} from '../../../engine';
 import { isObject } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { readStreamsOption } from './backupOptions';
@@ -25,6 +31,9 @@ const knownOptions = [
   ...placementOptions,
   'config',
   'renameTo',
+  'renameBuckets',
+  'until',
+  'subjects',
   'assumeLost',
   'inactive',
   'confirm',
@@ -37,6 +46,7 @@ export function readRestoreOptions(options: object): ContextRequest<RestoreReque
   const raw = asRawOptions(options);
   const streams = readStreamsOption(raw);
   const renameTo = readRenameTo(raw['renameTo']);
+  const filter = readFilterOptions(raw);
   return {
     context: readRequiredString(raw, 'context'),
     source: resolveWorkspacePath(readRequiredString(raw, 'source')),
@@ -45,9 +55,17 @@ export function readRestoreOptions(options: object): ContextRequest<RestoreReque
     cleanUp: readOptionalStrings(raw, 'confirm') ?? [],
     assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],
     inactive: readBooleanOption(raw, 'inactive', false),
+    renameBuckets: readBooleanOption(raw, 'renameBuckets', false),
+    ...(filter && { filter }),
     ...(streams === undefined ? {} : { streams }),
     ...(renameTo === undefined ? {} : { renameTo }),
   };
+}
+
+/** Reads the options `until` and `subjects`. */
+export function readFilterOptions(raw: RawOptions): MessageFilter | undefined {
+  const names = { until: 'until', subjects: 'subjects' };
+  return parseMessageFilter(readOptionalString(raw, names.until), readOptionalStrings(raw, names.subjects), names);
 }
 
 /** Reads the `renameTo` option. The new stream names are validated later, when the backup is read. */

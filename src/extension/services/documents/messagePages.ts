@@ -14,6 +14,7 @@ import { BackupError, type BackedUpStream, type MessagePage, type MessageQuery }
 import { escapeInvisible } from '../../../engine/helpers';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
+import type { RefreshRequests } from '../refreshRequests';
 
 /** The stream that messages are read from, either on a server or in a backup. */
 export type MessageOrigin = { context: string; stream: string } | BackedUpStream;
@@ -46,7 +47,16 @@ export class MessagePages implements Disposable {
   private readonly emitter = new EventEmitter<Uri>();
   readonly onDidChange: Event<Uri> = this.emitter.event;
 
-  constructor(private readonly read: ReadMessages) {}
+  private readonly subscription: Disposable;
+
+  constructor(
+    private readonly read: ReadMessages,
+    requests: RefreshRequests,
+  ) {
+    this.subscription = requests.onDidRequest(({ context, hasChangedMessages }) => {
+      if (hasChangedMessages === true) void this.reloadContext(context);
+    });
+  }
 
   find(uri: Uri | string): ShownMessages | undefined {
     return this.pages.get(uri.toString());
@@ -92,7 +102,20 @@ export class MessagePages implements Disposable {
   }
 
   dispose(): void {
+    this.subscription.dispose();
     this.emitter.dispose();
+  }
+
+  /** Reloads the documents of a context's streams. A page that is closed or cannot be read is forgotten, because it is outdated. */
+  private async reloadContext(context: string | undefined): Promise<void> {
+    const openUris = new Set(workspace.textDocuments.map(({ uri }) => uri.toString()));
+    for (const [address, shown] of [...this.pages]) {
+      if (!('context' in shown.of) || shown.of.context !== context) continue;
+      if (openUris.has(address)) await this.reload(shown).catch(() => undefined);
+      if (this.pages.get(address) !== shown) continue;
+      this.pages.delete(address);
+      this.emitter.fire(shown.uri);
+    }
   }
 
   /** Loads a page. A slow response does not overwrite the response to a later request. */

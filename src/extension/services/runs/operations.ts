@@ -74,7 +74,7 @@ export class Operations implements Disposable {
     try {
       return await this.runner.run(title, (signal) => resolveOperation(request, plan, signal));
     } finally {
-      this.requests.request({ context });
+      this.requests.request({ context, hasChangedMessages: true });
     }
   }
 

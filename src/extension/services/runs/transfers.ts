@@ -133,16 +133,16 @@ export class Transfers {
   }
 
   /** Runs an operation that restores streams into a context, and records what it left behind. */
-  async runRestore(
+  async runRestore<T extends RestoreResult>(
     { context }: WritePermit,
     { title, token }: { title: string; token: CancellationToken | undefined },
-    start: (target: RestoreTarget, signal: AbortSignal) => AsyncIterable<RunEvent<RestoreResult>>,
-  ): Promise<RestoreResult> {
+    start: (target: RestoreTarget, signal: AbortSignal) => AsyncIterable<RunEvent<T>>,
+  ): Promise<T> {
     const target = await this.buildRestoreTarget(context);
     const startedAt = new Date();
     const result = await this.runner.run(title, (signal) => start(target, signal), token);
     await this.failedRestores.record(context, startedAt, result);
-    this.requests.request({ context });
+    this.requests.request({ context, hasChangedMessages: true });
     if (result.streams.some(({ outcome }) => outcome === 'restored')) completeWalkthroughStep('restore');
     return result;
   }
@@ -189,7 +189,8 @@ export class Transfers {
     };
   }
 
-  private async buildRestoreTarget(context: string): Promise<RestoreTarget> {
+  /** Returns the values that this window adds to an operation that restores streams into a context. */
+  async buildRestoreTarget(context: string): Promise<RestoreTarget> {
     return {
       settings: await this.resolve(context),
       parallel: this.settings.maxParallelTransfers(),

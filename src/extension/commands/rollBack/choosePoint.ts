@@ -1,0 +1,43 @@
+import type { StreamInfo } from '../../../engine';
+import { escapeInvisible, parseMessagePosition } from '../../../engine/helpers';
+import type { ShownMessages } from '../../services/documents/messagePages';
+import type { RollbackPoint } from '../../services/runs/rollbacks';
+import { describeTimestamp } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { runPromptSteps } from '../../ui/questions/ask';
+import { chooseMessage } from '../delete/chooseMessage';
+
+type Until = RollbackPoint['until'];
+
+/** Prompts for the last sequence or time to keep. */
+export async function promptForPoint({ config, state }: StreamInfo): Promise<Until | undefined> {
+  let until: Until | undefined;
+  await runPromptSteps(titleOf(config.name), () => [
+    {
+      kind: 'text',
+      prompt: t(
+        'Keep messages up to which time or sequence? The last message is {0}, from {1}.',
+        String(state.lastSeq),
+        describeTimestamp(state.lastTime),
+      ),
+      placeholder: t('A local time such as 10:00 or 2026-12-23 10:00:30, or a sequence such as 1200'),
+      validate: (text) =>
+        parseMessagePosition(text.trim()) === undefined
+          ? t('Enter a time such as 10:00 or 2026-12-23 10:00:30, or a sequence such as 1200.')
+          : undefined,
+      apply: (text) => (until = parseMessagePosition(text.trim())),
+    },
+  ]);
+  return until;
+}
+
+/** Prompts for the first message to drop, from the messages in a document. */
+export async function choosePointFromMessages(shown: ShownMessages): Promise<Until | undefined> {
+  const prompt = t('Which is the first message to drop? All later messages are dropped too, on every subject.');
+  const message = await chooseMessage(shown, titleOf(shown.of.stream), prompt);
+  return message && { seq: message.seq - 1n };
+}
+
+export function titleOf(stream: string): string {
+  return t('Roll Back {0}', escapeInvisible(stream));
+}

@@ -1,0 +1,40 @@
+import type { ContextGuard } from '../../services/contexts/contextGuard';
+import type { Rollbacks } from '../../services/runs/rollbacks';
+import { t } from '../../ui/l10n';
+import { readStreamNamesOption, readToken } from '../options/backupOptions';
+import type { Command } from '../options/command';
+import {
+  asRawOptions,
+  invalidOptionError,
+  readOptionalInteger,
+  readOptionalStrings,
+  readRequiredString,
+  rejectUnknownOptions,
+} from '../options/readOptions';
+import { readPermit } from '../options/readPermit';
+import { readFilterOptions } from '../options/restoreOptions';
+import type { RollbackPrompts } from './rollbackPrompts';
+
+/** Creates the command that drops the messages of a live stream after a sequence or time. */
+export function createRollBackStreamCommand(
+  rollbacks: Rollbacks,
+  guard: ContextGuard,
+  prompts: RollbackPrompts,
+): Command<'rollBackStream'> {
+  return {
+    run: async (options) => {
+      rejectUnknownOptions(options, ['context', 'stream', 'until', 'maxDropped', 'confirm', 'confirmContext']);
+      const raw = asRawOptions(options);
+      readStreamNamesOption(raw, 'stream');
+      const stream = readRequiredString(raw, 'stream');
+      const until = readFilterOptions(raw)?.until;
+      if (until === undefined) throw invalidOptionError('until', t('is missing'));
+      const maxDropped = readOptionalInteger(raw, 'maxDropped', { min: 1, max: Number.MAX_SAFE_INTEGER });
+      const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
+      const request = { stream, until, confirmed, ...(maxDropped !== undefined && { maxDropped }) };
+      const { streams, seconds } = await rollbacks.run(readPermit(guard, options), request, readToken(options));
+      return { streams, seconds };
+    },
+    prompt: (selection) => prompts.rollBack(selection),
+  };
+}

@@ -1,0 +1,173 @@
+import { commands, workspace } from 'vscode';
+import {
+  assertCanRollBack,
+  BackupError,
+  describeKnownServer,
+  type PointInTimePlan,
+  type RestoreResult,
+  type StreamInfo,
+} from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
+import { commandId, type CommandTarget } from '../../ids';
+import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
+import type { ContextAccess } from '../../services/runs/contextAccess';
+import type { RollbackPoint, Rollbacks } from '../../services/runs/rollbacks';
+import { countOf, describeTimestamp } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import type { Notifier } from '../../ui/notify';
+import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
+import { withBackNavigation } from '../../ui/questions/backNavigation';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
+import { getSingleContext, type Selection } from '../options/selection';
+import { summarizeRestore } from '../restore/summarizeRestore';
+import { choosePointFromMessages, promptForPoint, titleOf } from './choosePoint';
+
+interface RollbackServices {
+  rollbacks: Rollbacks;
+  access: ContextAccess;
+  messages: MessagePages;
+  notifier: Notifier;
+}
+
+/** A live stream, and the document that shows its messages if the command was started from one. */
+interface ChosenStream {
+  context: string;
+  stream: string;
+  shown?: ShownMessages;
+}
+
+/** Command argument for a live stream. It is a class so that it can be distinguished from an options object. */
+class StreamTarget implements CommandTarget {
+  constructor(
+    readonly context: string,
+    readonly stream: string,
+  ) {}
+}
+
+/** Prompts for a stream and a point in time, shows the plan, and reports the result of the rollback. */
+export class RollbackPrompts {
+  constructor(
+    private readonly services: RollbackServices,
+    private readonly contexts: ContextPrompts,
+    private readonly writes: WritePrompts,
+  ) {}
+
+  async rollBack(selection: Selection): Promise<void> {
+    const chosen = await this.chooseStream(selection);
+    if (chosen === undefined) return;
+    const { context, stream, shown } = chosen;
+    this.writes.assertWritable(context);
+    const { info } = await this.services.access.readRestoredStream(context, stream);
+    if (!this.checkStream(context, info)) return;
+    const until = shown === undefined ? await promptForPoint(info) : await choosePointFromMessages(shown);
+    if (until === undefined) return;
+    const point = { stream, until };
+    let plan = await this.confirmAndRun(context, point, await this.services.rollbacks.plan(context, point), false);
+    // Start a new history of prompts, because the Back button would otherwise replay the confirmed attempt.
+    while (plan !== undefined) {
+      const newPlan = plan;
+      plan = await withBackNavigation(() => this.confirmAndRun(context, point, newPlan, true));
+    }
+  }
+
+  private async chooseStream(selection: Selection): Promise<ChosenStream | undefined> {
+    if (selection.messages !== undefined) {
+      const shown = this.services.messages.requirePage(selection.messages);
+      if ('context' in shown.of) return { ...shown.of, shown };
+      throw new BackupError(
+        'notSupported',
+        t('These messages are in a backup. To restore it up to a point in time, use Restore.'),
+      );
+    }
+    const [selected, ...others] = selection.contexts[0]?.streams ?? [];
+    if (others.length > 0) throw new BackupError('invalidOption', t('Select one stream to roll back.'));
+    const title = t('Roll Back Stream');
+    const context = await this.contexts.chooseContextToConnect(getSingleContext(selection), title);
+    if (context === undefined) return undefined;
+    const listChoices = async () =>
+      (await this.services.access.listStreams(context)).map(({ config: { name } }) => ({
+        label: escapeInvisible(name),
+        value: name,
+      }));
+    const stream = selected ?? (await pickOne(title, t('Which stream?'), listChoices()));
+    return stream === undefined ? undefined : { context, stream };
+  }
+
+  /** Returns whether the stream can be rolled back. If not, shows the reason and offers the alternatives. */
+  private checkStream(context: string, { config, state }: StreamInfo): boolean {
+    try {
+      assertCanRollBack(config);
+    } catch (error) {
+      const restore = {
+        title: t('Restore a Backup…'),
+        run: () => commands.executeCommand(commandId('restoreStream'), new StreamTarget(context, config.name)),
+      };
+      this.services.notifier.error('rollBackStream', error, restore);
+      return false;
+    }
+    if (state.messages > 0) return true;
+    throw new BackupError(
+      'invalidOption',
+      t('There is nothing to roll back: stream {0} has no messages.', config.name),
+    );
+  }
+
+  /** Returns the plan to confirm next if the stream received more messages, or undefined if the command is finished. */
+  private async confirmAndRun(
+    context: string,
+    point: RollbackPoint,
+    plan: PointInTimePlan,
+    hasGrown: boolean,
+  ): Promise<PointInTimePlan | undefined> {
+    const { stream } = point;
+    const name = escapeInvisible(stream);
+    if (!(await confirm(buildQuestion(context, point), describePlan(plan, hasGrown), t('Roll Back')))) return undefined;
+    const permit = await this.writes.requestPermit(context, titleOf(stream));
+    if (permit === undefined) return undefined;
+    const prompt = t('{0} will lose {1}. Type its name to confirm.', name, countOf(plan.dropped, 'message'));
+    if (!(await runPromptSteps(titleOf(stream), () => [createTypedConfirmationStep(stream, prompt)]))) return undefined;
+    const request = { ...point, confirmed: [stream], maxDropped: plan.dropped, server: plan.server };
+    const result = await this.services.rollbacks.run(permit, request);
+    if (result.newPlan === undefined) this.report(context, result);
+    return result.newPlan;
+  }
+
+  private report(context: string, result: RestoreResult): void {
+    const { notifier } = this.services;
+    const formatPath = (path: string) => workspace.asRelativePath(path);
+    const [{ name = '', filtered, replaced, compared, explained = [], error } = {}] = result.streams;
+    const isClean =
+      compared === 'equal' && error === undefined && explained.length === 0 && replaced?.warnings === undefined;
+    if (!isClean || filtered === undefined || replaced?.savedIn === undefined)
+      return notifier.warn(summarizeRestore(context, result, formatPath), notifier.showLogAction());
+    const [kept, dropped] = [countOf(filtered.kept, 'message'), countOf(filtered.dropped, 'message')];
+    const text = t(
+      'Rolled back {0}: kept {1} and dropped {2}. The safety backup in {3} has all of them.',
+      name,
+      kept,
+      dropped,
+      formatPath(replaced.savedIn),
+    );
+    notifier.info(text, notifier.showLogAction());
+  }
+}
+
+function buildQuestion(context: string, { stream, until }: RollbackPoint): string {
+  return 'seq' in until
+    ? t('Roll back {0} in {1} to sequence {2}?', escapeInvisible(stream), context, String(until.seq))
+    : t('Roll back {0} in {1} to {2}?', escapeInvisible(stream), context, describeTimestamp(until.time));
+}
+
+function describePlan({ kept, dropped, warnings, server }: PointInTimePlan, hasGrown: boolean): string {
+  return [
+    ...(hasGrown
+      ? [t('The stream has received more messages, so nothing was changed. Stop its publishers before you continue.')]
+      : []),
+    t('Keeps {0} and drops {1}.', countOf(kept, 'message'), countOf(dropped, 'message')),
+    t('The stream is backed up, deleted, and restored from that backup. The backup keeps the dropped messages.'),
+    warnings.map((warning) => `• ${escapeInvisible(warning)}`).join('\n'),
+    t('Target: {0}.', escapeInvisible(describeKnownServer(server))),
+  ].join('\n\n');
+}
