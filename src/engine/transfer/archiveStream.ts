@@ -1,5 +1,6 @@
 import type { Hash } from 'node:crypto';
 import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
+import type { ArchiveBytes } from '../archive/messages/readSections';
 import { renameArchive, rewriteArchiveConsumers } from '../archive/renameArchive';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { adaptConsumer } from '../config/fields/adaptConsumer';
@@ -51,6 +52,33 @@ export async function openArchiveStream(
       return progress.fileBytes;
     },
   };
+}
+
+/**
+ * Provides range access to the S2 stream of a verified archive. A chunk is valid only until the next one is requested.
+ *
+ * @throws The same errors as {@link openArchiveStream}.
+ */
+export async function openArchiveBytes(
+  path: string,
+  identity: FileIdentity,
+  signal: AbortSignal,
+): Promise<ArchiveBytes> {
+  if ((await readCompressionFormat(path)) !== 'gzip') {
+    return {
+      canSeek: true,
+      read: (begin, end) => readChunks(path, { signal, identity, inPlace: true, range: { begin, end } }),
+    };
+  }
+  async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {
+    let position = 0;
+    for await (const chunk of (await openArchiveStream(path, identity, signal)).chunks) {
+      if (position + chunk.length > begin) yield chunk.subarray(Math.max(0, begin - position), end - position);
+      position += chunk.length;
+      if (position >= end) return;
+    }
+  }
+  return { canSeek: false, read };
 }
 
 /**

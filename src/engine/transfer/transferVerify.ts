@@ -132,7 +132,7 @@ function checkConfiguration(
  * Removes null values from the configurations, which a hand-written archive may contain, so that later code does not
  * have to handle them.
  */
-function removeNullFields(summary: ArchiveSummary): ArchiveSummary {
+export function removeNullFields(summary: ArchiveSummary): ArchiveSummary {
   const { config, consumers } = summary;
   return {
     ...summary,

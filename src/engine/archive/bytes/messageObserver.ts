@@ -1,3 +1,4 @@
+import type { ArchivedConsumer } from './consumerState';
 import type { SequenceSet } from './sequenceSet';
 
 /** Identifies the records of a V1 archive that are still live. Deleted messages remain in their blocks. */
@@ -21,4 +22,6 @@ export interface MessageObserver {
   subject(bytes: Uint8Array, start: number, end: number): void;
   /** Reports the live records. Called once after all messages, for V1 only. */
   kept(records: LiveRecords): void;
+  /** Reports a consumer with its complete state. A consumer that was ahead of the stream is moved to its end. */
+  consumer?(consumer: ArchivedConsumer): void;
 }

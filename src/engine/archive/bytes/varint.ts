@@ -1,5 +1,31 @@
 import { archiveDamagedError } from './archiveErrors';
-import { uint64FromHalves } from './uint64';
+import { splitIntoHalves, uint64FromHalves } from './uint64';
+
+/** Maximum length of a varint in bytes. */
+export const maxVarintBytes = 10;
+
+/** Writes a Go varint, given its unsigned 32-bit halves, and returns the offset after it. */
+export function writeVarint(target: Uint8Array, at: number, high: number, low: number): number {
+  while (high !== 0 || low > 0x7f) {
+    target[at++] = low | 0x80;
+    low = ((low >>> 7) | (high << 25)) >>> 0;
+    high >>>= 7;
+  }
+  target[at] = low;
+  return at + 1;
+}
+
+/** Encodes numbers as consecutive Go varints. A negative number wraps around, as an unsigned integer does in Go. */
+export function encodeVarints(numbers: readonly bigint[]): Uint8Array {
+  const bytes = new Uint8Array(numbers.length * maxVarintBytes);
+  const size = numbers.reduce((at, number) => writeVarint(bytes, at, ...splitIntoHalves(number)), 0);
+  return bytes.subarray(0, size);
+}
+
+/** Maps a signed integer to the unsigned one that Go writes for it. */
+export function toZigzag(value: bigint): bigint {
+  return value < 0n ? ~(value << 1n) : value << 1n;
+}
 
 /**
  * Reads Go varints from `bytes[position..end)`. Each value is stored in `high` and `low` as unsigned 32-bit halves,

@@ -1,8 +1,8 @@
 import type { StreamConfig } from '../../model';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { requireWithinLimit } from '../bytes/limits';
-import type { ArchiveEntry } from '../v2/readEntries';
-import { filterEntries, forEachEntry, type MessageSource } from './messageSource';
+import type { MessageRecord } from '../messages/messageRecord';
+import { filterMessages, forEachMessage, type MessageSource } from '../messages/messageSource';
 
 /**
  * Maximum number of distinct subjects among the newer messages of a merge. The merge uses about 150 bytes of memory for
@@ -36,20 +36,21 @@ export async function mergeMessages(
 ): Promise<MessageSource> {
   const maxPerSubject = Number(config['max_msgs_per_subject'] ?? 0);
   const { allBelow, bySubject } = await findRemovals(config, maxPerSubject, newer);
-  async function* readUnsupersededMessages(): AsyncGenerator<ArchiveEntry[], void> {
-    const isKept = ({ name, seq }: ArchiveEntry): boolean => seq >= allBelow && seq >= (bySubject.get(name) ?? 0n);
-    yield* filterEntries(older(), isKept);
-    yield* filterEntries(newer(), isKept);
+  async function* readUnsupersededMessages(): AsyncGenerator<MessageRecord[], void> {
+    const isKept = ({ subjectKey: name, seq }: MessageRecord): boolean =>
+      seq >= allBelow && seq >= (bySubject.get(name) ?? 0n);
+    yield* filterMessages(older(), isKept);
+    yield* filterMessages(newer(), isKept);
   }
   if (maxPerSubject <= 1) return readUnsupersededMessages;
 
   const counts = new Map<string, number>();
-  await forEachEntry(readUnsupersededMessages(), ({ name }) => {
+  await forEachMessage(readUnsupersededMessages(), ({ subjectKey: name }) => {
     if (bySubject.has(name)) counts.set(name, (counts.get(name) ?? 0) + 1);
   });
   return () => {
     const remainingCounts = new Map(counts);
-    return filterEntries(readUnsupersededMessages(), ({ name }) => {
+    return filterMessages(readUnsupersededMessages(), ({ subjectKey: name }) => {
       const count = remainingCounts.get(name) ?? 0;
       if (count > maxPerSubject) remainingCounts.set(name, count - 1);
       return count <= maxPerSubject;
@@ -60,7 +61,7 @@ export async function mergeMessages(
 async function findRemovals(config: StreamConfig, maxPerSubject: number, newer: MessageSource): Promise<Removals> {
   const removals: Removals = { allBelow: 0n, bySubject: new Map() };
   const { bySubject } = removals;
-  await forEachEntry(newer(), ({ name, seq, headers: block }) => {
+  await forEachMessage(newer(), ({ subjectKey: name, seq, headers: block }) => {
     // If a header occurs twice, use its first value, as the server does.
     const headers = new Map(readMessageHeaders(block).reverse());
     const rollup = config['allow_rollup_hdrs'] === true ? headers.get('Nats-Rollup')?.toLowerCase() : undefined;

@@ -1,7 +1,7 @@
 import { isObject } from '../../util/isObject';
 import { parseJson } from '../../util/json/losslessJson';
-import type { ArchiveEntry } from '../v2/readEntries';
-import { filterEntries, forEachEntry, type MessageSource } from './messageSource';
+import type { MessageRecord } from '../messages/messageRecord';
+import { filterMessages, forEachMessage, type MessageSource } from '../messages/messageSource';
 
 /** The metadata message of an object. */
 interface ObjectMetadata {
@@ -30,19 +30,19 @@ export async function reconcileObjects(
   isOnServer: (subject: string) => Promise<boolean>,
 ): Promise<ReconciledObjects> {
   const latestMetadataSeqs = new Map<string, bigint>();
-  await forEachEntry(newer(), (message) => {
+  await forEachMessage(newer(), (message) => {
     const metadata = readMetadata(message);
     if (metadata !== undefined) latestMetadataSeqs.set(metadata.chunkSubject, message.seq);
   });
-  const isCurrent = (message: ArchiveEntry): boolean =>
+  const isCurrent = (message: MessageRecord): boolean =>
     message.seq >= (latestMetadataSeqs.get(readMetadata(message)?.chunkSubject ?? '') ?? 0n);
 
   // Chunks precede their metadata, so only the chunks of unfinished and replaced objects stay in this map.
   const unclaimedChunkCounts = new Map<string, number>();
   const inconsistent: string[] = [];
-  await forEachEntry(filterEntries(merged(), isCurrent), (message) => {
-    if (chunkSubject.test(message.name))
-      unclaimedChunkCounts.set(message.name, (unclaimedChunkCounts.get(message.name) ?? 0) + 1);
+  await forEachMessage(filterMessages(merged(), isCurrent), (message) => {
+    if (chunkSubject.test(message.subjectKey))
+      unclaimedChunkCounts.set(message.subjectKey, (unclaimedChunkCounts.get(message.subjectKey) ?? 0) + 1);
     const metadata = readMetadata(message);
     if (metadata === undefined || metadata.chunks === 0) return;
     const isComplete = unclaimedChunkCounts.get(metadata.chunkSubject) === metadata.chunks;
@@ -53,7 +53,7 @@ export async function reconcileObjects(
   const purgedSubjects = new Set<string>();
   for (const subject of unclaimedChunkCounts.keys()) if (!(await isOnServer(subject))) purgedSubjects.add(subject);
   const messages: MessageSource = () =>
-    filterEntries(merged(), (message) => !purgedSubjects.has(message.name) && isCurrent(message));
+    filterMessages(merged(), (message) => !purgedSubjects.has(message.subjectKey) && isCurrent(message));
   return { messages, inconsistent };
 }
 
@@ -61,7 +61,7 @@ const chunkSubject = /^\$O\.[\w-]+\.C\.[\w-]+$/;
 const metadataSubjectPattern = /^(\$O\.[\w-]+)\.M\./;
 
 /** Parses the metadata message of an object. Returns undefined for any other message. */
-function readMetadata({ name, body }: ArchiveEntry): ObjectMetadata | undefined {
+function readMetadata({ subjectKey: name, body }: MessageRecord): ObjectMetadata | undefined {
   const prefix = metadataSubjectPattern.exec(name)?.[1];
   if (prefix === undefined) return undefined;
   const json = tryParse(body);

@@ -9,7 +9,7 @@ import { readMessageHeaders } from '../../util/messageHeaders';
 import { parseTimeToNanoseconds, formatNanosecondTime } from '../../util/serverTime';
 import { createSubjectMatcher } from '../../util/subjectFilter';
 import type { MessageIndex, Section } from './messageIndex';
-import type { MessageRecord } from './messageRecords';
+import type { MessageRecord } from './messageRecord';
 import { readSections, type ArchiveBytes } from './readSections';
 import { hashTokens } from './subjectBloomFilter';
 
@@ -121,12 +121,13 @@ class ArchiveSearch {
 
 /** Copies a record into its own buffer. The subject, headers and body are each truncated to a maximum length. */
 function copyRecord(record: MessageRecord): MessageRecord {
-  const slicePart = (at: number, size: number, max: number) => record.bytes.subarray(at, at + Math.min(size, max));
-  const subject = slicePart(record.subjectAt, record.subjectSize, maxSubjectBytes);
-  const headers = slicePart(record.headersAt, record.headersSize, mostShownOfBody);
-  const body = slicePart(record.headersAt + record.headersSize, record.bodySize, mostShownOfBody);
-  const offsets = { subjectAt: 0, subjectSize: subject.length, headersAt: subject.length, headersSize: headers.length };
-  return { ...record, ...offsets, bytes: Buffer.concat([subject, headers, body]) };
+  const copy = record.with({
+    subject: record.subject.subarray(0, maxSubjectBytes),
+    headers: record.headers.subarray(0, mostShownOfBody),
+    body: record.body.subarray(0, mostShownOfBody),
+  });
+  copy.bodySize = record.bodySize;
+  return copy;
 }
 
 function subjectOf({ bytes, subjectAt, subjectSize }: MessageRecord): string {

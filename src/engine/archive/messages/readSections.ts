@@ -1,8 +1,11 @@
 import type { ItemReader } from '../bytes/itemReader';
+import { isUint64Greater, splitIntoHalves } from '../bytes/uint64';
 import { S2Decoder } from '../s2/s2Stream';
 import { s2Header } from '../s2/writeS2';
+import { BatchCollector } from './batchCollector';
 import type { MessageIndex, Section, SeekPoint } from './messageIndex';
-import { createRecordReader, type MessageRecord, type RecordExtent } from './messageRecords';
+import type { MessageRecord } from './messageRecord';
+import { createRecordReader, type RecordExtent } from './messageRecords';
 
 /** Range access to the S2 stream of an archive. */
 export interface ArchiveBytes {
@@ -32,46 +35,54 @@ export async function readSections(
   sections: readonly Section[],
   onRecord: RecordCallback,
 ): Promise<void> {
-  const chunks = decodeSections(index, archive, sections, 'preview', onRecord);
+  const createReader = (section: Section) => createSectionReader(index, section, 'preview', onRecord);
+  const toBuffer = (plain: Uint8Array) => Buffer.from(plain.buffer, plain.byteOffset, plain.length);
+  const chunks = decodeSections(index, archive, sections, createReader, toBuffer);
   while ((await chunks.next()).done !== true);
 }
 
 /**
  * Yields the messages of the given sections in order and with complete bodies, skipping deleted messages. Each batch
- * holds the messages that end in one compressed chunk, and the next chunk is decoded only on request. The caller owns
- * the records, but one retained record can keep the memory of its entire batch alive.
+ * holds the messages that end in one compressed chunk, and the next chunk is decoded only on request. One retained
+ * record keeps the memory of its entire batch alive; `MessageRecord.with` creates a separate copy.
  *
+ * @param options.inPlace Whether to reuse memory. If true, a batch is valid only until the next one is requested.
  * @throws BackupError `archiveDamaged`, and any error from reading the archive.
  */
 export async function* readMessages(
   index: MessageIndex,
   archive: ArchiveBytes,
   sections: readonly Section[] = index.sections,
+  { inPlace = false } = {},
 ): AsyncGenerator<MessageRecord[], void> {
-  const batch: MessageRecord[] = [];
-  const chunks = decodeSections(index, archive, sections, 'complete', (record) => {
-    const { bytes, headersAt, headersSize, bodySize } = record;
-    batch.push({ ...record, bytes: Buffer.from(bytes.subarray(0, headersAt + headersSize + bodySize)) });
-  });
-  for await (const _ of chunks) if (batch.length > 0) yield batch.splice(0);
+  const collector = new BatchCollector(inPlace);
+  const collect = (record: MessageRecord) => collector.add(record);
+  const createReader = (section: Section) => createSectionReader(index, section, 'complete', collect);
+  const chunks = decodeSections(index, archive, sections, createReader, (plain) => collector.copyChunk(plain));
+  for await (const _ of chunks) {
+    const batch = collector.takeBatch();
+    if (batch.length > 0) yield batch;
+  }
 }
 
-/** Passes the live messages of the sections to a callback, and pauses after each compressed chunk. */
+/** Passes the content of each section to its own reader, and pauses after each compressed chunk. */
 async function* decodeSections(
-  index: MessageIndex,
+  { seekPoints }: MessageIndex,
   archive: ArchiveBytes,
   requestedSections: readonly Section[],
-  extent: RecordExtent,
-  onRecord: RecordCallback,
+  createReader: (section: Section) => ItemReader,
+  toBuffer: (plain: Uint8Array) => Buffer,
 ): AsyncGenerator<void, void> {
-  for (const { from, to, sections } of groupIntoReadRanges(index.seekPoints, requestedSections, archive.canSeek)) {
+  for (const { from, to, sections } of groupIntoReadRanges(seekPoints, requestedSections, archive.canSeek)) {
     let { position } = from;
     let reader: ItemReader | undefined;
     const decoder = new S2Decoder((plain) => {
       const end = position + plain.length;
+      let content: Buffer | undefined;
       for (let section = sections[0]; section !== undefined && section.begin < end; section = sections[0]) {
-        reader ??= createSectionReader(index, section, extent, onRecord);
-        reader.write(plain.subarray(Math.max(0, section.begin - position), section.end - position));
+        content ??= toBuffer(plain);
+        reader ??= createReader(section);
+        reader.write(content.subarray(Math.max(0, section.begin - position), section.end - position));
         if (section.end > end) break;
         reader = undefined;
         sections.shift();
@@ -92,13 +103,15 @@ function createSectionReader(
   extent: RecordExtent,
   onRecord: RecordCallback,
 ): ItemReader {
-  // If a sequence was written twice, the server keeps the first record.
-  let nextSeq = firstSeq;
+  let [previousHigh, previousLow] = splitIntoHalves(firstSeq - 1n);
+  const [lastHigh, lastLow] = splitIntoHalves(lastSeq);
   return createRecordReader(format, extent, (record) => {
-    const { seq } = record;
-    if (seq < nextSeq || seq > lastSeq) return;
-    nextSeq = seq + 1n;
-    if (liveSequences?.has(Number(seq >> 32n), Number(seq & 0xffff_ffffn)) !== false) onRecord(record);
+    const { seqHigh: high, seqLow: low } = record;
+    // If a sequence was written twice, the server keeps the first record.
+    if (!isUint64Greater(high, low, previousHigh, previousLow) || isUint64Greater(high, low, lastHigh, lastLow)) return;
+    previousHigh = high;
+    previousLow = low;
+    if (liveSequences?.has(high, low) !== false) onRecord(record);
   });
 }
 

@@ -5,14 +5,11 @@ const blockSize = 512;
 /** Maximum path length in the basic tar header. The preceding extended header holds the full path. */
 const maxBasicPathLength = 100;
 
-/**
- * Builds the tar header blocks for a file that is added to an archive. The file size is left at 0, to be filled in
- * later.
- */
-export function buildTarFileHeaders(path: string): Uint8Array[] {
+/** Builds the tar header blocks for a file of `size` bytes. */
+export function buildTarFileHeaders(path: string, size = 0): Uint8Array[] {
   const extended = new Pax({ path }).encode();
   const basicPath = path.replace(/[^\x20-\x7e]/g, '').slice(0, maxBasicPathLength);
-  const header = new Header({ path: basicPath, mode: 0o600, size: 0, type: 'File', uname: 'nats', gname: 'nats' });
+  const header = new Header({ path: basicPath, mode: 0o600, size, type: 'File', uname: 'nats', gname: 'nats' });
   const block = Buffer.alloc(blockSize);
   header.encode(block);
   const blocks = Array.from({ length: extended.length / blockSize }, (_, index) =>

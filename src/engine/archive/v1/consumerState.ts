@@ -1,18 +1,21 @@
 import type { ConsumerPosition } from '../../model';
 import { archiveDamagedError } from '../bytes/archiveErrors';
+import type { ConsumerEntries, ConsumerState } from '../bytes/consumerState';
 import { SequenceSet } from '../bytes/sequenceSet';
-import { VarintReader } from '../bytes/varint';
+import { encodeVarints, toZigzag, VarintReader } from '../bytes/varint';
 
 const magic = 22;
 const flagBit = 1n << 63n;
+const second = 1_000_000_000n;
 
 /**
  * Parses a consumer's `o.dat`, version 1 or 2. The file has no checksum, so verification is limited to checking that
  * every number can be parsed and that there are no trailing bytes.
  *
+ * @param entries Receives the pending and redelivered messages, which are otherwise only counted.
  * @throws BackupError `archiveDamaged`
  */
-export function readConsumerState(bytes: Uint8Array): ConsumerPosition {
+export function readConsumerState(bytes: Uint8Array, entries?: ConsumerEntries): ConsumerPosition {
   const version = bytes[1];
   if (bytes[0] !== magic || (version !== 1 && version !== 2))
     throw archiveDamagedError('it does not start with a consumer state header');
@@ -38,18 +41,51 @@ export function readConsumerState(bytes: Uint8Array): ConsumerPosition {
   const ackPending = toEntryCount(readNumber(), bytes.length);
   const pending = new SequenceSet();
   if (ackPending > 0) skipNumbers(1);
+  const baseSeconds = reader.signed;
   for (let i = 0; i < ackPending; i++) {
     const seq = ackFloor.stream + readNumber();
-    skipNumbers(version === 1 ? 1 : 2);
+    const consumerSeq = version === 1 ? 0n : BigInt.asUintN(64, ackFloor.consumer + readNumber());
+    skipNumbers(1);
+    const seconds = version === 1 ? baseSeconds + reader.signed : baseSeconds - reader.signed;
+    entries?.pending.push({ seq, consumerSeq, nanoseconds: BigInt.asIntN(64, seconds * second) });
     // The server keys pending messages by sequence, so duplicates would collapse into one.
     if (seq >= flagBit || !pending.add(Number(seq >> 32n), Number(seq & 0xffff_ffffn))) {
       throw archiveDamagedError(`pending sequence ${seq} is duplicated or out of range`);
     }
   }
   const redelivered = toEntryCount(readNumber(), bytes.length);
-  skipNumbers(2 * redelivered);
+  for (let i = 0; i < redelivered; i++) {
+    const [offset, count] = [readNumber(), readNumber()];
+    // The server ignores an entry that contains a zero.
+    if (offset > 0n && count > 0n)
+      entries?.redelivered.push({ seq: BigInt.asUintN(64, ackFloor.stream + offset), count });
+  }
   if (reader.position !== bytes.length) throw archiveDamagedError('it has unexpected trailing bytes');
   return { delivered, ackFloor, ackPending, redelivered };
+}
+
+/**
+ * Parses a consumer's `o.dat`, including its pending and redelivered messages.
+ *
+ * @throws BackupError `archiveDamaged`
+ */
+export function decodeConsumerState(bytes: Uint8Array): ConsumerState {
+  const entries: ConsumerEntries = { pending: [], redelivered: [] };
+  const { delivered, ackFloor } = readConsumerState(bytes, entries);
+  return { delivered, ackFloor, ...entries };
+}
+
+/** Builds a consumer's `o.dat`, version 2. Like the server, it rounds the times of pending messages down to seconds. */
+export function encodeConsumerState({ delivered, ackFloor, pending, redelivered }: ConsumerState): Uint8Array {
+  const numbers = [ackFloor.consumer, ackFloor.stream, delivered.consumer, delivered.stream, BigInt(pending.length)];
+  const baseSeconds = (pending[0]?.nanoseconds ?? 0n) / second;
+  if (pending.length > 0) numbers.push(toZigzag(baseSeconds));
+  for (const { seq, consumerSeq, nanoseconds } of pending) {
+    numbers.push(seq - ackFloor.stream, consumerSeq - ackFloor.consumer, toZigzag(baseSeconds - nanoseconds / second));
+  }
+  numbers.push(BigInt(redelivered.length));
+  for (const { seq, count } of redelivered) numbers.push(seq - ackFloor.stream, count);
+  return Buffer.concat([Uint8Array.of(magic, 2), encodeVarints(numbers)]);
 }
 
 /**

@@ -7,7 +7,7 @@ import type { SequenceSet } from '../bytes/sequenceSet';
 import type { SourceTally } from '../bytes/sourceTally';
 import type { SpreadTally } from '../bytes/spreadTally';
 import { loadWasm, messageFlags } from '../bytes/wasm';
-import { isUint64Greater, uint64FromHalves } from '../bytes/uint64';
+import { isUint64Greater, readUint32, uint64FromHalves } from '../bytes/uint64';
 
 const hasHeadersBit = 0x8000_0000;
 /** Flags in the upper half of a sequence: erased or skipped, and tombstone (server 2.10 and later). */
@@ -270,8 +270,4 @@ export class MessageBlockScanner {
       last: times !== undefined && times.last > last ? times.last : last,
     };
   }
-}
-
-function readUint32(bytes: Uint8Array, at: number): number {
-  return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }

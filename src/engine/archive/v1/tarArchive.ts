@@ -11,7 +11,7 @@ import type {
 } from '../../model';
 import { describeInvalidName } from '../../util/existingName';
 import { readBlockIndex } from './blockIndex';
-import { readConsumerState } from './consumerState';
+import { decodeConsumerState, readConsumerState } from './consumerState';
 import { truncateConsumerState } from './truncateConsumerState';
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
 import { createBufferingSink, createDiscardingSink } from './fileSinks';
@@ -38,6 +38,8 @@ const maxBlockNumber = 2 ** 32 - 1;
 interface ConsumerFiles {
   meta: MetaFile;
   position?: ConsumerPosition;
+  /** Contents of `o.dat`. Kept only for an observer of consumers. */
+  state?: Uint8Array;
 }
 
 /** The compressed chunk whose content is being read. */
@@ -102,6 +104,7 @@ export class TarArchiveReader {
     const { config, created } = this.requireStreamMeta();
     this.meta.requireVerifiedJson();
     const contents = this.summarize();
+    const consumers = [...this.consumers].map(([name, files]) => this.finishConsumer(name, files));
     const { indexLocation: indexPlace, consumerStateReplacements: ahead } = this;
     return {
       format: 'v1',
@@ -111,8 +114,20 @@ export class TarArchiveReader {
       ...contents,
       ...(indexPlace === undefined ? {} : { index: { ...indexPlace, hides: this.contents.removedOnlyByIndexCount } }),
       ...(ahead.length === 0 ? {} : { ahead }),
-      consumers: [...this.consumers].map(([name, files]) => buildConsumerSnapshot(name, files)),
+      consumers,
     };
+  }
+
+  private finishConsumer(name: string, { meta, position, state }: ConsumerFiles): ConsumerSnapshot {
+    const json = meta.requireVerifiedJson();
+    const config = consumerFromMeta(json);
+    checkConsumerName(name, config);
+    if (position === undefined) throw archiveDamagedError(`obs/${name}/o.dat is missing`);
+    if (state !== undefined) {
+      const created = typeof json.Created === 'string' ? { created: json.Created } : {};
+      this.options.observer?.consumer?.({ name, config, ...created, state: decodeConsumerState(state) });
+    }
+    return { name, config, position };
   }
 
   private openFile(archivedPath: string, size: number): FileSink {
@@ -258,8 +273,9 @@ export class TarArchiveReader {
     const state = createBufferingSink(size, limits.consumer, (bytes) => {
       files.position = readConsumerState(bytes);
       const last = this.maxDeliveredSeq(files.meta.json);
-      if (files.position.delivered.stream <= last) return;
-      ({ bytes: truncatedState, position: files.position } = truncateConsumerState(bytes, files.position, last));
+      if (files.position.delivered.stream > last)
+        ({ bytes: truncatedState, position: files.position } = truncateConsumerState(bytes, files.position, last));
+      if (this.options.observer?.consumer !== undefined) files.state = truncatedState ?? bytes;
     });
     return this.trackLocation(size, state, (place) => {
       if (truncatedState === undefined) return;
@@ -293,13 +309,6 @@ export class TarArchiveReader {
     requireWithinLimit(this.consumers.size, limits.consumers, 'the number of consumers');
     return files;
   }
-}
-
-function buildConsumerSnapshot(name: string, files: ConsumerFiles): ConsumerSnapshot {
-  const config = consumerFromMeta(files.meta.requireVerifiedJson());
-  checkConsumerName(name, config);
-  if (files.position === undefined) throw archiveDamagedError(`obs/${name}/o.dat is missing`);
-  return { name, config, position: files.position };
 }
 
 function throwServerError(bytes: Uint8Array): never {

@@ -1,11 +1,4 @@
-import type {
-  ConsumerPosition,
-  ConsumerSnapshot,
-  JsonObject,
-  JsonValue,
-  SequencePair,
-  StreamConfig,
-} from '../../model';
+import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
 import { hasMessageId } from '../../util/hasMessageId';
 import { describeInvalidName } from '../../util/existingName';
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
@@ -22,14 +15,15 @@ import type { ContentSummary } from '../v1/tarArchive';
 import { VarintReader } from '../bytes/varint';
 import { loadWasm, messageFlags } from '../bytes/wasm';
 import { isUint64Greater, uint64FromHalves } from '../bytes/uint64';
+import { decodeConsumerStateJson, parseUint64, readPosition } from './consumerStateJson';
 import { RejectionRiskTracker } from './rejectionRiskTracker';
 import { countOf } from '../../util/countOf';
 
 /** Magic string at the start of the uncompressed content of a V2 archive. */
 export const natsArchiveMagic = 'NATSARC1';
 
-const stateEntryName = 'state.json';
-const consumerPrefix = 'consumers/';
+export const stateEntryName = 'state.json';
+export const consumerPrefix = 'consumers/';
 /** Maximum size in bytes of the headers that a server accepts. Larger headers are not inspected. */
 const maxHeaderBytes = 64 * 1024;
 /** Multiplier for the upper 32-bit half of a number. */
@@ -343,59 +337,9 @@ export class NatsArchiveReader {
     this.configurationBytes += stringifyJson(json.config).length;
     requireWithinLimit(this.configurationBytes, limits.configurations, 'the total size of the consumer configurations');
     if (!isObject(json.state)) throw archiveDamagedError(`${entry} has no state`);
-    this.consumers.set(name, {
-      name,
-      config: json.config,
-      position: readPosition(json.state, entry),
-    });
+    const [config, position] = [json.config, readPosition(json.state, entry)];
+    this.consumers.set(name, { name, config, position });
+    this.observer?.consumer?.({ name, config, state: decodeConsumerStateJson(json.state, position) });
     if (this.consumers.size === this.state.consumers) this.expectedItem = 'message';
   }
-}
-
-/**
- * Parses a consumer state in the JSON format of server 2.15.
- *
- * @throws BackupError `archiveDamaged` if server 2.15 would reject it.
- */
-function readPosition(state: JsonObject, description: string): ConsumerPosition {
-  const delivered = readSequencePair(state.delivered, `"delivered" in ${description}`);
-  const ackFloor = readSequencePair(state.ack_floor, `"ack_floor" in ${description}`);
-  if (ackFloor.consumer > delivered.consumer || ackFloor.stream > delivered.stream) {
-    throw archiveDamagedError(`${description} has an ack floor above its last delivered sequence`);
-  }
-  const pending = keysOf(state.pending, `"pending" in ${description}`);
-  for (const key of pending) {
-    const seq = /^[1-9]\d{0,19}$/.test(key) ? BigInt(key) : -1n;
-    if (seq <= ackFloor.stream || seq > delivered.stream)
-      throw archiveDamagedError(`pending sequence ${key} in ${description} is out of range`);
-    if (hasInt64Overflow((state.pending as JsonObject)[key]))
-      throw archiveDamagedError(`pending sequence ${key} in ${description} has an invalid timestamp`);
-  }
-  const redelivered = keysOf(state.redelivered, `"redelivered" in ${description}`).length;
-  return { delivered, ackFloor, ackPending: pending.length, redelivered };
-}
-
-/** Checks for a value that overflows the signed 64-bit integer that the server uses for timestamps. */
-function hasInt64Overflow(value: JsonValue | undefined): boolean {
-  return isObject(value) && Object.values(value).some((each) => typeof each === 'bigint' && each >= 1n << 63n);
-}
-
-function readSequencePair(value: JsonValue | undefined, description: string): SequencePair {
-  if (!isObject(value)) throw archiveDamagedError(`${description} is missing`);
-  return { consumer: parseUint64(value.consumer_seq, description), stream: parseUint64(value.stream_seq, description) };
-}
-
-function keysOf(value: JsonValue | undefined, description: string): string[] {
-  if (value === undefined || value === null) return [];
-  if (!isObject(value)) throw archiveDamagedError(`${description} is unreadable`);
-  return Object.keys(value);
-}
-
-/** Converts a JSON value to an unsigned 64-bit integer. */
-function parseUint64(value: JsonValue | undefined, description: string): bigint {
-  if (typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value))) {
-    const exact = BigInt(value);
-    if (exact >= 0n && exact < 1n << 64n) return exact;
-  }
-  throw archiveDamagedError(`${description} is not an unsigned 64-bit integer`);
 }

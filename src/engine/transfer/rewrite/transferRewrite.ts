@@ -1,13 +1,87 @@
+import { BucketRenamer } from '../../archive/change/bucketRenamer';
+import { createMessageFilter } from '../../archive/change/messageFilter';
+import type { MessageBatches } from '../../archive/messages/messageSource';
+import type { LastMessage, StreamContent } from '../../archive/write/streamContent';
+import { writeArchiveV1 } from '../../archive/write/writeArchiveV1';
+import { writeArchiveV2 } from '../../archive/write/writeArchiveV2';
 import { BackupError } from '../../errors';
+import type { ArchiveSummary, StreamConfig } from '../../model';
 import type { TransferProgress } from '../../progress';
+import { isServerTime, parseTimeToNanoseconds } from '../../util/serverTime';
 import type { RewriteTask, RewriteTaskResult } from '../threads/rewriteTask';
+import { openOriginal, type OriginalArchive } from './openOriginal';
+import { writeVerifiedCopy } from './writeVerifiedCopy';
 
-/** Verifies an archive, and writes and verifies a changed copy, in the calling thread. */
-export function transferRewrite(
+/**
+ * Verifies an archive, and writes and verifies a changed copy, in the calling thread.
+ *
+ * @throws BackupError like `transferVerify`; `limitExceeded` if the new format cannot hold a message; `diskFull`,
+ * `fileAccess`; `internal` if the copy does not account for every message of the original
+ */
+export async function transferRewrite(
   task: RewriteTask,
-  _emit: (progress: TransferProgress) => void,
-  _signal: AbortSignal,
-  _workerFile: string,
+  emit: (progress: TransferProgress) => void,
+  signal: AbortSignal,
+  workerFile: string,
 ): Promise<RewriteTaskResult> {
-  return Promise.reject(new BackupError('notSupported', `Stream ${task.stream} cannot be rewritten yet.`));
+  const original = await openOriginal(task, emit, signal, workerFile);
+  const { summary } = original;
+  const { filter = {}, format = summary.format, rename } = task.changes;
+  const isKept = createMessageFilter(filter);
+  const renamer = rename && new BucketRenamer(rename.from, rename.to);
+  let dropped = 0;
+  async function* readChangedMessages(): MessageBatches {
+    dropped = 0;
+    for await (const batch of original.readMessages(format === 'v1' ? 1 : 2)) {
+      const kept = batch.filter(isKept);
+      dropped += batch.length - kept.length;
+      yield renamer === undefined ? kept : kept.map((message) => renamer.renameMessage(message));
+    }
+  }
+  const content: StreamContent = {
+    config: chooseConfig(task, summary),
+    created: summary.created,
+    messages: readChangedMessages,
+    last: await findLastMessage(task, original),
+    consumers: original.consumers.map((each) => ({
+      ...each,
+      config: renamer?.renameConsumer(each.config) ?? each.config,
+    })),
+  };
+  const writeArchive = format === 'v1' ? writeArchiveV1 : writeArchiveV2;
+  const { copy, state } = await writeVerifiedCopy(task, (write) => writeArchive(content, write));
+  assertNothingLost(task, summary, copy.summary, dropped);
+  // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
+  copy.summary.exact ||= summary.exact;
+  return { original: summary, copy, state, dropped };
+}
+
+/** Returns the configuration for a V1 copy's `meta.inf`, with the storage type that the restore will request. */
+function chooseConfig({ stream, config, sent }: RewriteTask, summary: ArchiveSummary): StreamConfig {
+  const known = summary.config ?? config ?? sent;
+  return { ...known, name: summary.stream ?? stream, ...(sent?.storage !== undefined && { storage: sent.storage }) };
+}
+
+/**
+ * Returns the last sequence and its time. If that message was removed and no state has its time, uses the time of the
+ * last remaining message.
+ */
+async function findLastMessage({ state }: RewriteTask, original: OriginalArchive): Promise<LastMessage> {
+  const { lastSeq: seq, declared = state } = original.summary;
+  const { last_seq: declaredSeq, last_ts: time } = declared ?? {};
+  const isCurrent = (typeof declaredSeq === 'number' || typeof declaredSeq === 'bigint') && BigInt(declaredSeq) === seq;
+  const nanoseconds = isCurrent && typeof time === 'string' && isServerTime(time) ? parseTimeToNanoseconds(time) : 0n;
+  return { seq, nanoseconds: nanoseconds > 0n ? nanoseconds : await original.readLastTimestamp() };
+}
+
+function assertNothingLost(task: RewriteTask, original: ArchiveSummary, copy: ArchiveSummary, dropped: number): void {
+  const differences = [
+    ['number of kept and dropped messages', copy.messages + dropped, original.messages + (original.uncounted ?? 0)],
+    ['last sequence', copy.lastSeq, original.lastSeq],
+    ['number of consumers', copy.consumers.length, original.consumers.length],
+  ].filter(([, actual, expected]) => actual !== expected);
+  if (differences.length === 0) return;
+  const details = differences.map(([what, actual, expected]) => `the ${what} is ${actual} instead of ${expected}`);
+  const text = `The rewritten archive of stream ${task.stream} does not match the backup: ${details.join(', ')}.`;
+  throw new BackupError('internal', `${text} The backup is unchanged. Report this error.`);
 }

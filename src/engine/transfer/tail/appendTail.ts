@@ -1,8 +1,8 @@
 import { mergeMessages } from '../../archive/merge/mergeMessages';
-import { filterEntries, type MessageSource } from '../../archive/merge/messageSource';
+import { filterMessages, type MessageSource } from '../../archive/messages/messageSource';
 import { reconcileObjects } from '../../archive/merge/reconcileObjects';
-import { readEntries, type EntryBatches } from '../../archive/v2/readEntries';
-import { computeStreamState } from '../../archive/write/computeStreamState';
+import { readEntries } from '../../archive/messages/readEntries';
+import { ContentTally } from '../../archive/write/contentTally';
 import { writeBackupJson } from '../../backupSet/read/backupJson';
 import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
 import { removeSnapshot } from '../../backupSet/write/removeSnapshot';
@@ -63,14 +63,16 @@ async function buildMergedArchive(
   try {
     const last = await spoolTail(task, connection, spool, signal);
     if (last === undefined) return undefined;
-    const readOriginalEntries = (): EntryBatches => readEntries(readChunks(task.archivePath, { signal }));
-    const snapshot: MessageSource = () => filterEntries(readOriginalEntries(), ({ seq }) => seq > 0n);
+    const readOriginalEntries = () => readEntries(readChunks(task.archivePath, { signal }));
+    const snapshot: MessageSource = () => filterMessages(readOriginalEntries(), ({ seq }) => seq > 0n);
     const tail: MessageSource = () => readEntries(readChunks(spool.path, { signal }));
     const merged = await mergeMessages(task.config, snapshot, tail);
     const messages = task.stream.startsWith('OBJ_')
       ? await reconcileAndCheckObjects(task, connection, merged, tail)
       : merged;
-    const measuredState = await computeStreamState(messages(), last, task.config.storage);
+    const tally = new ContentTally({ last, consumers: [] }, task.config.storage);
+    for await (const batch of messages()) tally.add(batch);
+    const measuredState = tally.buildState();
     assertWithinLimits(task.config, measuredState);
     return await rewriteArchive(task, readOriginalEntries(), messages(), measuredState);
   } finally {

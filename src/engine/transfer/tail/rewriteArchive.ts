@@ -1,6 +1,8 @@
 import { createArchiveVerifier } from '../../archive/open';
-import type { ArchiveEntry, EntryBatches } from '../../archive/v2/readEntries';
-import { writeArchiveV2 } from '../../archive/write/writeArchiveV2';
+import type { MessageRecord } from '../../archive/messages/messageRecord';
+import { forEachMessage, type MessageBatches } from '../../archive/messages/messageSource';
+import { stateEntryName } from '../../archive/v2/natsArchive';
+import { EntryWriter } from '../../archive/write/entryWriter';
 import { openArchiveFile, type ArchiveSink } from '../../backupSet/write/openArchiveFile';
 import type { ArchiveSummary, JsonObject } from '../../model';
 import { objectOf } from '../../nats/api/replies';
@@ -21,27 +23,25 @@ export interface RewrittenArchive {
  */
 export async function rewriteArchive(
   { stream, state, folder }: TailTask,
-  original: EntryBatches,
-  messages: EntryBatches,
+  original: MessageBatches,
+  messages: MessageBatches,
   measuredState: JsonObject,
 ): Promise<RewrittenArchive> {
-  async function* entries(): AsyncGenerator<readonly ArchiveEntry[], void> {
-    for await (const batch of original) {
-      const metadataEntries = batch.filter(({ seq }) => seq === 0n);
-      yield metadataEntries.map((entry) =>
-        entry.name === 'state.json' ? mergeJsonFields(entry, measuredState) : entry,
-      );
-      if (metadataEntries.length < batch.length) break;
-    }
-    yield* messages;
-  }
   const verifier = createArchiveVerifier({ stream });
   const file = openArchiveFile(folder);
   try {
-    for await (const chunk of writeArchiveV2(entries())) {
+    const writer = new EntryWriter((chunk) => {
       verifier.write(chunk);
       file.write(chunk);
+    });
+    for await (const batch of original) {
+      const metadataEntries = batch.filter(({ seq }) => seq === 0n);
+      for (const entry of metadataEntries)
+        writer.add(entry.subjectKey === stateEntryName ? mergeJsonFields(entry, measuredState) : entry);
+      if (metadataEntries.length < batch.length) break;
     }
+    await forEachMessage(messages, (message) => writer.add(message));
+    writer.end();
     return { file, summary: verifier.end(), state: { ...state, ...measuredState } };
   } catch (error) {
     file.abort();
@@ -49,7 +49,7 @@ export async function rewriteArchive(
   }
 }
 
-function mergeJsonFields(entry: ArchiveEntry, fields: JsonObject): ArchiveEntry {
+function mergeJsonFields(entry: MessageRecord, fields: JsonObject): MessageRecord {
   const json = objectOf(parseJson(new TextDecoder().decode(entry.body)));
-  return { ...entry, body: Buffer.from(stringifyJson({ ...json, ...fields })) };
+  return entry.with({ body: Buffer.from(stringifyJson({ ...json, ...fields })) });
 }

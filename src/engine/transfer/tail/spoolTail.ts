@@ -1,5 +1,5 @@
-import type { ArchiveEntry } from '../../archive/v2/readEntries';
-import { writeArchiveV2 } from '../../archive/write/writeArchiveV2';
+import { MessageRecord } from '../../archive/messages/messageRecord';
+import { EntryWriter } from '../../archive/write/entryWriter';
 import type { ArchiveSink } from '../../backupSet/write/openArchiveFile';
 import { BackupError } from '../../errors';
 import { apiRequest } from '../../nats/api/apiRequest';
@@ -25,17 +25,14 @@ export async function spoolTail(
   connection: ServerConnection,
   file: ArchiveSink,
   signal: AbortSignal,
-): Promise<ArchiveEntry | undefined> {
+): Promise<MessageRecord | undefined> {
   const nextMessage = (from: bigint) => readNextRawMessage(connection, task.stream, from, '>', replyTimeoutMs);
-  let last: ArchiveEntry | undefined;
-  async function* entries(): AsyncGenerator<ArchiveEntry[], void> {
-    for await (const messages of readTail({ ...task, nextMessage }, signal)) {
-      const batch = messages.map(toEntry);
-      last = batch.at(-1) ?? last;
-      yield batch;
-    }
+  let last: MessageRecord | undefined;
+  const writer = new EntryWriter((chunk) => file.write(chunk));
+  for await (const messages of readTail({ ...task, nextMessage }, signal)) {
+    for (const message of messages) writer.add((last = toRecord(message)));
   }
-  for await (const chunk of writeArchiveV2(entries())) file.write(chunk);
+  writer.end();
   await assertSameStream(task, connection);
   return last;
 }
@@ -51,11 +48,17 @@ export async function assertSameStream({ stream, created }: TailTask, connection
   throw new BackupError('changedMeanwhile', 'The stream was recreated during the backup. Back it up again.');
 }
 
-function toEntry({ seq, time, subject, headers, body }: RawMessage): ArchiveEntry {
+function toRecord({ seq, time, subject, headers, body }: RawMessage): MessageRecord {
   // The reply is JSON, in which the server writes U+FFFD for bytes that are not UTF-8.
   if (subject.includes('\uFFFD')) {
     const text = `The subject of message ${seq} is not valid UTF-8. Back up the stream while nothing writes to it.`;
     throw new BackupError('notSupported', text);
   }
-  return { name: Buffer.from(subject).toString('latin1'), time: parseTimeToNanoseconds(time), seq, headers, body };
+  return MessageRecord.from({
+    seq,
+    nanoseconds: parseTimeToNanoseconds(time),
+    subject: Buffer.from(subject),
+    headers,
+    body,
+  });
 }

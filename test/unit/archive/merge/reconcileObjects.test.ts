@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { forEachEntry } from '../../../../src/engine/archive/merge/messageSource';
+import { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
+import { forEachMessage } from '../../../../src/engine/archive/messages/messageSource';
 import { reconcileObjects } from '../../../../src/engine/archive/merge/reconcileObjects';
 
 const createChunkMessage = (nuid: string) => ({ name: `$O.B.C.${nuid}`, body: 'data' });
@@ -12,7 +13,8 @@ type Message = ReturnType<typeof createChunkMessage>;
 
 async function reconcile(older: Message[], newer: Message[], subjectsOnServer: string[] = []) {
   const entries = [...older, ...newer].map(({ name, body }, index) => {
-    return { name, seq: BigInt(index + 1), time: 0n, headers: new Uint8Array(), body: Buffer.from(body) };
+    const parts = { subject: Buffer.from(name), headers: new Uint8Array(), body: Buffer.from(body) };
+    return MessageRecord.from({ seq: BigInt(index + 1), nanoseconds: 0n, ...parts });
   });
   const { messages, inconsistent } = await reconcileObjects(
     () => Readable.from([entries]),
@@ -20,7 +22,7 @@ async function reconcile(older: Message[], newer: Message[], subjectsOnServer: s
     (subject) => Promise.resolve(subjectsOnServer.includes(subject)),
   );
   const subjects: string[] = [];
-  await forEachEntry(messages(), ({ name }) => subjects.push(name));
+  await forEachMessage(messages(), ({ subjectKey }) => subjects.push(subjectKey));
   return { subjects, inconsistent };
 }
 

@@ -1,0 +1,58 @@
+import type { MessageFilter } from '../../model';
+import { parseTimeToNanoseconds } from '../../util/serverTime';
+import { isUint64Greater, splitIntoHalves } from '../bytes/uint64';
+import type { MessageRecord } from '../messages/messageRecord';
+
+type MessageTest = (message: MessageRecord) => boolean;
+
+const dot = 0x2e;
+const [minInt64, maxInt64] = [-(2n ** 63n), 2n ** 63n - 1n];
+
+/**
+ * Returns a function that checks whether a filter keeps a message. A time applies to each message separately. If the
+ * server's clock went back, a message can therefore be kept although one with a lower sequence is dropped.
+ */
+export function createMessageFilter({ until, subjects }: MessageFilter): MessageTest {
+  const isEarlyEnough = createUntilTest(until);
+  if (subjects === undefined || subjects.length === 0) return isEarlyEnough;
+  const subjectTests = subjects.map(createSubjectTest);
+  return (message) => isEarlyEnough(message) && subjectTests.some((matches) => matches(message));
+}
+
+function createUntilTest(until: MessageFilter['until']): MessageTest {
+  if (until === undefined) return () => true;
+  if ('seq' in until) {
+    const [high, low] = splitIntoHalves(clamp(until.seq, 0n, maxInt64));
+    return ({ seqHigh, seqLow }) => !isUint64Greater(seqHigh, seqLow, high, low);
+  }
+  const [high, low] = splitIntoHalves(clamp(parseTimeToNanoseconds(until.time), minInt64, maxInt64));
+  // Timestamps are signed, so compare their upper halves as signed integers.
+  return ({ timeHigh, timeLow }) => !isUint64Greater(timeHigh | 0, timeLow, high | 0, low);
+}
+
+function clamp(value: bigint, min: bigint, max: bigint): bigint {
+  return value < min ? min : value > max ? max : value;
+}
+
+/** Matches the bytes of a subject, because it need not be valid UTF-8 and a string for each message would be slow. */
+function createSubjectTest(filter: string): MessageTest {
+  const tokens = filter.split('.');
+  const hasFullWildcard = tokens.at(-1) === '>';
+  const literals = tokens.map((token) => (token === '*' || token === '>' ? undefined : Buffer.from(token)));
+  return ({ bytes, subjectAt, subjectSize }) => {
+    const end = subjectAt + subjectSize;
+    let at = subjectAt;
+    for (const literal of literals) {
+      if (at > end) return false;
+      if (literal === undefined) {
+        while (at < end && bytes[at] !== dot) at++;
+      } else {
+        if (at + literal.length > end) return false;
+        for (let i = 0; i < literal.length; i++) if (bytes[at++] !== literal[i]) return false;
+        if (at < end && bytes[at] !== dot) return false;
+      }
+      at++;
+    }
+    return hasFullWildcard || at > end;
+  };
+}

@@ -1,0 +1,77 @@
+import { splitIntoHalves, uint64FromHalves } from '../bytes/uint64';
+
+/** The parts of a message, for {@link MessageRecord.from}. */
+export type MessageFields = Pick<MessageRecord, 'seq' | 'nanoseconds'> &
+  Record<'subject' | 'headers' | 'body', Uint8Array>;
+
+/**
+ * A message in an archive. Its parts are offsets into `bytes`, and its numbers are unsigned 32-bit halves, because a
+ * view or a bigint for each message would dominate the time to copy an archive. The getters create those on request.
+ */
+export class MessageRecord {
+  seqHigh = 0;
+  seqLow = 0;
+  /** Upper half of the timestamp, in two's complement. */
+  timeHigh = 0;
+  timeLow = 0;
+  subjectAt = 0;
+  subjectSize = 0;
+  /** Offset of the headers. The body follows them directly. */
+  headersAt = 0;
+  headersSize = 0;
+  /** Size of the complete body, even if `bytes` holds only its start. */
+  bodySize = 0;
+
+  constructor(public bytes: Buffer) {}
+
+  /** Creates a record that has its own copy of the given parts. */
+  static from({ seq, nanoseconds, subject, headers, body }: MessageFields): MessageRecord {
+    const record = new MessageRecord(Buffer.concat([subject, headers, body]));
+    [record.seqHigh, record.seqLow] = splitIntoHalves(seq);
+    [record.timeHigh, record.timeLow] = splitIntoHalves(nanoseconds);
+    record.subjectSize = record.headersAt = subject.length;
+    record.headersSize = headers.length;
+    record.bodySize = body.length;
+    return record;
+  }
+
+  get seq(): bigint {
+    return uint64FromHalves(this.seqHigh, this.seqLow);
+  }
+
+  /** Timestamp in nanoseconds since the Unix epoch. */
+  get nanoseconds(): bigint {
+    return BigInt.asIntN(64, uint64FromHalves(this.timeHigh, this.timeLow));
+  }
+
+  /** View of the subject, which need not be valid UTF-8. */
+  get subject(): Buffer {
+    return this.bytes.subarray(this.subjectAt, this.subjectAt + this.subjectSize);
+  }
+
+  /** The subject with one character per byte (Latin-1), so that different subjects have different keys. */
+  get subjectKey(): string {
+    return this.bytes.toString('latin1', this.subjectAt, this.subjectAt + this.subjectSize);
+  }
+
+  /** View of the header block. Empty if the message has no headers. */
+  get headers(): Buffer {
+    return this.bytes.subarray(this.headersAt, this.headersAt + this.headersSize);
+  }
+
+  /** View of the body. */
+  get body(): Buffer {
+    return this.bytes.subarray(this.headersAt + this.headersSize, this.end);
+  }
+
+  /** Offset of the end of the body. */
+  get end(): number {
+    return this.headersAt + this.headersSize + this.bodySize;
+  }
+
+  /** Returns a copy in its own memory, with the given parts replaced. */
+  with(changes: Partial<MessageFields> = {}): MessageRecord {
+    const { seq, nanoseconds, subject, headers, body } = this;
+    return MessageRecord.from({ seq, nanoseconds, subject, headers, body, ...changes });
+  }
+}

@@ -1,0 +1,132 @@
+import { BackupError } from '../../errors';
+import { hashKeys } from '../bytes/highwayHash';
+import { limits } from '../bytes/limits';
+import { splitIntoHalves, uint64FromHalves } from '../bytes/uint64';
+import { encodeVarints, toZigzag } from '../bytes/varint';
+import { loadWasm } from '../bytes/wasm';
+import type { MessageRecord } from '../messages/messageRecord';
+import type { LastMessage } from './streamContent';
+
+const targetBlockBytes = 4 * 1024 * 1024;
+/** Maximum number of missing sequences that are filled with erased records. A larger gap starts a new block. */
+const maxFilledGap = 1000;
+const hasHeadersBit = 0x8000_0000;
+const erasedBit = 0x8000_0000;
+const recordHeaderSize = 22;
+const hashSize = 8;
+const emptyRecordSize = recordHeaderSize + hashSize;
+const maxSubjectBytes = 0xffff;
+const blockIndexHeader = Uint8Array.of(22, 1);
+
+/**
+ * Writes messages as the block files of a V1 archive, in a layout that servers 2.9.10 to 2.15 all read. It has no
+ * tombstones, which 2.9 misreads as messages, and no gaps within a block, which 2.9.10 cannot read past.
+ */
+export class BlockWriter {
+  private block = Buffer.allocUnsafeSlow(targetBlockBytes);
+  private view = new DataView(this.block.buffer);
+  private size = 0;
+  private blockCount = 0;
+  private lastSeqHigh = 0;
+  private lastSeqLow = 0;
+
+  /** @param writeFile Receives each file. Its bytes are valid only during the call. */
+  constructor(
+    private readonly stream: string,
+    private readonly writeFile: (path: string, bytes: Uint8Array) => void,
+  ) {}
+
+  /** @throws BackupError `limitExceeded` if a file store cannot hold the message. */
+  add(message: MessageRecord): void {
+    const { bytes, seqHigh, seqLow, subjectAt, subjectSize, headersAt, headersSize, end } = message;
+    const size = emptyRecordSize + subjectSize + (headersSize > 0 ? 4 : 0) + end - headersAt;
+    if (size > limits.record || subjectSize > maxSubjectBytes) throw this.createSizeError(message);
+    const gap = (seqHigh - this.lastSeqHigh) * 0x1_0000_0000 + (seqLow - this.lastSeqLow) - 1;
+    if (gap > maxFilledGap || this.size + gap * emptyRecordSize + size > targetBlockBytes) this.flush();
+    if (this.size > 0) this.fillGap(gap, message);
+    if (size > this.block.length) this.view = new DataView((this.block = Buffer.allocUnsafeSlow(size)).buffer);
+    const at = this.size + recordHeaderSize;
+    this.appendRecord(size, seqHigh, seqLow, message.timeHigh, message.timeLow);
+    this.view.setUint16(at - 2, subjectSize, true);
+    if (headersSize === 0 && subjectAt + subjectSize === headersAt) {
+      bytes.copy(this.block, at, subjectAt, end);
+    } else {
+      bytes.copy(this.block, at, subjectAt, subjectAt + subjectSize);
+      if (headersSize > 0) {
+        this.view.setUint32(at - recordHeaderSize, size | hasHeadersBit, true);
+        this.view.setUint32(at + subjectSize, headersSize, true);
+      }
+      bytes.copy(this.block, at + subjectSize + (headersSize > 0 ? 4 : 0), headersAt, end);
+    }
+    this.lastSeqHigh = seqHigh;
+    this.lastSeqLow = seqLow;
+  }
+
+  /**
+   * Writes the remaining messages. If the last message of the stream is not among them, adds a block with an erased
+   * record for it, without which the server would reuse sequences.
+   */
+  end({ seq, nanoseconds }: LastMessage): void {
+    this.flush();
+    if (seq <= uint64FromHalves(this.lastSeqHigh, this.lastSeqLow)) return;
+    const [high, low] = splitIntoHalves(seq);
+    this.appendRecord(emptyRecordSize, high | erasedBit, low, ...splitIntoHalves(nanoseconds));
+    const block = this.finishBlock();
+    // Without an index for this block, server 2.9.10 reports 0 as the first sequence of an empty stream.
+    const numbers = encodeVarints([0n, 0n, seq + 1n, 0n, seq, toZigzag(nanoseconds), 0n]);
+    this.writeFile(
+      `msgs/${this.blockCount}.idx`,
+      Buffer.concat([blockIndexHeader, numbers, block.subarray(-hashSize)]),
+    );
+    this.writeFile(`msgs/${this.blockCount}.blk`, block);
+  }
+
+  private fillGap(count: number, next: MessageRecord): void {
+    for (let low = this.lastSeqLow + 1; low <= this.lastSeqLow + count; low++) {
+      const high = this.lastSeqHigh + (low > 0xffff_ffff ? 1 : 0);
+      this.appendRecord(emptyRecordSize, high | erasedBit, low, next.timeHigh, next.timeLow);
+    }
+  }
+
+  /** Reserves `size` bytes for a record, and writes its header with an empty subject. */
+  private appendRecord(size: number, seqHigh: number, seqLow: number, timeHigh: number, timeLow: number): void {
+    const { view, size: at } = this;
+    view.setUint32(at, size, true);
+    view.setUint32(at + 4, seqLow, true);
+    view.setUint32(at + 8, seqHigh, true);
+    view.setUint32(at + 12, timeLow, true);
+    view.setUint32(at + 16, timeHigh, true);
+    view.setUint16(at + 20, 0, true);
+    this.size += size;
+  }
+
+  private flush(): void {
+    if (this.size === 0) return;
+    const block = this.finishBlock();
+    this.writeFile(`msgs/${this.blockCount}.blk`, block);
+  }
+
+  /** Numbers the block, fills in the checksums of its records, and returns it. */
+  private finishBlock(): Buffer {
+    const { block, view, size } = this;
+    const wasm = loadWasm();
+    wasm.beginHash(hashKeys.block(this.stream, ++this.blockCount));
+    // `record` verifies a record in WebAssembly's copy of the block, and outputs the correct checksum either way.
+    const address = wasm.addressOf(block, 0, size);
+    for (let at = 0; at < size;) {
+      wasm.call.record(address + at);
+      at += view.getUint32(at, true) & ~hasHeadersBit;
+      view.setUint32(at - hashSize, wasm.results[8]!, true);
+      view.setUint32(at - hashSize / 2, wasm.results[9]!, true);
+    }
+    this.size = 0;
+    return block.subarray(0, size);
+  }
+
+  private createSizeError({ seq }: MessageRecord): BackupError {
+    const text =
+      `Message ${seq} of stream ${this.stream} is too large for file storage, which allows 32 MiB for a message and ` +
+      '64 KiB for its subject. Restore the stream with memory storage on nats-server 2.15 or later.';
+    return new BackupError('limitExceeded', text);
+  }
+}

@@ -1,0 +1,86 @@
+import { BackupError } from '../../errors';
+import type { JsonObject, StreamConfig } from '../../model';
+import { formatNanosecondTime } from '../../util/serverTime';
+import type { ArchivedConsumer, ConsumerState } from '../bytes/consumerState';
+import { SequenceSet } from '../bytes/sequenceSet';
+import { SubjectCounts } from '../bytes/subjectCounts';
+import { splitIntoHalves } from '../bytes/uint64';
+import type { MessageRecord } from '../messages/messageRecord';
+import type { LastMessage, StreamContent } from './streamContent';
+
+/** Go's zero time, which a server reports for a message that does not exist. */
+const zeroTime = '0001-01-01T00:00:00Z';
+
+/** Derives the stream state and the consumer states of a new archive from its messages. */
+export class ContentTally {
+  private readonly subjects = new SubjectCounts();
+  /** Sequences of the messages. Collected only if a consumer refers to individual messages. */
+  private readonly sequences: SequenceSet | undefined;
+  private first: LastMessage | undefined;
+  private highestSeq = 0n;
+  private count = 0;
+  private bytes = 0;
+
+  /** @param storage Storage type whose record overhead counts toward the size of the stream. */
+  constructor(
+    private readonly content: Pick<StreamContent, 'last' | 'consumers'>,
+    private readonly storage: StreamConfig['storage'],
+  ) {
+    const hasEntries = content.consumers.some(({ state }) => state.pending.length + state.redelivered.length > 0);
+    this.sequences = hasEntries ? new SequenceSet() : undefined;
+  }
+
+  add(batch: readonly MessageRecord[]): void {
+    const [first] = batch;
+    if (first === undefined) return;
+    this.first ??= { seq: first.seq, nanoseconds: first.nanoseconds };
+    this.highestSeq = batch.at(-1)!.seq;
+    this.count += batch.length;
+    const isMemory = this.storage === 'memory';
+    for (const { bytes, subjectAt, subjectSize, headersSize, bodySize, seqHigh, seqLow } of batch) {
+      this.bytes += (isMemory ? 16 : headersSize > 0 ? 34 : 30) + subjectSize + headersSize + bodySize;
+      this.subjects.add(bytes, subjectAt, subjectAt + subjectSize);
+      this.sequences?.add(seqHigh, seqLow);
+    }
+  }
+
+  /** Returns the fields of the stream state that depend on the messages, in the form of `state.json` and `backup.json`. */
+  buildState(): JsonObject {
+    const { first, count } = this;
+    const { last } = this.content;
+    if (this.highestSeq > last.seq)
+      throw new BackupError('internal', `Message ${this.highestSeq} is after the last sequence, ${last.seq}.`);
+    const isUnused = last.seq === 0n;
+    return {
+      messages: count,
+      bytes: this.bytes,
+      first_seq: first?.seq ?? (isUnused ? 0n : last.seq + 1n),
+      first_ts: first === undefined ? zeroTime : formatTime(first.nanoseconds),
+      last_seq: last.seq,
+      last_ts: isUnused || last.nanoseconds === 0n ? zeroTime : formatTime(last.nanoseconds),
+      num_subjects: this.subjects.size,
+      num_deleted: first === undefined ? 0 : last.seq - first.seq + 1n - BigInt(count),
+    };
+  }
+
+  /** Returns the consumers without their references to messages that the archive does not contain. */
+  buildConsumers(): ArchivedConsumer[] {
+    return this.content.consumers.map((consumer) => ({ ...consumer, state: this.trimState(consumer.state) }));
+  }
+
+  private trimState(state: ConsumerState): ConsumerState {
+    const { delivered, ackFloor } = state;
+    const isKept = ({ seq }: { seq: bigint }) => this.sequences?.has(...splitIntoHalves(seq)) === true;
+    // Server 2.15 rejects a V2 archive with a pending message outside this range.
+    const pending = state.pending.filter(({ seq }) => seq > ackFloor.stream && seq <= delivered.stream).filter(isKept);
+    const redelivered = state.redelivered.filter(isKept);
+    // The server advances the ack floor once no acknowledgments are pending.
+    const isFullyAcknowledged = state.pending.length > 0 && pending.length + redelivered.length === 0;
+    return { delivered, ackFloor: isFullyAcknowledged ? delivered : ackFloor, pending, redelivered };
+  }
+}
+
+/** Formats a timestamp without trailing zeros, as the server does, so that equal times produce equal strings. */
+function formatTime(nanoseconds: bigint): string {
+  return formatNanosecondTime(nanoseconds).replace(/\.?0*Z$/, 'Z');
+}

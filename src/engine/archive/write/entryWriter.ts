@@ -1,0 +1,62 @@
+import { maxVarintBytes, writeVarint } from '../bytes/varint';
+import type { MessageRecord } from '../messages/messageRecord';
+import { S2Writer, s2Header, encodeSmallestS2Chunk } from '../s2/writeS2';
+import { natsArchiveMagic } from '../v2/natsArchive';
+import type { WriteBytes } from './streamContent';
+
+const endMarker = new Uint8Array(5);
+/** Maximum size of an entry header, which consists of five varints. */
+const maxEntryHeaderBytes = 5 * maxVarintBytes;
+/** Size of the buffer that collects small entries, so that the compressor receives few large slices. */
+const bufferSize = 256 * 1024;
+
+/** Encodes records as the entries of a compressed V2 archive. */
+export class EntryWriter {
+  private readonly s2 = new S2Writer(encodeSmallestS2Chunk);
+  private readonly buffer = Buffer.allocUnsafeSlow(bufferSize);
+  private size = this.buffer.write(natsArchiveMagic);
+
+  constructor(private readonly write: WriteBytes) {
+    write(s2Header);
+  }
+
+  add(record: MessageRecord): void {
+    const { bytes, subjectAt, subjectSize, headersAt, headersSize, bodySize, timeHigh, timeLow, end } = record;
+    const { buffer } = this;
+    const maxSize = maxEntryHeaderBytes + subjectSize + headersSize + bodySize;
+    if (this.size + maxSize > bufferSize) this.flush();
+    let at = writeVarint(buffer, this.size, 0, subjectSize);
+    // Zigzag-encode the timestamp: shift left by one, and invert all bits if it is negative.
+    const sign = timeHigh >> 31;
+    at = writeVarint(buffer, at, (((timeHigh << 1) | (timeLow >>> 31)) ^ sign) >>> 0, ((timeLow << 1) ^ sign) >>> 0);
+    at = writeVarint(buffer, at, record.seqHigh, record.seqLow);
+    at = writeVarint(buffer, at, 0, headersSize);
+    this.size = at = writeVarint(buffer, at, 0, bodySize);
+    if (maxSize > bufferSize) {
+      this.flush();
+      this.compress(record.subject);
+      this.compress(bytes.subarray(headersAt, end));
+    } else if (subjectAt + subjectSize === headersAt) {
+      this.size += bytes.copy(buffer, at, subjectAt, end);
+    } else {
+      this.size += bytes.copy(buffer, at, subjectAt, subjectAt + subjectSize);
+      this.size += bytes.copy(buffer, this.size, headersAt, end);
+    }
+  }
+
+  /** Writes the end marker and the last chunk. */
+  end(): void {
+    this.flush();
+    this.compress(endMarker);
+    for (const chunk of this.s2.end()) this.write(chunk);
+  }
+
+  private flush(): void {
+    this.compress(this.buffer.subarray(0, this.size));
+    this.size = 0;
+  }
+
+  private compress(bytes: Uint8Array): void {
+    for (const chunk of this.s2.write(bytes)) this.write(chunk);
+  }
+}

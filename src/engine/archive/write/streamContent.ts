@@ -1,0 +1,23 @@
+import type { StreamConfig } from '../../model';
+import type { ArchivedConsumer } from '../bytes/consumerState';
+import type { MessageSource } from '../messages/messageSource';
+
+/** The last message that a stream stored, even if it has since been removed. The sequence is 0 if there was none. */
+export interface LastMessage {
+  seq: bigint;
+  nanoseconds: bigint;
+}
+
+/** Everything that an archive holds, independent of its format and origin. */
+export interface StreamContent {
+  config: StreamConfig;
+  /** Creation time of the stream (RFC 3339), which only V1 records. Default: the current time. */
+  created?: string | undefined;
+  messages: MessageSource;
+  /** The end of the stream, which is preserved so that the restored stream does not reuse a sequence. */
+  last: LastMessage;
+  consumers: readonly ArchivedConsumer[];
+}
+
+/** Receives the next bytes of an archive. They are valid only during the call. */
+export type WriteBytes = (bytes: Uint8Array) => void;

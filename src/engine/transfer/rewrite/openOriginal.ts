@@ -1,0 +1,82 @@
+import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
+import { MessageIndexer } from '../../archive/messages/messageIndex';
+import type { MessageBatches } from '../../archive/messages/messageSource';
+import { readMessages, readSections } from '../../archive/messages/readSections';
+import type { ArchiveSummary } from '../../model';
+import type { TransferProgress } from '../../progress';
+import { throwIfAborted } from '../../util/abort';
+import { EventLoopYielder } from '../../util/eventLoopYielder';
+import { openArchiveBytes } from '../archiveStream';
+import type { RewriteTask } from '../threads/rewriteTask';
+import { transferVerify } from '../transferVerify';
+
+/** Share of a rewrite's progress that the verification of the original accounts for. */
+const verificationShare = 0.25;
+
+/** A verified archive whose messages can be read repeatedly. */
+export interface OriginalArchive {
+  summary: ArchiveSummary;
+  consumers: ArchivedConsumer[];
+  /** Starts a pass over the live messages. `passCount` is the total number of passes, for progress reports. */
+  readMessages(passCount: number): MessageBatches;
+  /** Returns the timestamp of the last live message, or 0 if there is none. */
+  readLastTimestamp(): Promise<bigint>;
+}
+
+/** Records the consumers in addition to the locations of the messages. */
+class ContentIndexer extends MessageIndexer {
+  readonly consumers: ArchivedConsumer[] = [];
+
+  consumer(consumer: ArchivedConsumer): void {
+    this.consumers.push(consumer);
+  }
+}
+
+/**
+ * Verifies and indexes the archive of a rewrite. Reports the verification and all later passes as a single run through
+ * the file, so that progress never goes backward.
+ *
+ * @throws The same errors as {@link transferVerify}.
+ */
+export async function openOriginal(
+  task: RewriteTask,
+  emit: (progress: TransferProgress) => void,
+  signal: AbortSignal,
+  workerFile: string,
+): Promise<OriginalArchive> {
+  const { archivePath, stream } = task;
+  const report = (share: number, total: number) => {
+    const bytes = Math.round(share * total);
+    emit({ stream, phase: 'verify', bytes, total, archiveBytes: bytes, chunks: 0 });
+  };
+  const observer = new ContentIndexer();
+  const { summary, identity } = await transferVerify(
+    { ...task, kind: 'verify' },
+    ({ bytes, total }) => report((verificationShare * bytes) / Math.max(1, total), total),
+    signal,
+    { observer, workerFile },
+  );
+  const index = observer.end(summary);
+  const archive = await openArchiveBytes(archivePath, identity, signal);
+  const messageCount = summary.messages + (summary.uncounted ?? 0);
+  const yielder = new EventLoopYielder();
+  let readCount = 0;
+  return {
+    summary,
+    consumers: observer.consumers,
+    async *readMessages(passCount) {
+      for await (const batch of readMessages(index, archive, index.sections, { inPlace: true })) {
+        yield batch;
+        readCount += batch.length;
+        report(verificationShare + ((1 - verificationShare) * readCount) / (passCount * messageCount), identity.size);
+        await yielder.yieldIfDue();
+        throwIfAborted(signal, `Rewriting ${archivePath}`);
+      }
+    },
+    async readLastTimestamp() {
+      let timestamp = 0n;
+      await readSections(index, archive, index.sections.slice(-1), (record) => (timestamp = record.nanoseconds));
+      return timestamp;
+    },
+  };
+}
