@@ -101,6 +101,14 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.deepEqual([config.max_msgs, config.subjects], [77, ['orders']]);
   });
 
+  it('can be finished with the planned filter if the stream was already deleted @full', async () => {
+    source = await backUpStream(server().url, 'ORDERS', temp('later'));
+    await killReplace('DELETE', { filter: { until: { seq: 1n }, subjects: ['orders'] } });
+    await resolveFirstOperation('finish', []);
+    assert.deepEqual(await readOrderPayloads(), ['old']);
+    assert.equal((await publish('next')).seq, 3);
+  });
+
   it("restores the stream's subjects on rollback if the placeholder subject was already set @full", async () => {
     await killReplace('UPDATE');
     await assert.rejects(publish('rejected'), /503/);

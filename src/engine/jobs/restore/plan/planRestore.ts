@@ -84,7 +84,7 @@ async function createPlan(request: RestoreRequest, emit: Emit, signal: AbortSign
     try {
       return (plan = await planWithWorkers(pool, archives, request, emit, signal));
     } finally {
-      await archives.discardUnused(uploadsOf(plan?.streams ?? []).flatMap(({ rewritten }) => rewritten?.path ?? []));
+      await archives.close(uploadsOf(plan?.streams ?? []).flatMap(({ rewritten }) => rewritten?.path ?? []));
     }
   });
 }

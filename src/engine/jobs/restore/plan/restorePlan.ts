@@ -18,7 +18,7 @@ import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { KnownServer } from '../../run/knownServer';
 import { emptyStatistics } from '../../verify/archiveStatistics';
-import type { RewrittenArchive } from '../rewrite/rewrittenArchives';
+import { discardRewrittenArchive, type RewrittenArchive } from '../rewrite/rewrittenArchives';
 import type { LossEvidence } from './streamAvailability';
 
 export interface RestoreRequest {
@@ -212,7 +212,8 @@ function buildStateFromSummary({
 
 /** Removes the temporary archives of a plan that will not run. Running a plan removes them too. Never throws. */
 export async function discardRestorePlan({ streams }: Pick<RestorePlan, 'streams'>): Promise<void> {
-  for (const { upload } of streams) await upload?.rewritten?.discard();
+  for (const { upload } of streams)
+    if (upload?.rewritten !== undefined) await discardRewrittenArchive(upload.rewritten);
 }
 
 export type PlanEvent = RunEvent<RestorePlan>;

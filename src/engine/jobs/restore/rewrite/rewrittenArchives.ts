@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporaryFolder';
 import type { StreamConfig } from '../../../model';
@@ -13,8 +13,16 @@ export interface RewrittenArchive extends RewriteTaskResult {
   changes: ArchiveChanges;
   /** Absolute path of the copy. */
   path: string;
-  /** Removes the copy. Never throws, and may be called repeatedly. */
-  discard: () => Promise<void>;
+}
+
+/** The function that removes each existing copy, by path. Plans hold only the path, so that they remain plain data. */
+const removers = new Map<string, () => Promise<void>>();
+
+/** Removes a copy if it still exists. Never throws. */
+export async function discardRewrittenArchive({ path }: Pick<RewrittenArchive, 'path'>): Promise<void> {
+  const remove = removers.get(path);
+  removers.delete(path);
+  await remove?.();
 }
 
 /**
@@ -23,8 +31,9 @@ export interface RewrittenArchive extends RewriteTaskResult {
  */
 export class RewrittenArchives {
   private folder: Promise<TemporaryFolder> | undefined;
-  private readonly fileNames = new Set<string>();
+  private readonly paths = new Set<string>();
   private nextNumber = 1;
+  private isClosed = false;
 
   constructor(
     private readonly pool: WorkerPool,
@@ -45,33 +54,34 @@ export class RewrittenArchives {
   ): Promise<RewrittenArchive> {
     const { name, config, state } = source;
     const original = { ...buildVerifyTask(source), ...(config && { config }), ...(state && { state }) };
-    const fileName = `${this.nextNumber++}.s2`;
-    this.fileNames.add(fileName);
-    const discard = () => this.discard(fileName);
+    this.folder ??= createTemporaryFolder('rewritten', `write a temporary copy of stream ${name}`);
+    const path = join((await this.folder).path, `${this.nextNumber++}.s2`);
+    this.paths.add(path);
+    removers.set(path, () => this.remove(path));
     try {
-      this.folder ??= createTemporaryFolder('rewritten', `write a temporary copy of stream ${name}`);
-      const path = join((await this.folder).path, fileName);
       const task = { ...original, kind: 'rewrite' as const, sent, changes, path };
-      return { ...(await this.pool.run(task, onProgress, this.signal)), changes, path, discard };
+      return { ...(await this.pool.run(task, onProgress, this.signal)), changes, path };
     } catch (error) {
-      await discard();
+      await discardRewrittenArchive({ path });
       throw error;
     }
   }
 
-  /** Removes all copies except those at the given paths. Never throws. */
-  async discardUnused(usedPaths: readonly string[] = []): Promise<void> {
-    const used = new Set(usedPaths.map((path) => basename(path)));
-    for (const fileName of [...this.fileNames]) if (!used.has(fileName)) await this.discard(fileName);
+  /** Removes all copies except the given ones. The folder is removed with its last copy. Never throws. */
+  async close(keptPaths: readonly string[]): Promise<void> {
+    const kept = new Set(keptPaths);
+    for (const path of [...this.paths]) if (!kept.has(path)) await discardRewrittenArchive({ path });
+    this.isClosed = true;
+    await this.removeFolderIfUnused();
   }
 
-  private async discard(fileName: string): Promise<void> {
-    const { folder: pendingFolder } = this;
-    if (!this.fileNames.delete(fileName)) return;
-    const isLast = this.fileNames.size === 0;
-    if (isLast) this.folder = undefined;
-    const folder = await pendingFolder?.catch(() => undefined);
-    if (folder === undefined) return;
-    await (isLast ? folder.remove() : rm(join(folder.path, fileName), { force: true }).catch(() => undefined));
+  private async remove(path: string): Promise<void> {
+    await rm(path, { force: true }).catch(() => undefined);
+    this.paths.delete(path);
+    await this.removeFolderIfUnused();
+  }
+
+  private async removeFolderIfUnused(): Promise<void> {
+    if (this.isClosed && this.paths.size === 0) await (await this.folder?.catch(() => undefined))?.remove();
   }
 }
