@@ -8,6 +8,10 @@ import { BackupSetManager } from './services/backups/backupSetManager';
 import { Extractions } from './services/backups/extractions';
 import { LastBackups } from './services/backups/lastBackups';
 import { OpenedFolders } from './services/backups/openedFolders';
+import { Buckets } from './services/buckets/buckets';
+import { BucketViewState } from './services/buckets/bucketViewState';
+import { EntryDocuments } from './services/buckets/entryDocuments';
+import { EntryLists } from './services/buckets/entryLists';
 import { Comparisons } from './services/configuration/comparisons';
 import { FileContexts } from './services/configuration/fileContexts';
 import { Configurations } from './services/configuration/configurations';
@@ -53,6 +57,7 @@ import { Notifier } from './ui/notify';
 export interface Services extends CommandServices {
   backupDocuments: BackupDocuments;
   drift: DriftTracker;
+  entryLists: EntryLists;
   followedRecovery: RecoveryRefresher;
   lastBackups: LastBackups;
   live: LiveUpdates;
@@ -112,6 +117,11 @@ export function createServices(context: ExtensionContext): Services {
   const liveDocuments = new LiveDocuments(connections, requests);
   const backupDocuments = new BackupDocuments();
 
+  const buckets = new Buckets({ runner, requests, contexts, connections, backupSets, undoFolders }, workerFile);
+  const entryLists = new EntryLists(buckets, requests);
+  const bucketView = new BucketViewState(buckets, requests);
+  const entryDocuments = new EntryDocuments(buckets, requests);
+
   const configurations = new Configurations(
     runner,
     requests,
@@ -136,7 +146,9 @@ export function createServices(context: ExtensionContext): Services {
   context.subscriptions.push(liveDocuments, log, requests, runner, contexts, connections, pages, plans, drafts, live);
   context.subscriptions.push(followedRecovery, recoveryLiveUpdates, messages, messageReading, schedules, operations);
   context.subscriptions.push(recoveries, runbooks, guard, fileContexts, drift, lastBackups, openedFolders, backupSets);
+  context.subscriptions.push(buckets, entryLists, bucketView, entryDocuments);
   return {
+    ...{ buckets, entryLists, bucketView, entryDocuments },
     ...{
       log,
       messages,

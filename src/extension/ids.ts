@@ -1,4 +1,5 @@
 // Identifiers that `package.json` and the code share.
+import type { Bucket } from '../engine';
 import type { JetStreamVerbs } from './api';
 
 /** Name of an API method and of its command. */
@@ -17,6 +18,7 @@ export type RowCommandName =
   | PlanCommandName
   | MessagesCommandName
   | BackupRowCommandName
+  | BucketRowCommandName
   | RecoveryRowCommandName;
 
 /** The command for interrupted operations. It is available on a row of the Recovery view and in the Command Palette. */
@@ -61,6 +63,18 @@ export type BackupRowCommandName =
   | 'revealBackup'
   | 'revealBackupInOS';
 
+/** Commands of the rows and documents that show keys and objects. */
+export type BucketRowCommandName =
+  | 'closeBucketView'
+  | 'compareEntry'
+  | 'filterEntries'
+  | 'openEntry'
+  | 'refreshEntries'
+  | 'restoreEntry'
+  | 'saveEntry'
+  | 'showEntryHistory'
+  | 'showMoreEntries';
+
 /**
  * The effect of a command on a context's server. `reads` only reads, `writes` changes something, `destroys` can also
  * delete data that the caller names, and `local` does not use the server. Commands that write are blocked for read-only
@@ -84,7 +98,10 @@ export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | O
   chooseSystemContext: 'reads',
   cleanUpRestore: 'destroys',
   closeBackupFolder: 'local',
+  closeBucketView: 'local',
   compareBackups: 'local',
+  compareBucket: 'reads',
+  compareEntry: 'reads',
   compareWithLive: 'reads',
   connectContext: 'reads',
   copyBackup: 'local',
@@ -98,10 +115,15 @@ export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | O
   endSupposition: 'local',
   exportTgz: 'local',
   extractToStore: 'local',
+  filterEntries: 'reads',
   filterMessages: 'reads',
+  getEntry: 'reads',
+  getEntryHistory: 'local',
   goToMessage: 'reads',
+  listEntries: 'reads',
   openBackupConfiguration: 'local',
   openBackupFolder: 'local',
+  openEntry: 'reads',
   openRecoveryReport: 'local',
   openRunbook: 'reads',
   planChange: 'destroys',
@@ -109,24 +131,30 @@ export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | O
   purgeStream: 'destroys',
   pruneBackups: 'local',
   refresh: 'reads',
+  refreshEntries: 'reads',
   removeAbandonedBackup: 'local',
   removeContext: 'local',
   removePeer: 'destroys',
   renameBackup: 'local',
   resolveOperation: 'destroys',
   restoreConfiguration: 'destroys',
+  restoreEntries: 'writes',
+  restoreEntry: 'writes',
   restoreStream: 'destroys',
   retry: 'reads',
   revealBackup: 'local',
   revealBackupInOS: 'local',
   rollBackStream: 'destroys',
+  saveEntry: 'reads',
   scaleReplicas: 'destroys',
   scheduleBackups: 'reads',
   selectContext: 'local',
   showConfiguration: 'reads',
+  showEntryHistory: 'local',
   showInformation: 'reads',
   showLog: 'local',
   showMessages: 'reads',
+  showMoreEntries: 'reads',
   showNewerMessages: 'reads',
   showNewestMessages: 'reads',
   showOlderMessages: 'reads',
@@ -166,6 +194,36 @@ export function titleCommandId(commandName: (typeof titleCommandNames)[number]):
 }
 
 /**
+ * A bucket in a backup, or on a server if there is no `source`. A backed-up bucket can also have a context, with which
+ * it is compared and into which it is restored.
+ */
+export type BucketTarget = {
+  readonly bucket: Bucket;
+  /** Whether to read from the server even if a large reply could close a leaf node connection. */
+  readonly force?: boolean;
+} & (
+  { readonly source: string; readonly context?: string } | { readonly source?: undefined; readonly context: string }
+);
+
+/** A key or object. */
+export type EntryTarget = BucketTarget & {
+  readonly name: string;
+  /** Default: the latest revision. */
+  readonly revision?: bigint;
+  /** The revision on the server that the user has seen, or 0 for none. */
+  readonly expectedRevision?: bigint;
+};
+
+/** A list of entries or revisions, which may be filtered and paged. Each method reads it and then updates its rows. */
+export interface EntryListTarget {
+  readonly origin: BucketTarget;
+  readonly filter?: string;
+  setFilter?(filter: string): Promise<void>;
+  showMore?(): Promise<void>;
+  refresh(): Promise<void>;
+}
+
+/**
  * The command target that a view row or an Explorer file specifies. Rows are class instances that implement this
  * interface, which distinguishes them from plain options objects.
  */
@@ -186,6 +244,14 @@ export interface CommandTarget {
   /** URI of a messages document. */
   readonly messages?: string;
   /**
+   * The keys or objects that the row represents. Such a row specifies no context, source or stream, so that a command
+   * for streams never acts on the entire bucket.
+   */
+  readonly entries?: readonly EntryTarget[];
+  readonly entryList?: EntryListTarget;
+  /** URI of a document that shows a value or object. */
+  readonly entryDocument?: string;
+  /**
    * Returns the selection of the row's view. A menu passes the selection itself, but a key binding passes only the
    * focused row.
    */
@@ -201,6 +267,8 @@ export const uriSchemes = {
   result: 'jetstream-result',
   /** Scheme of a document that shows one page of a stream's messages. */
   messages: 'jetstream-messages',
+  /** Scheme of a document that shows a value or object. It also appears in `package.json`. */
+  entry: 'jetstream-entry',
   /**
    * Scheme of a draft document, in which the user edits a requested configuration. It also appears in `package.json`.
    */
@@ -219,6 +287,7 @@ export const uriSchemes = {
 export const viewIds = {
   contexts: 'jetstream.contexts',
   backups: 'jetstream.backups',
+  bucket: 'jetstream.bucket',
   recovery: 'jetstream.recovery',
 } as const;
 
@@ -228,6 +297,8 @@ export const contextKeys = {
   running: 'jetstream.running',
   /** Mode of the Recovery view: `is` for the actual state, or `supposed` for a simulation. */
   recovery: 'jetstream.recoveryShown',
+  /** Whether the Bucket view has anything to show. */
+  bucketShown: 'jetstream.bucketShown',
   /** URIs of the plans that await a decision. */
   openPlans: 'jetstream.openPlans',
   /** URIs of the open plans that have changes to apply. */

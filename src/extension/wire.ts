@@ -10,6 +10,7 @@ import { registerDraftLenses } from './editors/draftLenses';
 import { registerConfigurationDocuments } from './editors/configurationDocuments';
 import { registerConfigurationHovers } from './editors/configurationHovers';
 import { registerConfigurationLenses } from './editors/configurationLenses';
+import { registerEntryPages } from './editors/entryPage';
 import { registerMessagePages } from './editors/messagesPage';
 import { registerPlanPages } from './editors/planPage';
 import { registerQuantityHelp } from './editors/quantityHelp';
@@ -19,6 +20,7 @@ import { protectBackupFiles } from './editors/protectBackupFiles';
 import { showUnexpandedFolders } from './services/backups/unexpandedFolders';
 import { registerTasks } from './tasks/registerTasks';
 import { createBackupsView } from './views/backups/backupsView';
+import { createBucketView } from './views/buckets/bucketView';
 import { createRecoveryView } from './views/recovery/recoveryView';
 import { createContextsView } from './views/contexts/contextsView';
 
@@ -44,7 +46,8 @@ export function wire(context: ExtensionContext): RunningExtension {
     operations.watchInterruptedOperations(),
 
     createContextsView(services.contexts, services, services.requests),
-    createBackupsView(services.backupSets),
+    createBackupsView(services.backupSets, services.entryLists),
+    createBucketView(services.bucketView),
     showUnexpandedFolders(services.settings, services.backupSets, services.notifier),
     createRecoveryView(services),
 
@@ -57,6 +60,7 @@ export function wire(context: ExtensionContext): RunningExtension {
     registerPlanPages(services.plans),
     registerResultPages(services.pages),
     registerMessagePages(services.messages),
+    registerEntryPages(services.entryDocuments),
     registerRunbookPages(services.runbooks),
     registerTools(api, services),
     registerTasks(api, services),

@@ -3,6 +3,9 @@ import type { BackupSets } from '../services/backups/backupSets';
 import type { BackupSetManager } from '../services/backups/backupSetManager';
 import type { Extractions } from '../services/backups/extractions';
 import type { BackupVerifier } from '../services/backups/verifier';
+import type { Buckets } from '../services/buckets/buckets';
+import type { BucketViewState } from '../services/buckets/bucketViewState';
+import type { EntryDocuments } from '../services/buckets/entryDocuments';
 import type { Comparisons } from '../services/configuration/comparisons';
 import type { Connections } from '../services/contexts/connections';
 import type { Configurations } from '../services/configuration/configurations';
@@ -36,6 +39,7 @@ import { BackupPrompts } from './backup/backupPrompts';
 import { createBackupConfigurationCommand } from './backup/backupConfiguration';
 import { createBackupRowCommands } from './backup/rowCommands';
 import { createBackupStreamCommand } from './backup/backupStream';
+import { createBucketCommands } from './buckets/bucketCommands';
 import { createCopyBackupCommand } from './sets/copyBackup';
 import { createDeleteBackupCommand } from './sets/deleteBackup';
 import { createPruneBackupsCommand } from './sets/pruneBackups';
@@ -96,6 +100,9 @@ import { createConnectContextCommand } from './contexts/connectContext';
 /** The services that commands depend on. Each command receives only those that it needs. */
 export interface CommandServices {
   backupSets: BackupSets;
+  buckets: Buckets;
+  bucketView: BucketViewState;
+  entryDocuments: EntryDocuments;
   verifier: BackupVerifier;
   setManager: BackupSetManager;
   extractions: Extractions;
@@ -179,7 +186,9 @@ export function createCommands(services: CommandServices): {
     restorePrompts,
     notifier,
   );
+  const bucketCommands = createBucketCommands(services, contextPrompts, writePrompts);
   const table: CommandTable = {
+    ...bucketCommands.table,
     addContext: createAddContextCommand(contextCommandServices),
     editContext: createEditContextCommand(contextCommandServices),
     removeContext: createRemoveContextCommand(editor, contextPrompts),
@@ -240,6 +249,7 @@ export function createCommands(services: CommandServices): {
   };
   const retry: RowCommand = async (selection) => void (await table.refresh.prompt(selection));
   const rows = {
+    ...bucketCommands.rows,
     ...createBackupRowCommands(services.backupSets),
     ...createPlanCommands(plans, configurationPrompts),
     ...createMessagesCommands(services.messages),

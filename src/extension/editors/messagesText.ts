@@ -75,7 +75,7 @@ function decodeText(body: Uint8Array, isTruncated: boolean): string | undefined 
 }
 
 /** Formats bytes as hex dump lines: `0010 48 65 6c 6c 6f … Hello`. */
-function formatHexDump(bytes: Uint8Array): string[] {
+export function formatHexDump(bytes: Uint8Array): string[] {
   return Array.from({ length: Math.ceil(bytes.length / 16) }, (_, row) => {
     const part = [...bytes.subarray(row * 16, row * 16 + 16)];
     const hex = part.map((byte) => byte.toString(16).padStart(2, '0')).join(' ');

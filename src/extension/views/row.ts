@@ -18,6 +18,8 @@ export abstract class Row implements CommandTarget {
   declare readonly path?: string;
   /** Returns the view's selection. Set by the view that renders the row. */
   selectedWith?: () => readonly Row[];
+  /** Renders the row again. Set by the view that renders the row. */
+  redraw?: () => void;
   private loaded: Promise<readonly Row[]> | undefined;
   /** Serialized label, description, icon, context value and resource URI that were last passed to VS Code. */
   private lastRendered: string | undefined;

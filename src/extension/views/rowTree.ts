@@ -86,6 +86,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
     const rendered = this.lastRender.then(async () => {
       await this.yielder.yieldIfDue();
       row.selectedWith = this.getCurrentSelection;
+      row.redraw ??= () => this.redraw(row);
       return renderSanitizedItem(row);
     });
     this.lastRender = rendered.catch(() => undefined);

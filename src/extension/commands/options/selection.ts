@@ -1,5 +1,5 @@
 import { BackupError } from '../../../engine';
-import { uriSchemes, type CommandTarget } from '../../ids';
+import { uriSchemes, type CommandTarget, type EntryListTarget, type EntryTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 
 /** A selected stream in a backup. */
@@ -52,6 +52,12 @@ export interface Selection {
   readonly draft?: string;
   /** URI of a messages document. */
   readonly messages?: string;
+  /** Selected keys and objects. Undefined if there are none. */
+  readonly entries?: readonly EntryTarget[];
+  /** The list of keys or objects that the clicked tree item represents. */
+  readonly entryList?: EntryListTarget;
+  /** URI of a document that shows a value or object. */
+  readonly entryDocument?: string;
   /** Callback that cancels the operation whose status bar item was clicked. */
   readonly cancel?: () => void;
 }
@@ -82,6 +88,7 @@ export function parseSelection(args: readonly unknown[]): Selection {
   const others = isClickedSelected ? selected.filter((each) => !isSameItem(each, clicked)) : [];
   const targets = [target, ...others.flatMap((each) => toTarget(each) ?? [])];
   const consumer = targets.length === 1 ? target.consumer : undefined;
+  const entries = targets.flatMap((each) => each.entries ?? []);
   return {
     sources: groupTargetsBySource(targets),
     contexts: groupTargetsByContext(targets),
@@ -92,6 +99,9 @@ export function parseSelection(args: readonly unknown[]): Selection {
     ...(target.plan === undefined ? {} : { plan: target.plan }),
     ...(target.draft === undefined ? {} : { draft: target.draft }),
     ...(target.messages === undefined ? {} : { messages: target.messages }),
+    ...(entries.length === 0 ? {} : { entries }),
+    ...(target.entryList === undefined ? {} : { entryList: target.entryList }),
+    ...(target.entryDocument === undefined ? {} : { entryDocument: target.entryDocument }),
     ...(target.cancel === undefined ? {} : { cancel: target.cancel }),
   };
 }
@@ -171,5 +181,6 @@ function toTarget(value: unknown): CommandTarget | undefined {
   if (!isUriLike(value)) return value;
   if (value.scheme === uriSchemes.draft) return { draft: value.toString() };
   if (value.scheme === uriSchemes.messages) return { messages: value.toString() };
+  if (value.scheme === uriSchemes.entry) return { entryDocument: value.toString() };
   return value.scheme === uriSchemes.plan ? { plan: value.toString() } : { source: value.fsPath };
 }

@@ -12,13 +12,15 @@ import {
   type SourceStream,
   type StreamFile,
 } from '../../../engine';
-import { formatBytes, mapYielding } from '../../../engine/helpers';
+import { bucketOf, formatBytes, mapYielding, stringifyJson } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/backupSets';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { streamLocationOf } from '../../services/backups/conditions';
 import type { Condition } from '../../services/backups/verifications';
+import type { EntryLists } from '../../services/buckets/entryLists';
 import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { EntriesRow } from '../buckets/entriesRow';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
@@ -48,7 +50,7 @@ export async function loadStreamRows(sets: BackupSets, backup: ListedBackup, par
 }
 
 /** A stream whose data is in the backup. */
-class StreamWithDataRow extends Row {
+export class StreamWithDataRow extends Row {
   override readonly source: string;
   override readonly stream: string;
   override readonly path: string;
@@ -81,7 +83,7 @@ class StreamWithDataRow extends Row {
       description: describeStreamCounts(this.content),
       icon: isIncomplete ? icons.incomplete : icons[this.state],
       state: stateNames[this.state],
-      contextValue: `stream ${this.state}`,
+      contextValue: `stream ${this.state}${bucketOf(name) === undefined ? '' : ' bucket'}`,
       open: 'collapsed' as const,
     };
     return createTreeItem(this, item);
@@ -104,6 +106,17 @@ class StreamWithDataRow extends Row {
       [t('Folder'), folder],
     ] as const;
     return buildTooltip(name, lines, damaged ? { text: reason } : undefined);
+  }
+
+  /** Creates the row for the keys or objects, if the stream is a bucket. */
+  createEntriesRow(lists: EntryLists): EntriesRow | undefined {
+    const bucket = bucketOf(this.stream);
+    if (bucket === undefined) return undefined;
+    const list = lists.of({ source: this.source, bucket });
+    // The NATS CLI can write another backup to the same folder.
+    const version = stringifyJson([this.state, this.content.archiveBytes, this.content.state ?? null]);
+    if (list.version !== version) list.reset(version);
+    return new EntriesRow(this, this.item().id ?? '', list);
   }
 
   protected override async load(): Promise<Row[]> {

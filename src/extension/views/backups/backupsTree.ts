@@ -1,9 +1,11 @@
 import type { TreeItem } from 'vscode';
 import { groupDigits } from '../../../engine/helpers';
+import type { EntryLists } from '../../services/buckets/entryLists';
 import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';
 import type { Row } from '../row';
 import { RowTree } from '../rowTree';
+import { StreamWithDataRow } from './backupStreamRows';
 
 /**
  * Maximum number of rows returned in one step. VS Code shows no row of a branch until it has received all of them,
@@ -23,8 +25,19 @@ export class BackupsTree extends RowTree {
   /** The "Loading" rows that VS Code has not fetched yet. */
   private readonly pendingLoadingRows = new WeakSet<Row>();
 
+  /** @param entryLists Lists of keys and objects. If undefined, buckets are shown like other streams. */
+  constructor(
+    roots: () => Promise<readonly Row[]>,
+    private readonly entryLists?: EntryLists,
+  ) {
+    super(roots);
+  }
+
   override async getChildren(row?: Row): Promise<Row[]> {
     const rows = await super.getChildren(row);
+    // Add the entries here and not in the stream's row, so that a reload never waits for an archive to be read.
+    const entriesRow = row instanceof StreamWithDataRow && this.entryLists && row.createEntriesRow(this.entryLists);
+    if (entriesRow) return [entriesRow, ...rows];
     if (row?.source === undefined || rows.length <= maxRowsInOneStep) return rows;
     const { id } = row.item();
     if (this.expandedItemIds.has(id)) return rows;

@@ -1,6 +1,7 @@
 import { commands, type Disposable, type TreeView, type ViewBadge } from 'vscode';
 import { viewIds } from '../../ids';
 import type { BackupSets, ListedBackup } from '../../services/backups/backupSets';
+import type { EntryLists } from '../../services/buckets/entryLists';
 import { Disposables } from '../../services/disposables';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -18,14 +19,14 @@ import { watchListedBackups } from './watchListedBackups';
 const refreshIntervalMs = 60_000;
 
 /** Creates the tree of backup sets and other backups, with their streams and files. */
-export function createBackupsTree(sets: BackupSets): RowTree {
-  return new BackupsTree(() => loadRootRows(sets));
+export function createBackupsTree(sets: BackupSets, entryLists?: EntryLists): RowTree {
+  return new BackupsTree(() => loadRootRows(sets), entryLists);
 }
 
 /** Creates the Backups view. */
-export function createBackupsView(sets: BackupSets): Disposable {
+export function createBackupsView(sets: BackupSets, entryLists: EntryLists): Disposable {
   const owned = new Disposables();
-  const tree = owned.add(createBackupsTree(sets));
+  const tree = owned.add(createBackupsTree(sets, entryLists));
   const view = owned.add(createRowView(viewIds.backups, tree));
   owned.add(sets.onDidChange(() => (view.visible ? void tree.reload() : tree.redraw())));
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));

@@ -20,11 +20,14 @@ export class ConsumerRows {
   constructor(
     private readonly parent: Row & { readonly context: string; readonly stream: string },
     private readonly drift: DriftTracker,
+    /** The row of a bucket's keys or objects. It takes the place of "No consumers". */
+    private readonly entries?: Row,
   ) {}
 
   get rows(): readonly Row[] {
     const consumers = [...(this.consumers?.values() ?? [])];
-    const rows = consumers.length === 0 ? [new InfoRow(this.parent, t('No consumers'))] : consumers;
+    const contents = [...(this.entries === undefined ? [] : [this.entries]), ...consumers];
+    const rows = contents.length === 0 ? [new InfoRow(this.parent, t('No consumers'))] : contents;
     return [...(this.replicas === undefined ? [] : [this.replicas]), ...rows];
   }
 

@@ -1,5 +1,6 @@
 import type { Connections } from '../../services/contexts/connections';
 import type { LastBackups } from '../../services/backups/lastBackups';
+import type { EntryLists } from '../../services/buckets/entryLists';
 import type { DriftTracker } from '../../services/configuration/drift';
 import type { Schedules } from '../../services/schedules/schedules';
 import type { Row } from '../row';
@@ -14,6 +15,8 @@ export interface ContextsViewServices {
   lastBackups: LastBackups;
   /** Backup schedules. If undefined, rows show no schedule information. */
   schedules?: Schedules;
+  /** Lists of keys and objects. If undefined, buckets are shown like other streams. */
+  entryLists?: EntryLists;
 }
 
 /** Services for the rows, including a callback to request rendering. */

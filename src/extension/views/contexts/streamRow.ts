@@ -11,11 +11,13 @@ import {
   type StreamInfo,
   type VerifiedBackup,
 } from '../../../engine';
+import { bucketOf } from '../../../engine/helpers';
 import { formatBackupAge } from '../../ui/formatBackupAge';
 import { describeStream, streamKindOf, streamKindNames, type StreamKind } from '../../ui/describeAccount';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';
+import { EntriesRow } from '../buckets/entriesRow';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { ConsumerRows } from './consumerRows';
@@ -40,6 +42,7 @@ const sealedIcon = new ThemeIcon('lock');
 export class StreamRow extends Row {
   /** Child rows. Set once the row has been expanded and loaded successfully. */
   private childRows: ConsumerRows | undefined;
+  private entriesRow: EntriesRow | undefined;
   private hasFailed = false;
   /** When {@link info} was read, in milliseconds since 1970. */
   private readAt = Date.now();
@@ -111,7 +114,7 @@ export class StreamRow extends Row {
 
   override clearChildren(): void {
     super.clearChildren();
-    this.childRows = undefined;
+    this.childRows = this.entriesRow = undefined;
     this.hasFailed = false;
   }
 
@@ -138,6 +141,7 @@ export class StreamRow extends Row {
     if (this.childRows !== consumerRows) return;
     const changedSelf = this.applyInfo(found.info) ? [this] : [];
     for (const row of [...changedSelf, ...consumerRows.applyInfo(found)]) this.services.redraw(row);
+    this.entriesRow?.applyVersion(contentVersionOf(found.info));
   }
 
   private get mark(): RowMark | undefined {
@@ -168,7 +172,8 @@ export class StreamRow extends Row {
   }
 
   protected override async load(): Promise<readonly Row[]> {
-    const consumerRows = new ConsumerRows(this, this.services.drift);
+    const entriesRow = this.createEntriesRow();
+    const consumerRows = new ConsumerRows(this, this.services.drift, entriesRow);
     const found = await this.services.connections.use(this.context, (api) => consumerRows.fetchInfo(api));
     // A stream that responds directly but is missing from the listing belongs to a failed or running restore.
     if (this.info === undefined && (await this.isStillMissing()))
@@ -177,6 +182,8 @@ export class StreamRow extends Row {
     // Keep the stream's row consistent with its children.
     if (this.applyAndCheckChanged(() => (this.info = found.info))) this.services.redraw(this);
     this.childRows = consumerRows;
+    this.entriesRow = entriesRow;
+    entriesRow?.list.reset(contentVersionOf(found.info));
     return consumerRows.rows;
   }
 
@@ -185,6 +192,13 @@ export class StreamRow extends Row {
     if (this.info === undefined && error.code === 'streamNotFound') return new InfoRow(this, nameWithoutStreamText);
     this.hasFailed = true;
     return new ErrorRow(this, error, { context: this.context, stream: this.stream });
+  }
+
+  private createEntriesRow(): EntriesRow | undefined {
+    const { context, stream } = this;
+    const bucket = bucketOf(stream);
+    const list = bucket && this.services.entryLists?.of({ context, bucket });
+    return list && new EntriesRow(this, `${context}/${stream}`, list);
   }
 
   /** Reloads the row after an error once the stream responds. */
@@ -210,6 +224,11 @@ function describePartialStream({ state }: StreamInfo): string {
     'Contains {0} and accepts no new ones: a restore failed or is in progress',
     countOf(state.messages, 'message'),
   );
+}
+
+/** Returns a text that changes whenever a message is added or removed. */
+function contentVersionOf({ state }: StreamInfo): string {
+  return `${state.lastSeq}/${state.messages}`;
 }
 
 /** Returns the context value for the menu `when` clauses in `package.json`. */

@@ -1,0 +1,103 @@
+import { bucketOf, streamNameOf } from '../../../engine/helpers';
+import type { BucketRowCommandName, BucketTarget, EntryTarget } from '../../ids';
+import type { BackupSets } from '../../services/backups/backupSets';
+import type { ContextGuard } from '../../services/contexts/contextGuard';
+import { t } from '../../ui/l10n';
+import type { Log } from '../../ui/log';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
+import type { CommandTable, RowCommand } from '../options/command';
+import type { Selection } from '../options/selection';
+import { createBucketApi, type BucketCommandName } from './bucketApi';
+import { BucketPrompts, promptForFilter } from './bucketPrompts';
+import { EntryActions, type EntryServices } from './entryActions';
+import { EntryRestorePrompts } from './entryRestorePrompts';
+
+/**
+ * Creates the commands for keys and objects. Rows and documents have their own commands, because the titles in the
+ * Command Palette would be too long for a menu.
+ */
+export function createBucketCommands(
+  services: EntryServices & { backupSets: BackupSets; guard: ContextGuard; log: Log },
+  contexts: ContextPrompts,
+  writes: WritePrompts,
+): { table: Pick<CommandTable, BucketCommandName>; rows: Readonly<Record<BucketRowCommandName, RowCommand>> } {
+  const { buckets, bucketView, entryDocuments } = services;
+  const api = createBucketApi(buckets, services.guard);
+  const prompts = new BucketPrompts(buckets, services.backupSets, contexts);
+  const actions = new EntryActions(services, prompts);
+  const restores = new EntryRestorePrompts(buckets, prompts, writes, services.notifier, services.log);
+
+  const entriesOf = ({ entries = [], entryDocument }: Selection) =>
+    entryDocument === undefined ? entries : [entryDocuments.findShownEntry(entryDocument)];
+  const onClickedEntry =
+    (action: (entry: EntryTarget) => Promise<void>): RowCommand =>
+    (selection) =>
+      ifChosen(entriesOf(selection)[0], action);
+  const chooseEntry = async (title: string, canBeDeleted?: boolean) => {
+    const bucket = await prompts.chooseBucket(title);
+    return bucket && (await prompts.chooseEntry(bucket, title, canBeDeleted));
+  };
+
+  return {
+    table: {
+      listEntries: {
+        run: api.listEntries,
+        prompt: async () =>
+          ifChosen(await prompts.chooseBucket(t('Browse Bucket')), (bucket) => actions.browseBucket(bucket)),
+      },
+      getEntry: {
+        run: api.getEntry,
+        prompt: async () => ifChosen(await chooseEntry(t('Open Key or Object')), (entry) => actions.open(entry)),
+      },
+      getEntryHistory: {
+        run: api.getEntryHistory,
+        prompt: async () => ifChosen(await chooseEntry(t('Show History'), true), (entry) => actions.showHistory(entry)),
+      },
+      compareBucket: {
+        run: api.compareBucket,
+        prompt: async (selection) => {
+          const bucket =
+            findSelectedBucket(selection) ?? (await prompts.chooseBackedUpBucket(t('Compare Bucket with Server')));
+          if (bucket !== undefined) await actions.compareBucket(bucket);
+        },
+      },
+      restoreEntries: {
+        run: api.restoreEntries,
+        prompt: async () => {
+          const title = t('Restore Keys or Objects');
+          const bucket = await prompts.chooseBackedUpBucket(title);
+          await ifChosen(bucket && (await prompts.chooseEntries(bucket, title)), (entries) =>
+            restores.restore(entries),
+          );
+        },
+      },
+    },
+    rows: {
+      openEntry: onClickedEntry((entry) => actions.open(entry)),
+      compareEntry: onClickedEntry((entry) => actions.compare(entry)),
+      saveEntry: onClickedEntry((entry) => actions.saveAs(entry)),
+      showEntryHistory: onClickedEntry((entry) => actions.showHistory(entry)),
+      restoreEntry: (selection) => restores.restore(entriesOf(selection)),
+      filterEntries: ({ entryList }) =>
+        ifChosen(entryList, async (list) => {
+          const { bucket } = list.origin;
+          const filter = await promptForFilter(t('Filter {0}', streamNameOf(bucket)), bucket, list.filter ?? '');
+          if (filter !== undefined) await list.setFilter?.(filter);
+        }),
+      showMoreEntries: ({ entryList }) => ifChosen(entryList, (list) => list.showMore?.()),
+      refreshEntries: ({ entryList }) => ifChosen(entryList, (list) => list.refresh()),
+      closeBucketView: () => Promise.resolve(bucketView.close()),
+    },
+  };
+}
+
+async function ifChosen<T>(value: T | undefined, action: (value: T) => Promise<void> | undefined): Promise<void> {
+  if (value !== undefined) await action(value);
+}
+
+function findSelectedBucket({ entryList, sources: [backup] }: Selection): BucketTarget | undefined {
+  if (entryList !== undefined) return entryList.origin;
+  const bucket = bucketOf(backup?.streams?.[0]?.name ?? '');
+  return backup && bucket && { source: backup.source, bucket };
+}

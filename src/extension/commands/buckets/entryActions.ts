@@ -1,0 +1,104 @@
+import { identifySource } from '../../../engine';
+import { formatBytes } from '../../../engine/helpers';
+import type { BucketTarget, EntryTarget } from '../../ids';
+import type { BucketPair, Buckets } from '../../services/buckets/buckets';
+import { differencePageSize, type BucketViewState } from '../../services/buckets/bucketViewState';
+import type { EntryDocuments } from '../../services/buckets/entryDocuments';
+import type { EntryContent } from '../../services/buckets/readEntryContent';
+import type { FileContexts } from '../../services/configuration/fileContexts';
+import { quoteEntryName } from '../../ui/describeEntry';
+import { t } from '../../ui/l10n';
+import type { Notifier } from '../../ui/notify';
+import { showSaveDialog } from '../../ui/questions/saveDialog';
+import type { BucketPrompts } from './bucketPrompts';
+import { fileNameOf } from './fileNameOf';
+import { withLeafNodeConsent } from './withLeafNodeConsent';
+
+export interface EntryServices {
+  buckets: Buckets;
+  bucketView: BucketViewState;
+  entryDocuments: EntryDocuments;
+  fileContexts: FileContexts;
+  notifier: Notifier;
+}
+
+/** The interactive actions on buckets and entries that change nothing on a server. */
+export class EntryActions {
+  constructor(
+    private readonly services: EntryServices,
+    private readonly prompts: BucketPrompts,
+  ) {}
+
+  async open(entry: EntryTarget): Promise<void> {
+    await withLeafNodeConsent(entry, (target) => this.services.entryDocuments.open(target));
+  }
+
+  async saveAs(entry: EntryTarget): Promise<void> {
+    const { buckets, notifier } = this.services;
+    const name = quoteEntryName(entry.name);
+    const path = await showSaveDialog(t('Save {0} As', name), fileNameOf(entry.name));
+    if (path === undefined) return;
+    const saved = await withLeafNodeConsent(entry, (target) => buckets.save(target, path));
+    if (saved === undefined) return;
+    notifier.info(t('Saved {0} ({1}) as {2}.', name, formatBytes((saved.target ?? saved.entry).size), path));
+  }
+
+  async compare(entry: EntryTarget): Promise<void> {
+    const pair = await this.choosePair(entry);
+    if (pair === undefined) return;
+    const sides = await withLeafNodeConsent({ ...entry, ...pair }, (target) =>
+      this.services.entryDocuments.compare(target),
+    );
+    const note = sides && describeHiddenResult(quoteEntryName(entry.name), ...sides);
+    if (note !== undefined) this.services.notifier.info(note);
+  }
+
+  /** Shows an entry's revisions in all backups of its context. For a backup set, that is the context that was backed up. */
+  async showHistory(entry: EntryTarget): Promise<void> {
+    const backedUp = entry.source === undefined ? undefined : (await identifySource(entry.source)).set?.context;
+    const origin = entry.context === undefined && backedUp !== undefined ? { ...entry, context: backedUp } : entry;
+    await this.services.bucketView.show({ kind: 'history', origin, isContextChosen: entry.context !== undefined });
+  }
+
+  async browseBucket(bucket: BucketTarget): Promise<void> {
+    await withLeafNodeConsent(bucket, (origin) => this.services.bucketView.show({ kind: 'list', origin }));
+  }
+
+  async compareBucket(bucket: BucketTarget): Promise<void> {
+    const pair = await this.choosePair(bucket);
+    if (pair === undefined) return;
+    await withLeafNodeConsent(pair, (origin) =>
+      this.services.bucketView.show({ kind: 'comparison', origin, filter: '', limit: differencePageSize }),
+    );
+  }
+
+  /** Prompts for the missing side of a comparison. A backup in a context's folder is compared with that context. */
+  private async choosePair(target: BucketTarget): Promise<BucketPair | undefined> {
+    const source =
+      target.source === undefined ? await this.prompts.chooseBackupOf(target.context, target.bucket) : target.source;
+    if (source === undefined) return undefined;
+    const known = target.context ?? (await this.services.fileContexts.findContextByFolder(source));
+    const backup = { ...target, source, ...(known !== undefined && { context: known }) };
+    const context = await this.prompts.chooseContext(backup, t('Compare with Server'));
+    return context === undefined ? undefined : { ...backup, context };
+  }
+}
+
+/** Describes the result of a comparison if the diff editor may highlight nothing. */
+function describeHiddenResult(name: string, backup: EntryContent, server: EntryContent): string | undefined {
+  if (backup.kind === 'missing' || server.kind === 'missing') return undefined;
+  if (backup.digest === undefined || server.digest === undefined)
+    return t('{0} is too large to compare here. Compare the bucket with the server instead.', name);
+  if (backup.digest === server.digest) return t('{0} has the same content in the backup and on the server.', name);
+  if (backup.kind !== 'text' || server.kind !== 'text') return undefined;
+  return trimLines(backup.text) === trimLines(server.text)
+    ? t('{0} differs only in whitespace, line endings or a byte order mark, which the editor may not show.', name)
+    : undefined;
+}
+
+function trimLines(text: string): string {
+  return text
+    .split(/\r\n?|\n/)
+    .map((line) => line.trim())
+    .join('\n');
+}

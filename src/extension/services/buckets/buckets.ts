@@ -1,0 +1,175 @@
+import type { CancellationToken, Disposable } from 'vscode';
+import {
+  BucketClient,
+  type BucketComparison,
+  type BucketEntry,
+  type BucketLocation,
+  type EntryHistory,
+  type EntryPage,
+  type EntryQuery,
+  type EntryRestorePlan,
+  type EntryRestoreResult,
+  type EntryToRestore,
+  type EntryValue,
+  type LiveBucket,
+  type ReadEntry,
+  type RunEvent,
+} from '../../../engine';
+import { streamNameOf } from '../../../engine/helpers';
+import type { BucketTarget, EntryTarget } from '../../ids';
+import { countEntries } from '../../ui/describeEntry';
+import { t } from '../../ui/l10n';
+import type { BackupSets } from '../backups/backupSets';
+import type { Connections } from '../contexts/connections';
+import type { WritePermit } from '../contexts/contextGuard';
+import type { Contexts } from '../contexts/contexts';
+import type { RefreshRequests } from '../refreshRequests';
+import type { Runner } from '../runs/runner';
+import type { BackupDestinations } from '../runs/undoFolders';
+
+/** A bucket in a backup, and the context that has the same bucket. */
+export type BucketPair = BucketTarget & { readonly source: string; readonly context: string };
+
+export interface ReadOptions {
+  token?: CancellationToken | undefined;
+  /** Whether the user did not request the read, in which case a protected context must already be connected. */
+  isAutomatic?: boolean;
+}
+
+interface BucketServices {
+  runner: Runner;
+  requests: RefreshRequests;
+  contexts: Contexts;
+  connections: Connections;
+  backupSets: BackupSets;
+  undoFolders: BackupDestinations;
+}
+
+/** Maximum number of similar names that are searched for an entry's metadata. */
+const maxSimilarNames = 1000;
+
+/** Runs the engine's operations on keys and objects with this window's settings, and shows progress. */
+export class Buckets implements Disposable {
+  private readonly client: BucketClient;
+
+  constructor(
+    private readonly services: BucketServices,
+    workerFile: string,
+  ) {
+    this.client = new BucketClient(workerFile);
+  }
+
+  async list(origin: BucketTarget, query: EntryQuery, options: ReadOptions = {}): Promise<EntryPage> {
+    const location = await this.locate(origin, options);
+    const title = t('Listing {0}', streamNameOf(origin.bucket));
+    return await this.run(title, (signal) => this.client.list(location, query, signal), options);
+  }
+
+  /** Finds the latest revision of an entry without reading its content. */
+  async find(entry: EntryTarget, options: ReadOptions = {}): Promise<BucketEntry | undefined> {
+    const { entries } = await this.list(entry, { filter: entry.name, limit: maxSimilarNames }, options);
+    return entries.find(({ name }) => name === entry.name);
+  }
+
+  /** @throws BackupError `entryNotFound`, or `limitExceeded` if the content does not fit in memory. */
+  async read(entry: EntryTarget, options: ReadOptions = {}): Promise<EntryValue> {
+    const location = await this.locate(entry, options);
+    const title = t('Reading {0}', entry.name);
+    return await this.run(title, (signal) => this.client.read(location, selectorOf(entry), signal), options);
+  }
+
+  async save(entry: EntryTarget, path: string, options: ReadOptions = {}): Promise<ReadEntry> {
+    const location = await this.locate(entry, options);
+    const title = t('Saving {0}', entry.name);
+    return await this.run(title, (signal) => this.client.save(location, selectorOf(entry), path, signal), options);
+  }
+
+  /** Reads the revisions of an entry from its backup and from all backups of its context. */
+  async readHistory({ bucket, name, source, context }: EntryTarget, options: ReadOptions = {}): Promise<EntryHistory> {
+    const request = {
+      ...{ bucket, name, ...(source !== undefined && { source }) },
+      ...(context !== undefined && { catalog: { context, locations: this.listBackupLocations(context) } }),
+    };
+    const title = t('Searching the backups for {0}', name);
+    return await this.run(title, (signal) => this.client.readHistory(request, signal), options);
+  }
+
+  async compare(
+    pair: BucketPair,
+    query: { filter?: string; limit?: number },
+    options: ReadOptions = {},
+  ): Promise<BucketComparison> {
+    const request = { ...(await this.connect(pair, options)), source: pair.source, ...query };
+    const title = t('Comparing {0} with {1}', streamNameOf(pair.bucket), pair.context);
+    return await this.run(title, (signal) => this.client.compare(request, signal), options);
+  }
+
+  async planRestore(
+    pair: BucketPair,
+    entries: readonly EntryToRestore[],
+    options: ReadOptions = {},
+  ): Promise<EntryRestorePlan> {
+    const request = { ...(await this.connect(pair, options)), source: pair.source, entries };
+    const title = t('Planning the restore of {0}', countEntries(pair.bucket, entries.length));
+    return await this.run(title, (signal) => this.client.planRestore(request, signal), options);
+  }
+
+  /** Runs a plan that was made for the permit's context, and then refreshes everything that shows the bucket. */
+  async restore(
+    { context }: WritePermit,
+    plan: EntryRestorePlan,
+    options: ReadOptions = {},
+  ): Promise<EntryRestoreResult> {
+    const { bucket } = plan.request;
+    const title = t('Restoring {0} into {1}', countEntries(bucket, plan.entries.length), context);
+    const safetyFolder = this.safetyFolder();
+    try {
+      return await this.run(title, (signal) => this.client.restore(plan, { safetyFolder }, signal), options);
+    } finally {
+      this.services.requests.request({ context, stream: streamNameOf(bucket) });
+    }
+  }
+
+  /** Returns the absolute path of the folder in which overwritten values are saved. */
+  safetyFolder(): string {
+    return this.services.undoFolders.safetyFolder();
+  }
+
+  dispose(): void {
+    void this.client.dispose();
+  }
+
+  private listBackupLocations(context: string): string[] {
+    const { backupSets, undoFolders } = this.services;
+    const shown = backupSets.folders().map(({ path }) => path);
+    return [...new Set([...shown, ...undoFolders.backupLocations(context), this.safetyFolder()])];
+  }
+
+  private async locate(origin: BucketTarget, options: ReadOptions): Promise<BucketLocation> {
+    const { bucket, source } = origin;
+    return source === undefined ? await this.connect(origin, options) : { bucket, source };
+  }
+
+  /** Connects the context as the views do, so that protection and connection errors apply in the same way. */
+  private async connect(
+    { bucket, context, force }: BucketTarget & { context: string },
+    { isAutomatic }: ReadOptions,
+  ): Promise<LiveBucket> {
+    const { connections, contexts } = this.services;
+    const use = isAutomatic ? 'useAutomatically' : 'use';
+    const settings = await connections[use](context, () => contexts.settingsOf(context));
+    return { bucket, settings, ...(force && { force }) };
+  }
+
+  private run<Result>(
+    title: string,
+    start: (signal: AbortSignal) => AsyncIterable<RunEvent<Result>>,
+    { token }: ReadOptions,
+  ): Promise<Result> {
+    return this.services.runner.run(title, start, token);
+  }
+}
+
+function selectorOf({ name, revision }: EntryTarget) {
+  return { name, ...(revision !== undefined && { revision }) };
+}

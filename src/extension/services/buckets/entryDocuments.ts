@@ -1,0 +1,107 @@
+import { commands, EventEmitter, TabInputTextDiff, Uri, window, workspace, type Disposable, type Event } from 'vscode';
+import { BackupError } from '../../../engine';
+import type { EntryTarget } from '../../ids';
+import { shortenEntryName } from '../../ui/describeEntry';
+import { t } from '../../ui/l10n';
+import { sanitizeLine } from '../../ui/sanitize';
+import { Disposables } from '../disposables';
+import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
+import { affectsBucket } from './affectsBucket';
+import type { BucketPair, Buckets } from './buckets';
+import { createEntryUri, parseEntryUri } from './entryUris';
+import { readEntryContent, type EntryContent } from './readEntryContent';
+
+/** A tree keeps the focus, so that the user can go through its rows. */
+const openOptions = { preview: true, preserveFocus: true };
+
+/** The read-only documents that show values and objects. Those from a server are read again after a restore. */
+export class EntryDocuments implements Disposable {
+  private readonly owned = new Disposables();
+  private readonly changes = this.owned.add(new EventEmitter<Uri>());
+  readonly onDidChange: Event<Uri> = this.changes.event;
+  /** Contents of the open documents, by URI. */
+  private readonly contents = new Map<string, EntryContent>();
+
+  constructor(
+    private readonly buckets: Buckets,
+    requests: RefreshRequests,
+  ) {
+    this.owned.add(requests.onDidRequest((request) => this.refresh(request)));
+    this.owned.add(
+      workspace.onDidCloseTextDocument(({ uri, isClosed }) => {
+        // The event also fires when the language of an open document changes.
+        if (isClosed) this.contents.delete(uri.toString());
+      }),
+    );
+  }
+
+  /** Opens an entry. @throws BackupError if it is missing or cannot be read. */
+  async open(target: EntryTarget): Promise<EntryContent> {
+    const content = await readEntryContent(this.buckets, target, {});
+    if (content.kind === 'missing') throw new BackupError('entryNotFound', content.reason);
+    await window.showTextDocument(this.store(target, content), openOptions);
+    return content;
+  }
+
+  /** Opens an entry in the diff editor, with the backup on the left and the server on the right. */
+  async compare(target: EntryTarget & BucketPair): Promise<[backup: EntryContent, server: EntryContent]> {
+    const { bucket, name, context, force } = target;
+    const live = { bucket, name, context, ...(force && { force }) };
+    const backup = await readEntryContent(this.buckets, target, {});
+    const server = await readEntryContent(this.buckets, live, {});
+    const title = sanitizeLine(t('{0} (backup ↔ {1})', shortenEntryName(name), context));
+    const sides = [this.store(target, backup), this.store(live, server)];
+    await commands.executeCommand('vscode.diff', ...sides, title, openOptions);
+    return [backup, server];
+  }
+
+  /** Returns a document's content. Reads it if the document was refreshed, or restored with the window. */
+  async contentOf(uri: Uri): Promise<EntryContent> {
+    const stored = this.contents.get(uri.toString());
+    if (stored !== undefined) return stored;
+    const content = await readEntryContent(this.buckets, requireEntry(uri), { isAutomatic: true });
+    this.contents.set(uri.toString(), content);
+    return content;
+  }
+
+  /**
+   * Returns the entry that an editor shows. For a diff, VS Code names only the right side. The result is then the left
+   * side, with the server's revision that the right side shows.
+   */
+  findShownEntry(document: string): EntryTarget {
+    const { activeTabGroup, all } = window.tabGroups;
+    const input = [activeTabGroup, ...all]
+      .map(({ activeTab }) => activeTab?.input as { modified?: Uri; uri?: Uri } | undefined)
+      .find((each) => (each?.modified ?? each?.uri)?.toString() === document);
+    if (!(input instanceof TabInputTextDiff)) return requireEntry(Uri.parse(document, true));
+    const server = this.contents.get(document);
+    const seen = server !== undefined && server.kind !== 'missing' && { expectedRevision: server.entry.revision };
+    return { ...requireEntry(input.original), ...seen };
+  }
+
+  dispose(): void {
+    this.owned.dispose();
+  }
+
+  private store(target: EntryTarget, content: EntryContent): Uri {
+    const uri = createEntryUri(target);
+    this.contents.set(uri.toString(), content);
+    this.changes.fire(uri);
+    return uri;
+  }
+
+  private refresh(request: RefreshRequest): void {
+    for (const { uri } of workspace.textDocuments) {
+      const target = parseEntryUri(uri);
+      if (target === undefined || target.source !== undefined || !affectsBucket(request, target)) continue;
+      this.contents.delete(uri.toString());
+      this.changes.fire(uri);
+    }
+  }
+}
+
+function requireEntry(uri: Uri): EntryTarget {
+  const target = parseEntryUri(uri);
+  if (target === undefined) throw new BackupError('invalidOption', t('This document does not show a key or object.'));
+  return target;
+}

@@ -1,0 +1,134 @@
+import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState } from 'vscode';
+import type { EntryDifference } from '../../../engine';
+import { streamNameOf } from '../../../engine/helpers';
+import type { EntryListTarget, EntryTarget } from '../../ids';
+import type { BucketPair } from '../../services/buckets/buckets';
+import { differencePageSize, type BucketViewState, type ShownComparison } from '../../services/buckets/bucketViewState';
+import { countEntries, describeEntry, describeRevision } from '../../ui/describeEntry';
+import { joinWithDots } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { InfoRow } from '../noteRows';
+import { Row } from '../row';
+import { EntryRow, hasContent, type EntryAction } from './entryRow';
+import { ShowMoreRow } from './showMoreRow';
+
+type Change = EntryDifference['change'];
+
+const changes: Readonly<Record<Change, { label: string; icon: ThemeIcon }>> = {
+  deleted: { label: t('Deleted since the backup'), icon: new ThemeIcon('diff-removed', new ThemeColor('charts.red')) },
+  changed: {
+    label: t('Changed since the backup'),
+    icon: new ThemeIcon('diff-modified', new ThemeColor('charts.blue')),
+  },
+  added: { label: t('Added since the backup'), icon: new ThemeIcon('diff-added', new ThemeColor('charts.green')) },
+};
+
+/** The differences between a bucket's backup and the server, grouped by the kind of change. */
+export class ComparisonRow extends Row implements EntryListTarget {
+  readonly entryList: EntryListTarget = this;
+  readonly origin: BucketPair;
+  readonly filter: string;
+
+  /** @param backupName Display name of the backup. */
+  constructor(
+    private readonly state: BucketViewState,
+    readonly shown: ShownComparison,
+    readonly id: string,
+    private readonly backupName: string,
+  ) {
+    super(undefined);
+    this.origin = shown.origin;
+    this.filter = shown.filter;
+  }
+
+  override item(): TreeItem {
+    const { origin, filter } = this;
+    const item = new TreeItem(streamNameOf(origin.bucket), TreeItemCollapsibleState.Expanded);
+    item.id = this.id;
+    const sides = `${this.backupName} ↔ ${origin.context}`;
+    item.description = joinWithDots(filter === '' ? '' : t('filter: "{0}"', filter), sides);
+    item.iconPath = new ThemeIcon(filter === '' ? 'diff' : 'filter-filled');
+    item.contextValue = 'bucketList filter refresh close';
+    return item;
+  }
+
+  async setFilter(filter: string): Promise<void> {
+    await this.state.show({ ...this.shown, filter, limit: differencePageSize });
+  }
+
+  async showMore(): Promise<void> {
+    await this.state.show({ ...this.shown, limit: this.shown.limit + differencePageSize });
+  }
+
+  async refresh(): Promise<void> {
+    await this.state.show(this.shown);
+  }
+
+  protected override load(): Promise<Row[]> {
+    const { comparison } = this.shown;
+    const { bucket, added, changed, deleted, unchanged, differences, isTruncated } = comparison;
+    const groups = (Object.keys(changes) as Change[])
+      .filter((change) => comparison[change] > 0)
+      .map((change) => new ChangeGroupRow(this, change));
+    const more = isTruncated ? [new ShowMoreRow(this, this, differences.length, added + changed + deleted)] : [];
+    const equal = t('{0} unchanged', countEntries(bucket, unchanged));
+    const summary = groups.length === 0 ? joinWithDots(t('No differences'), equal) : equal;
+    return Promise.resolve([...groups, ...more, new InfoRow(this, summary, 'check')]);
+  }
+}
+
+/** The entries with one kind of change. Restoring the row restores all of them, so that requires a complete list. */
+class ChangeGroupRow extends Row {
+  readonly entries: readonly EntryTarget[];
+  private readonly differences: readonly EntryDifference[];
+
+  constructor(
+    override readonly parent: ComparisonRow,
+    private readonly change: Change,
+  ) {
+    super(parent);
+    const { comparison } = parent.shown;
+    this.differences = comparison.differences.filter((each) => each.change === change);
+    const canRestoreAll = change !== 'added' && this.differences.length === comparison[change];
+    this.entries = canRestoreAll ? this.differences.map((each) => this.targetOf(each)) : [];
+  }
+
+  override item(): TreeItem {
+    const { comparison } = this.parent.shown;
+    const count = countEntries(comparison.bucket, comparison[this.change]);
+    const isComplete = this.differences.length === comparison[this.change];
+    const item = new TreeItem(changes[this.change].label, TreeItemCollapsibleState.Expanded);
+    item.id = `${this.parent.id}\0${this.change}`;
+    item.description = isComplete ? count : t('{0} of {1} shown', this.differences.length, count);
+    item.contextValue = this.entries.length > 0 ? 'entryGroup restore' : 'entryGroup';
+    return item;
+  }
+
+  protected override load(): Promise<Row[]> {
+    return Promise.resolve(this.differences.flatMap((difference) => this.createRow(difference) ?? []));
+  }
+
+  private createRow(difference: EntryDifference): Row | undefined {
+    const { name, change, backup, server } = difference;
+    const entry = change === 'added' ? server : backup;
+    if (entry === undefined) return undefined;
+    const backupActions: EntryAction[] = hasContent(backup) ? ['compare', 'open', 'restore'] : [];
+    const actions: EntryAction[] = change === 'added' ? ['open'] : backupActions;
+    return new EntryRow(this, this.targetOf(difference), entry, {
+      id: `${this.parent.id}\0${change}\0${name}`,
+      actions: [...actions, 'history'],
+      description: server === undefined ? '' : describeEntry(server),
+      icon: changes[change].icon,
+      tooltipLines: [
+        [t('In the backup'), backup === undefined ? t('does not exist') : describeRevision(backup)],
+        [t('On the server'), server === undefined ? t('does not exist') : describeRevision(server)],
+      ],
+    });
+  }
+
+  private targetOf({ name, change, backup, server }: EntryDifference): EntryTarget {
+    const { source, ...live } = this.parent.origin;
+    if (change === 'added' || backup === undefined) return { ...live, name };
+    return { ...live, source, name, revision: backup.revision, expectedRevision: server?.revision ?? 0n };
+  }
+}

@@ -1,0 +1,113 @@
+import { ThemeIcon, TreeItem, TreeItemCollapsibleState } from 'vscode';
+import type { BackupError, BucketEntry } from '../../../engine';
+import { streamNameOf } from '../../../engine/helpers';
+import type { BucketTarget, EntryListTarget } from '../../ids';
+import type { EntryList } from '../../services/buckets/entryList';
+import { joinWithDots } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { ErrorRow, InfoRow } from '../noteRows';
+import { Row } from '../row';
+import { EntryRow, hasContent, type EntryAction } from './entryRow';
+import { ShowMoreRow } from './showMoreRow';
+
+/** The keys or objects of a bucket. A live bucket is listed again only on request, and is marked when it changes. */
+export class EntriesRow extends Row implements EntryListTarget {
+  readonly entryList: EntryListTarget = this;
+  private readonly id: string;
+
+  /**
+   * @param parent The bucket's row. Undefined for the root of the Bucket view.
+   * @param place The context or backup, for a row whose parent does not show it.
+   */
+  constructor(
+    parent: Row | undefined,
+    parentId: string,
+    readonly list: EntryList,
+    private readonly place?: string,
+  ) {
+    super(parent);
+    this.id = `${parentId}\0entries`;
+  }
+
+  get origin(): BucketTarget {
+    return this.list.origin;
+  }
+
+  get filter(): string {
+    return this.list.filter;
+  }
+
+  override item(): TreeItem {
+    const { filter, parent } = this;
+    const { bucket } = this.origin;
+    const label = parent === undefined ? streamNameOf(bucket) : bucket.kind === 'kv' ? t('Keys') : t('Objects');
+    const item = new TreeItem(label, TreeItemCollapsibleState.Expanded);
+    item.id = this.id;
+    item.description = joinWithDots(
+      filter === '' ? '' : t('filter: "{0}"', filter),
+      this.list.isOutdated ? t('changed, refresh to update') : '',
+      this.place,
+    );
+    item.iconPath = new ThemeIcon(filter === '' ? 'list-unordered' : 'filter-filled');
+    item.contextValue = `bucketList filter compare refresh${parent === undefined ? ' close' : ''}`;
+    return item;
+  }
+
+  /** Records the current version of a live bucket's contents, without listing it. */
+  applyVersion(version: string): void {
+    if (this.applyAndCheckChanged(() => (this.list.version = version))) this.redraw?.();
+  }
+
+  async setFilter(filter: string): Promise<void> {
+    this.list.setFilter(filter);
+    await this.reloadChildren();
+  }
+
+  async showMore(): Promise<void> {
+    await this.list.appendPage();
+    await this.reloadChildren();
+  }
+
+  async refresh(): Promise<void> {
+    this.list.reset();
+    await this.reloadChildren();
+  }
+
+  protected override async load(): Promise<Row[]> {
+    const { entries, next, total, mayHaveRemoved } = await this.list.read();
+    const rows: Row[] = entries.map((entry) => this.createEntryRow(entry));
+    if (next !== undefined) rows.push(new ShowMoreRow(this, this, entries.length, total));
+    if (rows.length === 0) return [new InfoRow(this, this.emptyText)];
+    if (!mayHaveRemoved) return rows;
+    return [new InfoRow(this, t('May include entries that limits had removed before the backup')), ...rows];
+  }
+
+  protected override createFailureRow(error: BackupError): Row {
+    const { source, context, bucket } = this.origin;
+    const canRetry = source === undefined && this.parent !== undefined;
+    return new ErrorRow(this, error, canRetry ? { context, stream: streamNameOf(bucket) } : {});
+  }
+
+  private createEntryRow(entry: BucketEntry): Row {
+    const { origin } = this;
+    const { name, revision } = entry;
+    const isLive = origin.source === undefined;
+    const contentActions: EntryAction[] = isLive ? ['open'] : ['open', 'compare', 'restore'];
+    const actions: EntryAction[] = [...(hasContent(entry) ? contentActions : []), 'history'];
+    const target = { ...origin, name, ...(!isLive && { revision }) };
+    return new EntryRow(this, target, entry, { id: `${this.id}\0${name}`, actions });
+  }
+
+  private get emptyText(): string {
+    const hasKeys = this.origin.bucket.kind === 'kv';
+    if (this.filter === '') return hasKeys ? t('No keys') : t('No objects');
+    return hasKeys ? t('No keys match the filter') : t('No objects match the filter');
+  }
+
+  /** Loads the children before VS Code is notified, so that it keeps showing the old ones until then. */
+  private async reloadChildren(): Promise<void> {
+    this.clearChildren();
+    await this.children();
+    this.redraw?.();
+  }
+}
