@@ -1,6 +1,6 @@
-// Bundles the extension, the command-line tool and their worker. With --boundaries, it bundles the engine with only
-// Node's built-in modules as externals, so any runtime import of vscode under src/engine fails to resolve. That mode
-// also checks which code is loaded when the extension activates.
+// Bundles the extension, its webviews, the command-line tool and their worker. With --boundaries, it bundles the engine
+// with only Node's built-in modules as externals, so any runtime import of vscode under src/engine fails to resolve.
+// That mode also checks which code is loaded when the extension activates.
 import { build, context, transform } from 'esbuild';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
@@ -87,6 +87,18 @@ const worker = {
 };
 
 /**
+ * Build options for the scripts of the webviews, one for each page.
+ * @type {import('esbuild').BuildOptions}
+ */
+const webviews = {
+  ...shared,
+  entryPoints: { restoreReview: 'src/webview/restoreReview/main.ts' },
+  platform: 'browser',
+  target: 'es2022',
+  format: 'iife',
+};
+
+/**
  * Throws if the NATS client library is loaded at activation, where it would make up almost half of the loaded code.
  * @param {import('esbuild').Metafile} metafile
  */
@@ -113,11 +125,13 @@ if (flags.has('--boundaries')) {
   assertClientIsReadLater(metafile);
   console.log('boundaries: the client library is read when a server is first connected to');
 } else if (flags.has('--watch')) {
-  const contexts = await Promise.all([extension, worker].map((options) => context({ ...options, logLevel: 'info' })));
+  const contexts = await Promise.all(
+    [extension, worker, webviews].map((options) => context({ ...options, logLevel: 'info' })),
+  );
   await Promise.all(contexts.map((each) => each.watch()));
 } else {
   await rm('dist', { recursive: true, force: true });
-  const results = await Promise.all([build(extension), build(worker)]);
+  const results = await Promise.all([build(extension), build(worker), build(webviews)]);
   const inputs = results.flatMap(({ metafile }) => Object.keys(metafile?.inputs ?? {}));
   await writeFile('dist/ThirdPartyNotices.txt', formatThirdPartyNotices(inputs));
 }

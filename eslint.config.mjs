@@ -69,6 +69,10 @@ const engineInside = {
   regex: '/engine/(?!(index|helpers)$)',
   message: 'Front ends import only engine/index and engine/helpers.',
 };
+const outsideWebview = {
+  regex: '/(engine|extension|cli)(/|$)',
+  message: 'A page runs in a browser and only renders the views that the extension sends.',
+};
 const rows = {
   regex: '/ids$',
   importNames: ['CommandTarget'],
@@ -139,6 +143,7 @@ export default tseslint.config(
   forbid(['src/engine/archive/**', 'src/engine/config/**', 'src/engine/nats/**'], [vscode, nats, files]),
   forbid(['src/engine/nats/connection/**'], [vscode, files]),
   forbid(['src/cli/**'], [vscode, nats, engineInside]),
+  forbid(['src/webview/**'], [vscode, nats, outsideWebview]),
   forbid(['src/extension/**'], [nats, engineInside]),
   forbid(['src/extension/commands/**'], [nats, engineInside, rows], ['src/extension/commands/options/selection.ts']),
   {

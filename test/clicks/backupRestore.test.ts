@@ -26,12 +26,9 @@ describe('backup and restore in the workbench', () => {
     await createSampleStreams(url);
     const [orders, events] = [await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')];
     const vscode = cleanUp(await openWithContexts(temp(), { local: { url }, other: { url } }), (each) => each.close());
-    const beginRestore = async (stream: string) => {
+    const beginRestore = async () => {
       await vscode.runCommand('JetStream: Restore Streams…');
       await vscode.pickNewestBackup();
-      await vscode.quickPickRow(stream).waitFor();
-      await vscode.uncheckAll();
-      await vscode.pickMany([stream]);
     };
 
     await vscode.runCommand('JetStream: Back Up Account…');
@@ -41,17 +38,14 @@ describe('backup and restore in the workbench', () => {
     await vscode.screenshotInBothThemes('backup-done');
 
     await deleteStream(url, 'ORDERS');
-    await beginRestore('ORDERS');
+    await beginRestore();
     await vscode.quickPickRow('other').waitFor();
-    // The Back button keeps the selection of the previous step.
     await vscode.clickQuickInputButton('Back');
-    await vscode.quickPickRow('ORDERS').waitFor();
-    await vscode.quickInput.getByText('1 Selected').waitFor();
-    await vscode.pickMany([]);
+    await vscode.pickNewestBackup();
     await vscode.pickQuickPick('local');
-    await vscode.waitForDialog(/Restore ORDERS into local\?/);
+    await vscode.review.waitFor(/ORDERS will be restored.*2 streams will be skipped/);
     await vscode.screenshot('restore-plan');
-    await vscode.answerDialog('Restore');
+    await vscode.review.press('Restore');
     await vscode.waitForNotification(/The restored state was read back and matches the backup/);
     await eventually(async () => assert.match(await vscode.editorText(), /Information for Stream ORDERS/));
     // The result editor must not take the focus, which would close an open palette and capture keys that are meant for
@@ -61,12 +55,10 @@ describe('backup and restore in the workbench', () => {
     assert.deepEqual(await readStream(url, 'ORDERS'), orders);
 
     await withClient(url, (nc) => nc.jetstream().publish('events.late', 'after the backup'));
-    await beginRestore('EVENTS');
+    await beginRestore();
     await vscode.pickQuickPick('local');
-    await vscode.pickQuickPick('Replace it…');
-    await vscode.waitForDialog(/including 1 message that is newer than the backup/);
+    await vscode.review.replace('EVENTS', 'Replace', /including 1 message that is newer than the backup/);
     await vscode.screenshot('replace-plan');
-    await vscode.answerDialog('Delete and Replace');
     await vscode.waitForInputPrompt(/EVENTS will be deleted and replaced\. Type its name to confirm/);
     await vscode.typeInput('EVENTS');
     await vscode.waitForNotification(/The original stream EVENTS was backed up to jetstream-backups\//);

@@ -41,10 +41,12 @@ describe('Leftovers of failed restores in the workbench', () => {
     await vscode.treeRow('Recovery', /^shoppossibly left by a failed restore: 1 · healthy: 1/);
 
     await vscode.clickRowButton('Recovery', /^SAVED/, 'Restore Streams…');
-    await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
-    await vscode.waitForDialog(/Restore SAVED into shop\?.*No backup will be taken/);
+    await vscode.review.replace(
+      'SAVED',
+      'Replace without a backup',
+      /This deletes SAVED on the server\. No backup will be taken/,
+    );
     await vscode.screenshot('left-by-restore-restore');
-    await vscode.answerDialog('Delete and Replace');
     await vscode.waitForDialog(/The cluster of shop does not report SAVED as lost/);
     await vscode.answerDialog('Delete Without Backup');
     await vscode.typeInput('SAVED');

@@ -40,9 +40,9 @@ describe('a user who may not list streams, in the workbench @full', () => {
     await deleteStream(server.url, stream);
     await vscode.runCommand('JetStream: Restore Streams…');
     await vscode.pickNewestBackup();
-    await vscode.waitForDialog(/Restart the server[^]*limits were not checked/);
+    await vscode.review.waitFor(/Restart the server[^]*limits were not checked/);
     await vscode.screenshot('limited-plan');
-    await vscode.answerDialog('Restore');
+    await vscode.review.press('Restore');
     await vscode.waitForNotification(/Restart the server/);
     await eventually(async () => assert.match(await vscode.editorText(), /Restart the server/));
     await vscode.screenshot('limited-result');

@@ -35,11 +35,11 @@ describe('a packed backup in the Explorer @full', () => {
     await runOnFile('orders.tgz', 'Verify Backup…');
     await vscode.waitForNotification(/orders\.tgz is intact: 1 stream/);
     await runOnFile('unchecked.tgz', 'Restore Streams…');
-    await vscode.waitForDialog(
-      /Restore ORDERS into local\?.*could not be checked against its manifest\.[^]*\u26a0 ORDERS[^]*workspace.unchecked\.tgz/,
+    await vscode.review.waitFor(
+      /Restore ORDERS into local.*workspace.unchecked\.tgz.*could not be checked against its manifest\./,
     );
     await vscode.screenshot('packed-plan');
-    await vscode.answerDialog('Restore');
+    await vscode.review.press('Restore');
     await vscode.waitForNotification(/Restored ORDERS into local.*could not be checked against its manifest/);
     await vscode.screenshot('packed-result');
   });

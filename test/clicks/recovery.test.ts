@@ -104,12 +104,14 @@ describe('Recovery view in the workbench', () => {
     await findCodeLens('Back Up ORDERS').click();
 
     await vscode.clickRowButton('Recovery', /^SAVED/, 'Restore Streams…');
-    await vscode.quickPickRow('Delete the lost stream and restore from backup…').waitFor();
+    await vscode.review.waitFor(/SAVED.*No response/);
     await vscode.screenshotInBothThemes('recovery-give-up');
-    await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
-    await vscode.waitForDialog(/Restore SAVED into shop\?.*No backup will be taken/);
+    await vscode.review.replace(
+      'SAVED',
+      'Replace without a backup',
+      /This deletes SAVED on the server\. No backup will be taken/,
+    );
     await vscode.screenshot('recovery-restore');
-    await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('SAVED');
     await vscode.waitForNotification(/Restored SAVED into shop: 1 message.*which did not respond, was deleted/);
     await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
@@ -148,9 +150,9 @@ describe('Recovery view in the workbench', () => {
     await vscode.pickQuickPick('2. Copy COPY as COPIED.');
     await vscode.screenshot('promotion-subjects');
     await vscode.typeInput('COPIED');
-    await vscode.waitForDialog(/Restore COPY as COPIED into shop\?/);
+    await vscode.review.waitFor(/as COPIED.*This deletes COPIED on the server/);
     await vscode.screenshot('promotion-restore');
-    await vscode.answerDialog('Delete and Replace');
+    await vscode.review.press('Delete and Replace');
     await vscode.typeInput('COPIED');
     await vscode.waitForNotification(/Restored COPIED into shop: 1 message.*which did not respond, was deleted/);
     await vscode.clickNotification(/step 2 of \d is done/, 'Next Step…');

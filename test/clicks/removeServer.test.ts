@@ -52,9 +52,11 @@ describe('Removing a lost server in the workbench', () => {
     await vscode.waitForDialog(/Remove n3 from the cluster\?.*2 streams may lose messages/);
     await vscode.screenshot('remove-server');
     await vscode.answerDialog('Restore Them First…');
-    await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
-    await vscode.waitForDialog(/Restore SAVED into shop\?.*No backup will be taken/);
-    await vscode.answerDialog('Delete and Replace');
+    await vscode.review.replace(
+      'SAVED',
+      'Replace without a backup',
+      /This deletes SAVED on the server\. No backup will be taken/,
+    );
     await vscode.typeInput('SAVED');
     await vscode.waitForNotification(/Restored SAVED into shop/);
 

@@ -63,8 +63,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.quickPickRow('After the reset').waitFor();
     await vscode.screenshot('reset-choice');
     await vscode.pickQuickPick('Before the reset');
-    await vscode.pickQuickPick('Replace it…');
-    await vscode.answerDialog('Delete and Replace');
+    await vscode.review.replace('ORDERS', 'Replace', /ORDERS will be restored: 500 messages/);
     await vscode.typeInput('ORDERS');
     await vscode.treeRow('Recovery', /^ORDERS.*healthy/);
     assert.equal((await readPayloads(url, 'ORDERS')).length, 500);

@@ -34,26 +34,26 @@ describe('Warnings before a restore in the workbench', () => {
     };
 
     await beginRestore();
-    await vscode.pickQuickPick('Restore under a new name…');
-    await vscode.waitForInputPrompt(/^New name for/);
-    await vscode.typeInput('COPY');
-    await vscode.pickQuickPick('Prefix with the new name');
-    await vscode.waitForDialog(/COPY is restored as an inactive stream/);
+    const { review } = vscode;
+    await review.choose('JOBS', 'Restore under a new name');
+    await review.field('JOBS', 'Name').fill('COPY');
+    await review.waitFor(/COPY is restored as an inactive stream/);
     await vscode.screenshot('restore-inactive-copy');
-    await vscode.answerDialog('Keep Outputs Active…');
-    await vscode.waitForDialog(/WORKER of COPY still delivers to work/);
+    await review.field('JOBS', 'Outputs').selectOption('Keep outputs active');
+    await review.waitFor(/WORKER of COPY still delivers to work/);
     await vscode.screenshot('restore-active-copy');
-    await vscode.answerDialog('Cancel');
+    await review.close();
 
     cluster.servers[2]?.signal('SIGKILL');
     await eventually(() =>
       withClient(url, async (nc) => (await nc.jetstreamManager({ timeout: 2000 })).getAccountInfo()),
     );
     await beginRestore();
-    await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
-    await vscode.waitForDialog(/This deletes JOBS on the server\. No backup will be taken/);
-    await vscode.screenshot('restore-lost-plan');
-    await vscode.answerDialog('Delete and Replace');
+    await review.replace(
+      'JOBS',
+      'Replace without a backup',
+      /This deletes JOBS on the server\. No backup will be taken/,
+    );
     await vscode.waitForDialog(/The cluster of shop does not report JOBS as lost/);
     await vscode.screenshot('restore-assume-lost');
     await vscode.answerDialog('Cancel');

@@ -39,13 +39,14 @@ describe('row selection in the workbench @full', () => {
     for (const name of ['CACHE', 'KV_CONF']) await deleteStream(url, name);
     await vscode.selectTreeRows('Backups', [/^CACHE2 messages/, /^KV_CONF2 messages/]);
     await vscode.runContextMenuEntry('Backups', /^KV_CONF2 messages/, 'Restore Streams…');
-    await vscode.waitForDialog(/Restore 2 streams into local\?/);
+    await vscode.review.waitFor(/Restore 2 streams into local/);
     await vscode.screenshot('selection-restore');
-    await vscode.answerDialog('Cancel');
+    await vscode.review.close();
 
     await vscode.runContextMenuEntry('Backups', /^CACHE4 messages/, 'Restore Streams…');
-    const text = await (await vscode.waitForDialog(/Restore CACHE into local\?/)).innerText();
-    assert.match(text, /From the backup of local taken at 2026-11-24 \d\d:00:00:\s+✓ CACHE: 4 messages/);
+    await vscode.review.waitFor(/CACHE will be restored: 4 messages/);
+    const text = await vscode.review.frame.locator('.subtitles').innerText();
+    assert.match(text, /From the backup of local taken at 2026-11-24 \d\d:00:00\./);
     assert.ok(!text.includes('2026-11-23'), text);
   });
 });

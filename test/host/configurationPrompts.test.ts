@@ -121,9 +121,11 @@ describe('interactive configuration commands', () => {
       await sample.updateOrders({ max_msgs: 100 });
     });
 
-    it('opens a diff and restores nothing if the user picks "Compare with the server first"', async () => {
+    it('opens a diff from the review screen and restores nothing', async () => {
       const running = prompts.run('restoreStream', { context, source });
-      await prompts.pick('Compare with the server first');
+      const review = await prompts.review('Restore ORDERS into prompted');
+      review.follow('ORDERS', 'compare');
+      review.dispose();
       await running;
       assert.match((await readDiff()).label, /stream_ORDERS\.json.*live in prompted/);
       assert.equal((await sample.readOrders()).config.max_msgs, 100);
@@ -131,7 +133,9 @@ describe('interactive configuration commands', () => {
 
     it('leaves the messages unchanged if the user updates only the configuration', async () => {
       const running = prompts.run('restoreStream', { context, source });
-      await prompts.pick('Update the configuration only');
+      const review = await prompts.review('Restore ORDERS into prompted');
+      review.choose('ORDERS', 'Update configuration only');
+      await review.press('Preview Changes');
       await clickLens('Apply (1)');
       await prompts.notification(/Configuration of prompted: 1 updated/);
       await running;

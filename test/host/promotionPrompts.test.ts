@@ -46,10 +46,15 @@ describe('the prompts of a mirror promotion', () => {
     await clickLens('Apply (1)');
     await prompts.notification(/Fail back from MIRROR to LOST: step 1 of \d is done/, 'Next Step…');
     await prompts.pick('2. Copy MIRROR as LOST.');
-    await prompts.answerDialog(/Restore MIRROR as LOST into failback\?/, 'Restore');
+    await (await prompts.review('Restore MIRROR into failback')).press('Restore');
     await prompts.notification(/Fail back from MIRROR to LOST: step 2 of \d is done/, 'Next Step…');
     await prompts.pick('3. Make MIRROR a mirror of LOST again.');
-    await prompts.answerDialog(/Restore LOST as MIRROR into failback\?/, 'Delete and Replace');
+    const review = await prompts.review('Restore LOST into failback');
+    assert.match(
+      review.row('LOST').notes[0]?.text ?? '',
+      /Replace is selected because this step needs the name MIRROR/,
+    );
+    await review.press('Delete and Replace');
     await prompts.type(/MIRROR will be deleted and replaced/, 'MIRROR');
     await prompts.notification(/Restored MIRROR into failback/);
 

@@ -139,7 +139,7 @@ describe('protected contexts', () => {
       const running = prompts.run('restoreStream', { context: 'prod-eu' });
       const [newest] = await prompts.itemsIncluding('Choose a Folder…');
       await prompts.pick(newest?.label ?? '');
-      await prompts.answerDialog(/Restore ORDERS into prod-eu\?/, 'Restore');
+      await (await prompts.review('Restore ORDERS into prod-eu')).press('Restore');
       const confirmation = /prod-eu is protected\. Type its name to confirm/;
       await prompts.typeInvalid(confirmation, 'prod', /Type prod-eu to confirm/);
       await assert.rejects(readStream(server.url, 'ORDERS'), /stream not found/);

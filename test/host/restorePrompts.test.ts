@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy } from 'nats';
-import { commands, Range, window, workspace } from 'vscode';
+import { commands, window, workspace } from 'vscode';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
@@ -37,31 +37,87 @@ describe('the prompts of a restore', () => {
   const streamInfo = (url: string, stream: string) => withClient(url, (_, jsm) => jsm.streams.info(stream));
   const tabLabels = () => window.tabGroups.all.flatMap(({ tabs }) => tabs.map(({ label }) => label)).join('\n');
 
+  const restored = /The restored state was read back and matches the backup/;
+  const textsOf = (parts: readonly { text: string }[]) => parts.map(({ text }) => text);
+
+  /** Runs the restore command on rows of the Backups view, and returns the review screen and the running command. */
+  async function openReview(context: string, ...rows: ReturnType<typeof streamRow>[]) {
+    const command = prompts.run('restoreStream', ...rows);
+    await prompts.pick(context);
+    const streams = rows.length === 1 ? rows[0]?.stream : `${rows.length} streams`;
+    return { command, review: await prompts.review(`Restore ${streams} into ${context}`) };
+  }
+
   it('restore a deleted stream from its row', async () => {
     const backedUp = await readStream(origin, 'CACHE');
     await deleteStream(origin, 'CACHE');
-    const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'));
-    await prompts.pick('origin');
-    await prompts.answerDialog(/Restore CACHE into origin\?/, 'Restore');
-    await prompts.notification(/The restored state was read back and matches the backup/);
+    const { command, review } = await openReview('origin', streamRow(newer, 'CACHE'));
+    await review.press('Restore');
+    await prompts.notification(restored);
     await command;
     assert.deepEqual(await readStream(origin, 'CACHE'), backedUp);
   });
 
+  it('replace a stream only after the user has chosen to and has typed its name', async () => {
+    const backedUp = await readStream(origin, 'CACHE');
+    const [subject = ''] = (await streamInfo(origin, 'CACHE')).config.subjects;
+    await withClient(origin, (nc) => nc.jetstream().publish(subject.replace(/[*>]/, 'late')));
+    const { command, review } = await openReview('origin', streamRow(newer, 'CACHE'));
+    assert.deepEqual([review.row('CACHE').action.value, review.read().button.isEnabled], ['skip', false]);
+
+    review.choose('CACHE', 'Replace');
+    await review.press('Delete and Replace');
+    assert.deepEqual(textsOf(review.row('CACHE').cells), ['5 messages', '4 messages', 'Up to 1', 'None']);
+    const confirmation = /CACHE will be deleted and replaced/;
+    await prompts.typeInvalid(confirmation, 'cache', /Type CACHE to confirm/);
+    prompts.escape();
+    await eventually(() => assert.ok(!review.read().isLocked));
+    assert.equal((await streamInfo(origin, 'CACHE')).state.messages, 5);
+
+    await review.press('Delete and Replace');
+    await prompts.type(confirmation, 'CACHE');
+    await prompts.notification(/The original stream CACHE was backed up/);
+    await command;
+    assert.deepEqual(await readStream(origin, 'CACHE'), backedUp);
+  });
+
+  it('replace nothing if the screen is closed while the name is typed @full', async () => {
+    const { created } = await streamInfo(origin, 'CACHE');
+    const { command, review } = await openReview('origin', streamRow(older, 'CACHE'));
+    review.choose('CACHE', 'Replace');
+    await review.press('Delete and Replace');
+    review.dispose();
+    await prompts.type(/CACHE will be deleted and replaced/, 'CACHE');
+    await command;
+    const info = await streamInfo(origin, 'CACHE');
+    assert.deepEqual([info.created, info.state.messages], [created, 4]);
+  });
+
   it('restore an existing stream under a new name', async () => {
-    const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'));
-    await prompts.pick('origin');
-    await prompts.pick('Restore under a new name…');
-    await prompts.type(/New name for CACHE in origin/, 'BEFORE');
-    await prompts.pick('Prefix with the new name');
-    await prompts.answerDialog(/Restore CACHE as BEFORE into origin\?/, 'Restore');
+    const { command, review } = await openReview('origin', streamRow(newer, 'CACHE'));
+    review.choose('CACHE', 'Restore under a new name');
+    review.edit('CACHE', 'name', 'BEFORE');
+    await review.press('Restore');
     await prompts.notification(/Restored BEFORE into origin.* The restored state was read back and matches the backup/);
     await command;
     assert.deepEqual(await readStream(origin, 'BEFORE'), await readStream(origin, 'CACHE'));
   });
 
-  for (const shouldKeepOutputs of [false, true]) {
-    it(`${shouldKeepOutputs ? 'keep' : 'disable'} the push consumer of a copy ${shouldKeepOutputs ? 'on request' : 'by default'}`, async () => {
+  it('restore a bucket under a new name that a client can open @full', async () => {
+    const { command, review } = await openReview('origin', streamRow(newer, 'KV_CONF'));
+    review.choose('KV_CONF', 'Restore under a new name');
+    await review.press('Restore');
+    await prompts.notification(/Restored KV_CONF_restored into origin/);
+    await command;
+    const subjectsOf = async (stream: string) =>
+      (await readStream(origin, stream)).messages.map(({ subject }) => subject);
+    assert.deepEqual((await streamInfo(origin, 'KV_CONF_restored')).config.subjects, ['$KV.CONF_restored.>']);
+    const expected = (await subjectsOf('KV_CONF')).map((subject) => subject.replace('.CONF.', '.CONF_restored.'));
+    assert.deepEqual(await subjectsOf('KV_CONF_restored'), expected);
+  });
+
+  for (const outputs of ['inactive', 'active']) {
+    it(`${outputs === 'active' ? 'keep the push consumer of a copy on request' : 'disable the push consumer of a copy by default'}`, async () => {
       await withClient(origin, async (_, jsm) => {
         await jsm.consumers.add('CACHE', { durable_name: 'PUSH', deliver_subject: 'work', ack_policy: AckPolicy.All });
       });
@@ -69,54 +125,54 @@ describe('the prompts of a restore', () => {
         context: 'origin',
         streams: 'CACHE',
       });
-      const command = prompts.run('restoreStream', streamRow(saved.directory, 'CACHE'));
-      await prompts.pick('origin');
-      await prompts.pick('Restore under a new name…');
-      await prompts.type(/New name for CACHE in origin/, 'COPY');
-      await prompts.pick('Prefix with the new name');
-      await prompts.answerDialog(
-        /COPY is restored as an inactive stream/,
-        shouldKeepOutputs ? 'Keep Outputs Active…' : 'Restore',
-      );
-      if (shouldKeepOutputs) await prompts.answerDialog(/PUSH of COPY still delivers to work/, 'Restore');
+      const { command, review } = await openReview('origin', streamRow(saved.directory, 'CACHE'));
+      const readNotes = async () => textsOf((await review.settled()).rows[0]?.notes ?? []).join();
+      review.choose('CACHE', 'Restore under a new name');
+      review.edit('CACHE', 'name', 'COPY');
+      assert.match(await readNotes(), /COPY is restored as an inactive stream/);
+      if (outputs === 'active') {
+        review.edit('CACHE', 'outputs', outputs);
+        assert.match(await readNotes(), /PUSH of COPY still delivers to work/);
+      }
+      await review.press('Restore');
       await prompts.notification(/Restored COPY into origin/);
       await command;
       const { config } = await withClient(origin, (_, jsm) => jsm.consumers.info('COPY', 'PUSH'));
-      assert.equal(config.deliver_subject, shouldKeepOutputs ? 'work' : '_INACTIVE.COPY.work');
+      assert.equal(config.deliver_subject, outputs === 'active' ? 'work' : '_INACTIVE.COPY.work');
     });
   }
 
-  it('restore a stream with a configuration that the user edited, then close the editor', async () => {
-    const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'));
-    await prompts.pick('spare');
-    await prompts.answerDialog(/Restore CACHE into spare\?/, 'Change…');
-    await prompts.pick('Edit configuration…');
-    await command;
-    const unlimited = '"max_msgs": -1';
-    const editor = await eventually(() => {
-      assert.match(tabLabels(), /to be restored into spare/);
-      const active = window.activeTextEditor;
-      assert.ok(active !== undefined && active.document.getText().includes(unlimited), 'the draft is not active');
-      return active;
-    });
-    const { document } = editor;
-    const start = document.getText().indexOf(unlimited);
-    const range = new Range(document.positionAt(start), document.positionAt(start + unlimited.length));
-    assert.ok(await editor.edit((edit) => edit.replace(range, '"max_msgs": 1000')), 'the draft is read-only');
-    await prompts.notification(/Edit the configuration of CACHE on the right/, 'Preview Restore');
-    await prompts.answerDialog(/Restore CACHE into spare\?/, 'Restore');
+  it('restore a stream with other configuration fields, after showing an error at the field', async () => {
+    const { command, review } = await openReview('spare', streamRow(newer, 'CACHE'));
+    review.edit('CACHE', 'config', '{ "MAX_MSGS": 1000 }');
+    assert.equal((await review.settled()).button.isEnabled, false);
+    assert.match(review.row('CACHE').fields.find(({ name }) => name === 'config')?.error ?? '', /MAX_MSGS/);
+    review.edit('CACHE', 'config', '{ "max_msgs": 1000 }');
+    await review.press('Restore');
     await prompts.notification(/Restored CACHE into spare/);
-    await eventually(() => assert.doesNotMatch(tabLabels(), /to be restored into spare/));
+    await command;
     assert.equal((await streamInfo(spare, 'CACHE')).config.max_msgs, 1000);
   });
 
+  it('restore one stream up to a sequence, and another one completely @full', async () => {
+    const { command, review } = await openReview('spare', streamRow(newer, 'CACHE'), streamRow(newer, 'KV_CONF'));
+    await review.settled();
+    review.edit('CACHE', 'until', '3');
+    await review.press('Restore');
+    assert.deepEqual(review.row('CACHE').cells[1], { text: '4 messages', detail: '3 kept, 1 dropped' });
+    await prompts.notification(/Restored 2 streams into spare/);
+    await command;
+    const { messages } = await readStream(origin, 'CACHE');
+    assert.deepEqual((await readStream(spare, 'CACHE')).messages, messages.slice(0, 3));
+    assert.deepEqual(await readStream(spare, 'KV_CONF'), await readStream(origin, 'KV_CONF'));
+  });
+
   it('restore each selected stream from the backup that contains its row', async () => {
-    const command = prompts.run('restoreStream', streamRow(newer, 'KV_CONF'), streamRow(older, 'CACHE'));
-    await prompts.pick('spare');
-    const text = await prompts.answerDialog(/Restore 2 streams into spare\?/, 'Restore');
-    assert.match(text, /backup of origin taken at 2026-11-23 \d\d:00:00:\s+✓ CACHE: 2 messages/);
-    assert.match(text, /backup of origin taken at 2026-11-24 \d\d:00:00:\s+✓ KV_CONF: 2 messages/);
-    await prompts.notification(/The restored state was read back and matches the backup/);
+    const { command, review } = await openReview('spare', streamRow(newer, 'KV_CONF'), streamRow(older, 'CACHE'));
+    assert.match(review.row('CACHE').details.join(), /backup of origin taken at 2026-11-23/);
+    assert.match(review.row('KV_CONF').details.join(), /backup of origin taken at 2026-11-24/);
+    await review.press('Restore');
+    await prompts.notification(restored);
     await command;
     for (const stream of ['CACHE', 'KV_CONF']) assert.equal((await streamInfo(spare, stream)).state.messages, 2);
   });

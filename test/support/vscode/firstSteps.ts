@@ -25,12 +25,10 @@ export async function planOrdersLimitChange(vscode: VscodePage, workspace: strin
   await lens('Apply (1)').waitFor();
 }
 
-/** Answers the restore prompts for an existing ORDERS stream so that the backup is restored under a new name. */
+/** Restores only ORDERS from the open review screen, under a new name because the stream still exists. */
 export async function restoreOrdersUnderNewName(vscode: VscodePage): Promise<void> {
-  await vscode.pickQuickPick('Restore under a new name…');
-  await vscode.waitForInputPrompt(/^New name for/);
-  await vscode.typeInput('ORDERS_restored');
-  await vscode.pickQuickPick('Prefix with the new name');
-  await vscode.answerDialog('Restore');
+  await vscode.review.choose('ORDERS', 'Restore under a new name');
+  await vscode.review.waitFor(/ORDERS_restored will be restored/);
+  await vscode.review.press('Restore');
   await vscode.waitForNotification(/The restored state was read back and matches the backup/);
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as vscode from 'vscode';
 import type { CommandTarget } from '../../../src/extension/ids';
 import { eventually } from '../eventually';
+import { ScriptedReview } from './scriptedReview';
 
 /** Stand-in for a quick pick or an input box. */
 class FakeInput {
@@ -49,6 +50,7 @@ class RowTarget implements CommandTarget {
 /** Answers the prompts of the extension under test in a host test. Every method waits for the prompt that it needs. */
 export class ScriptedPrompts {
   private inputs: FakeInput[] = [];
+  private reviews: ScriptedReview[] = [];
   private readonly messages = new Set<PendingMessage>();
 
   /**
@@ -58,6 +60,15 @@ export class ScriptedPrompts {
   async run(command: string, ...rows: CommandTarget[]): Promise<void> {
     const targets = rows.map((row) => new RowTarget(row));
     await vscode.commands.executeCommand(`jetstream.${command}`, ...(rows.length === 0 ? [] : [targets[0], targets]));
+  }
+
+  /** Waits for the restore review screen that has this title. */
+  async review(title: string): Promise<ScriptedReview> {
+    return await eventually(() => {
+      const review = this.reviews.find((each) => each.isOpen && each.read().title === title);
+      assert.ok(review, `no review is titled ${title}. Open:\n${this.describeOpenPrompts()}`);
+      return review;
+    });
   }
 
   /** Returns the items of the open quick pick that has this placeholder. */
@@ -145,6 +156,11 @@ export class ScriptedPrompts {
     return {
       createQuickPick: createInput,
       createInputBox: createInput,
+      createWebviewPanel: () => {
+        const review = new ScriptedReview();
+        this.reviews.push(review);
+        return review;
+      },
       showInformationMessage: showMessage,
       showWarningMessage: showMessage,
       showErrorMessage: showMessage,
@@ -159,6 +175,8 @@ export class ScriptedPrompts {
   dismissAll(): void {
     this.escape();
     this.inputs = [];
+    for (const review of this.reviews) review.dispose();
+    this.reviews = [];
     for (const message of this.messages) message.answer(undefined);
     this.messages.clear();
   }
@@ -196,7 +214,8 @@ export class ScriptedPrompts {
     const inputs = this.inputs
       .filter(({ isOpen }) => isOpen)
       .map(({ prompt, placeholder, items }) => [prompt, placeholder, ...items.map(({ label }) => label)].join(' | '));
-    return [...inputs, ...[...this.messages].map(({ kind, text }) => `${kind}: ${text}`)].join('\n');
+    const reviews = this.reviews.filter(({ isOpen }) => isOpen).map((review) => `review: ${review.read().title}`);
+    return [...inputs, ...reviews, ...[...this.messages].map(({ kind, text }) => `${kind}: ${text}`)].join('\n');
   }
 }
 
@@ -210,8 +229,8 @@ async function accept(input: FakeInput): Promise<void> {
 }
 
 /**
- * Replaces the quick picks, input boxes, dialogs and notifications of the extension under test during each test of the
- * enclosing `describe`. Closes all editors after each test.
+ * Replaces the quick picks, input boxes, dialogs, notifications and webviews of the extension under test during each
+ * test of the enclosing `describe`. Closes all editors after each test.
  */
 export function useScriptedPrompts(): ScriptedPrompts {
   const prompts = new ScriptedPrompts();

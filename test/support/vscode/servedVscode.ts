@@ -21,7 +21,7 @@ export interface VscodeOptions {
   env?: NodeJS.ProcessEnv;
   /** VSIX to install. Default: the file from `npm test -- --vsix FILE`, or else this repository's bundle in dist/. */
   vsix?: string;
-  theme?: 'dark' | 'light';
+  theme?: keyof typeof themes;
   /** Whether the workspace is trusted. Default: true. */
   trust?: boolean;
 }
@@ -29,7 +29,7 @@ export interface VscodeOptions {
 /** Number of failure screenshots taken so far. */
 let screenshotCount = 0;
 
-const themes = { dark: 'Default Dark Modern', light: 'Default Light Modern' };
+const themes = { dark: 'Default Dark Modern', light: 'Default Light Modern', highContrast: 'Default High Contrast' };
 
 /**
  * Opens a real VS Code in a headless browser, with the extension installed. It writes only to a temporary folder.

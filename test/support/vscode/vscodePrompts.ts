@@ -3,10 +3,13 @@ import { readdirSync } from 'node:fs';
 import type { Locator } from 'playwright-core';
 import { eventually } from '../eventually';
 import { retryInputUntil } from './retryInputUntil';
+import { ReviewPage } from './reviewPage';
 import { inputTimeoutMs, VscodeWindow } from './vscodeWindow';
 
 /** Page object for VS Code's prompts: the Command Palette, quick picks, input boxes and dialogs. */
 export class VscodePrompts extends VscodeWindow {
+  readonly review = new ReviewPage(this.page);
+
   /** Runs a command by its title in the palette, e.g. `JetStream: Add Context…`. */
   async runCommand(title: string): Promise<void> {
     const row = this.quickPickRow(title);

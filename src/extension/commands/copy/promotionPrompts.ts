@@ -23,7 +23,7 @@ import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { confirmAssumedLost } from '../restore/confirmAssumedLost';
-import { createSubjectsInputStep } from '../restore/restoreChangePrompts';
+import { splitList } from '../restore/review/readChoices';
 import type { CopyPrompts } from './copyPrompts';
 import { runGuidedSteps } from './runGuidedSteps';
 
@@ -172,7 +172,13 @@ export class PromotionPrompts {
     // Throws if the promotion is not possible, before the user is prompted for anything.
     const { way: method } = decidePromotion(inspectedMirror, { as, confirmed, subjects: [origin] });
     const steps: Step[] = [
-      createSubjectsInputStep(subjects, (chosen) => (subjects = chosen), formatPromotedSubjectsPrompt(inspectedMirror)),
+      {
+        kind: 'text',
+        prompt: formatPromotedSubjectsPrompt(inspectedMirror),
+        value: subjects.join(', '),
+        validate: (text) => (splitList(text).length === 0 ? t('Enter at least one subject.') : undefined),
+        apply: (text) => (subjects = splitList(text)),
+      },
     ];
     if (method === 'update') {
       if (originIs === 'lost') {

@@ -15,7 +15,6 @@ import type { RestoreSource } from './restoreSource';
 const promptTextsByPurpose = {
   restore: {
     whichBackup: (streams: string) => t('Restore {0} from which backup?', streams),
-    whichStreams: (backup: string) => t('Restore from {0}', backup),
   },
   extract: {
     whichBackup: (streams: string) => t('Extract {0} from which backup?', streams),
@@ -150,7 +149,8 @@ async function chooseStreams(
   purpose: SourcePurpose,
 ): Promise<string[] | undefined> {
   const names = streams.map((stream) => stream.name);
-  if (names.length <= 1) return names;
+  // The review screen of a restore lets the user skip streams.
+  if (names.length <= 1 || purpose === 'restore') return names;
   const choices = streams.map((stream) => ({
     label: stream.name,
     description: stream.problem?.message ?? describeContents(stream),

@@ -1,47 +1,41 @@
-import { commands, workspace } from 'vscode';
+import { workspace } from 'vscode';
 import {
-  describeKnownServer,
-  inspectSource,
   identifySource,
-  mergeRestorePlans,
+  type JsonObject,
   type PlannedStream,
   type RestorePlan,
   type RestoreResult,
-  type RestoreRequest,
 } from '../../../engine';
-import { escapeInvisible } from '../../../engine/helpers';
-import { commandId } from '../../ids';
+import { escapeInvisible, groupBy } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
+import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { ResultPages } from '../../services/documents/resultPages';
 import type { Transfers } from '../../services/runs/transfers';
-import { runPromptSteps } from '../../ui/questions/ask';
-import { showModal } from '../../ui/questions/dialogs';
 import { countOf, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
+import { runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
-import { withBackNavigation } from '../../ui/questions/backNavigation';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
-import { confirmAssumedLost } from './confirmAssumedLost';
-import type { ExistingStreamsChoice, ExistingStreamPrompts } from './existingStreamPrompts';
-import { buildRestoreQuestion, type RestorePart } from './buildRestoreQuestion';
-import { chooseRestoreSources } from './chooseSources';
-import type { RestoreSource } from './restoreSource';
-import { summarizeRestore } from './summarizeRestore';
-import { emptyRestoreChange, type RestoreChange, type RestoreChangePrompts } from './restoreChangePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
-import type { ContextRequest } from '../../services/runs/contextRequest';
+import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { chooseBeforeOrAfterReset } from './chooseRestorePoint';
+import { chooseRestoreSources } from './chooseSources';
+import { confirmAssumedLost } from './confirmAssumedLost';
+import type { RestoreSource } from './restoreSource';
+import type { RestorePreset } from './review/reviewRow';
+import type { ReviewScreen } from './review/reviewScreen';
+import { summarizeRestore } from './summarizeRestore';
 
-/** Prompts the user before a restore, shows the plan, and reports the result. */
+/** Prompts the user before a restore, shows the review screen, and reports the result. */
 export class RestorePrompts {
   constructor(
     private readonly transfers: Transfers,
     private readonly sets: BackupSets,
     private readonly contexts: ContextPrompts,
-    private readonly existingStreamPrompts: ExistingStreamPrompts,
-    private readonly changePrompts: RestoreChangePrompts,
+    private readonly screen: ReviewScreen,
+    private readonly configurations: ConfigurationPrompts,
     private readonly writes: WritePrompts,
     private readonly pages: ResultPages,
     private readonly notifier: Notifier,
@@ -77,127 +71,60 @@ export class RestorePrompts {
   }
 
   /**
-   * Prompts for how to handle existing streams, shows the plan, and runs it if the user confirms.
+   * Shows the review screen, and runs its plan if the user confirms.
    *
    * @returns Undefined if no restore ran.
    */
-  async restoreInto(context: string, sources: readonly RestoreSource[]): Promise<RestoreResult | undefined> {
-    this.writes.assertWritable(context);
-    const choices = await this.existingStreamPrompts.choose(context, sources);
-    if (choices === undefined) return undefined;
-    const restored = choices.filter(({ missing, then }) => missing.length > 0 || then !== 'update');
-    const result = restored.length === 0 ? undefined : await this.restoreChosenStreams(context, restored);
-    if (restored.length > 0 && result === undefined) return undefined;
-    for (const { source, existing, then } of choices) {
-      if (then === 'update') await this.existingStreamPrompts.update(context, source, existing);
-    }
-    return result;
-  }
-
-  /**
-   * Restores one stream with the name and fields of `change`, and replaces any existing stream of that name. The user
-   * only confirms the plan.
-   */
-  async restoreAs(
+  async restoreInto(
     context: string,
-    source: RestoreSource,
-    change: RestoreChange & Required<Pick<RestoreChange, 'renameTo'>>,
+    sources: readonly RestoreSource[],
+    preset: RestorePreset = {},
   ): Promise<RestoreResult | undefined> {
     this.writes.assertWritable(context);
-    const { streams, missing } = await this.contexts.readStreamListing(context);
-    const names = [...streams.map(({ config }) => config.name), ...missing];
-    const existing = names.includes(change.renameTo) ? [change.renameTo] : [];
-    const then = existing.length === 0 ? 'leave' : 'replace';
-    return await this.restoreFrom(context, [{ ...source, missing: [], existing, then }], {
-      inactive: false,
-      ...change,
+    return await this.screen.show({
+      ...{ context, sources, preset },
+      // A configuration plan has its own confirmations.
+      confirm: async ({ plan }) => (plan === undefined ? null : await this.confirm(context, plan)),
+      run: async ({ plan, updates }, permit) => {
+        const result = plan && permit ? await this.run(permit, plan, sources) : undefined;
+        for (const [source, rows] of groupBy(updates, ({ from }) => from.source)) {
+          const streams = rows.map(({ stream }) => stream);
+          await this.configurations.review({ context, source, streams, updateStreams: true, confirmed: [] });
+        }
+        return result;
+      },
     });
   }
 
-  /**
-   * Restores the chosen streams, after prompting for a new name if the user asked for one.
-   *
-   * @returns Undefined if the user cancels.
-   */
-  private async restoreChosenStreams(
+  /** Restores one stream under a fixed name with other fields, and replaces any existing stream of that name. */
+  async restoreAs(
     context: string,
-    choices: readonly ExistingStreamsChoice[],
+    source: RestoreSource,
+    { renameTo, overrides }: { renameTo: string; overrides: { config?: JsonObject } },
   ): Promise<RestoreResult | undefined> {
-    const [firstChoice] = choices;
-    if (firstChoice?.then !== 'beside') return await this.restoreFrom(context, choices);
-    const { streams } = await inspectSource(firstChoice.source);
-    const [name = ''] = firstChoice.streams;
-    const config = streams.find((stream) => stream.name === name)?.config ?? { name };
-    const change = await this.changePrompts.promptForNewName(context, config);
-    return change === undefined ? undefined : await this.restoreFrom(context, choices, change);
+    return await this.restoreInto(context, [source], { as: renameTo, config: overrides.config ?? {} });
   }
 
-  /**
-   * Plans each backup separately, asks for one confirmation, and runs all plans as one restore. The user can change the
-   * restore repeatedly, and each change creates a new plan.
-   *
-   * @param isStillNeeded Returns whether the plan should still be shown when it is ready.
-   * @returns Undefined if the user cancels.
-   */
-  async restoreFrom(
-    context: string,
-    choices: readonly ExistingStreamsChoice[],
-    change: RestoreChange = emptyRestoreChange,
-    isStillNeeded = () => true,
-  ): Promise<RestoreResult | undefined> {
-    const planned = await this.plan(context, choices, change);
-    const [first] = planned;
-    if (first === undefined || !isStillNeeded()) return undefined;
-    const parts = planned.map(({ from, plan }) => ({ from, streams: plan.streams }));
-    const answer = await promptForPlanDecision(context, parts, first.plan);
-    if (answer === 'keepOutputs') return await this.restoreFrom(context, choices, { ...change, inactive: false });
-    if (answer === 'change') {
-      const { source } = first.request;
-      const streams = parts.flatMap(({ streams: partStreams }) => partStreams);
-      const newChange = await withBackNavigation(() =>
-        this.changePrompts.promptForChange({ context, source, streams, change, choices }),
-      );
-      return newChange === undefined ? undefined : await this.restoreFrom(context, choices, newChange);
-    }
-    if (answer === undefined) return undefined;
-    const plan = mergeRestorePlans(planned.map((each) => each.plan));
-    if (!(await confirmAssumedLost(context, listAssumedLostStreams(plan.streams)))) return undefined;
+  /** Opens the review for a stored draft. See `createEditedRestorePlanner`. */
+  async restoreFrom(...args: Parameters<RestorePrompts['restoreInto']>): Promise<RestoreResult | undefined> {
+    return await this.restoreInto(...args);
+  }
+
+  /** Prompts for everything that a plan needs confirmed. Returns undefined if the user declines. */
+  private async confirm(context: string, { streams }: RestorePlan): Promise<WritePermit | undefined> {
+    if (!(await confirmAssumedLost(context, listAssumedLostStreams(streams)))) return undefined;
     const permit = await this.writes.requestPermit(context, t('Restore streams'));
-    if (permit === undefined) return undefined;
-    if (!(await confirmStreamReplacement(context, plan.streams))) return undefined;
-    const request = { ...first.request, cleanUp: planned.flatMap(({ request: { cleanUp } }) => cleanUp) };
-    const result = await this.transfers.restore(permit, request, plan);
-    await this.reportResult(context, joinNames(choices.map(({ name }) => name)), result);
-    return result;
+    return permit !== undefined && (await confirmStreamReplacement(context, streams)) ? permit : undefined;
   }
 
-  private async plan(
-    context: string,
-    choices: readonly ExistingStreamsChoice[],
-    { overrides, renameTo, inactive }: RestoreChange,
-  ): Promise<{ request: ContextRequest<RestoreRequest>; from: string; plan: RestorePlan }[]> {
-    const planned: { request: ContextRequest<RestoreRequest>; from: string; plan: RestorePlan }[] = [];
-    for (const { source, name: from, streams: allStreams, missing, existing, then } of choices) {
-      const streams = then === 'update' ? missing : allStreams;
-      const before = planned.flatMap(({ plan }) => plan.streams);
-      const request: ContextRequest<RestoreRequest> = {
-        context,
-        source,
-        streams,
-        before,
-        existing: then === 'replace' ? 'replace' : then === 'beside' ? 'fail' : 'skip',
-        overrides,
-        cleanUp: then === 'replace' ? existing : [],
-        // Plan as if any existing stream may be assumed lost. `confirmAssumedLost` then asks the user about the streams
-        // for which the plan relies on that assumption.
-        assumeLost: existing,
-        inactive: inactive ?? 'copiesInSameAccount',
-        ...(renameTo === undefined ? {} : { renameTo }),
-      };
-      planned.push({ request, from, plan: await this.transfers.planRestore(request) });
-    }
-    this.transfers.prestartWorker('restore');
-    return planned;
+  private async run(permit: WritePermit, plan: RestorePlan, sources: readonly RestoreSource[]): Promise<RestoreResult> {
+    const { context } = permit;
+    const cleanUp = listReplacedStreams(plan.streams);
+    // The plan already contains the effects of each stream's options.
+    const request = { context, source: plan.source, existing: 'fail' as const, overrides: {}, cleanUp };
+    const result = await this.transfers.restore(permit, { ...request, assumeLost: cleanUp }, plan);
+    await this.reportResult(context, joinNames(sources.map(({ name }) => name)), result);
+    return result;
   }
 
   private async reportResult(context: string, from: string, result: RestoreResult): Promise<void> {
@@ -218,32 +145,8 @@ export class RestorePrompts {
   }
 }
 
-/** Shows the plan and returns the user's decision. Nothing has been sent to the server yet. */
-async function promptForPlanDecision(
-  context: string,
-  parts: readonly RestorePart[],
-  { server, caution }: RestorePlan,
-): Promise<'restore' | 'change' | 'keepOutputs' | undefined> {
-  const { text, detail: from, isRestorable: restorable, deletesStream: deletes } = buildRestoreQuestion(context, parts);
-  const targetText = t('Target: {0}.', escapeInvisible(describeKnownServer(server)));
-  const detail = [from, caution === undefined ? targetText : `${targetText} ${caution}`].join('\n\n');
-  const [restoreButton, change] = [deletes ? t('Delete and Replace') : t('Restore'), t('Change…')];
-  const keepOutputs = t('Keep Outputs Active…');
-  const isInactive = parts.some(({ streams }) => streams.some(({ outputs }) => outputs === 'inactive'));
-  // Offer to change the restore only if the backup of at least one stream is readable.
-  const isChangeable = parts.some(({ streams }) => streams.some(({ upload }) => upload !== undefined));
-  const resolveButton = t('Resolve Unfinished Operation…');
-  const isUnfinished = parts.some(({ streams }) => streams.some(({ unfinished }) => unfinished !== undefined));
-  const buttons = [
-    ...(restorable ? [restoreButton] : []),
-    ...(isInactive ? [keepOutputs] : []),
-    ...(isUnfinished ? [resolveButton] : []),
-    ...(isChangeable ? [change] : []),
-  ];
-  const answer = await showModal(restorable && !deletes ? 'information' : 'warning', text, detail, ...buttons);
-  if (answer === resolveButton) void commands.executeCommand(commandId('resolveOperation'));
-  if (answer === keepOutputs) return 'keepOutputs';
-  return answer === restoreButton ? 'restore' : answer === change ? 'change' : undefined;
+function listReplacedStreams(streams: readonly PlannedStream[]): string[] {
+  return streams.flatMap(({ name, action }) => (action === 'replace' ? [name] : []));
 }
 
 /** Returns the names of the streams that would be deleted although the cluster does not report them as lost. */
@@ -259,7 +162,7 @@ function listAssumedLostStreams(streams: readonly PlannedStream[]): string[] {
  * @returns Whether the user confirmed.
  */
 async function confirmStreamReplacement(context: string, streams: readonly PlannedStream[]): Promise<boolean> {
-  const replaced = streams.flatMap(({ name, action }) => (action === 'replace' ? [name] : []));
+  const replaced = listReplacedStreams(streams);
   const lacksSafetyBackup = (name: string) => streams.some((each) => each.name === name && each.unanswered === true);
   const formatPrompt = (name: string) =>
     lacksSafetyBackup(name)

@@ -4,6 +4,8 @@ import {
   backup,
   backupAccounts,
   BackupError,
+  describeOperation,
+  findOperations,
   planRestore,
   prepareThread,
   restore,
@@ -18,7 +20,7 @@ import {
   type RestoreResult,
   type RunEvent,
 } from '../../../engine';
-import { resolveUserPath } from '../../../engine/helpers';
+import { groupBy, resolveUserPath } from '../../../engine/helpers';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
@@ -111,6 +113,16 @@ export class Transfers {
     const request = { ...requested, ...(await this.buildRestoreTarget(requested.context)) };
     const title = t('Verifying the backup to restore into {0}', requested.context);
     return await this.runner.run(title, (signal) => planRestore(request, signal), token);
+  }
+
+  /** Describes the unfinished replaces and deletes in a context, by stream name. */
+  async describeUnfinishedOperations(context: string): Promise<Map<string, string[]>> {
+    const { operations } = await findOperations(this.undoFolders.safetyFolder());
+    const byStream = groupBy(
+      operations.filter((operation) => operation.context === context),
+      ({ stream }) => stream,
+    );
+    return new Map([...byStream].map(([stream, group]) => [stream, group.map(describeOperation)]));
   }
 
   /**

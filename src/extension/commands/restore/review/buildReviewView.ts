@@ -1,0 +1,121 @@
+import { describeKnownServer } from '../../../../engine';
+import { groupDigits } from '../../../../engine/helpers';
+import type { ListView, ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
+import { formatStreamNameOrCount, joinWithAnd } from '../../../ui/format';
+import { t } from '../../../ui/l10n';
+import { describeFields } from './describeFields';
+import { describeRow, listNotes, type RawNote } from './describeRow';
+import { createNote, toDisplayText } from './displayText';
+import { sharedFields } from './parseReviewMessage';
+import type { RestoreReview } from './restoreReview';
+import { isUpload, listActions } from './reviewRow';
+import { summarizeReview } from './summarizeReview';
+
+/** Number of streams on one page. */
+const pageSize = 50;
+
+/** Maximum number of streams that are listed without a search field. */
+const maxUnsearchedRows = 10;
+
+/** Builds everything that the review page displays. */
+export function buildReviewView(review: RestoreReview): ReviewView {
+  const { context, rows, choices, planner, refreshError, list } = review;
+  const noted = choices.map((choice) => ({ choice, notes: dropRepeats(listNotes(review, choice)) }));
+  const shared = findSharedNotes(noted.flatMap(({ choice, notes }) => (isUpload(choice.action) ? [notes] : [])));
+  const query = list.query.trim().toLowerCase();
+  const matching = noted
+    .map(({ choice, notes }) => ({ choice, notes: notes.filter(({ text }) => !shared.has(text)) }))
+    .filter(({ choice }) => choice.row.stream.toLowerCase().includes(query))
+    .filter(
+      ({ choice, notes }) =>
+        !list.hasOnlyWarnings || choice.row.isExpanded || notes.some(({ severity }) => severity !== 'info'),
+    );
+  const listView = describeList(review, matching.length);
+  const displayed = matching.slice(listView.page * pageSize, (listView.page + 1) * pageSize);
+  const { plans } = planner;
+  const caution = plans.find((plan) => plan.caution !== undefined)?.caution;
+  return {
+    revision: review.revision,
+    title: toDisplayText(t('Restore {0} into {1}', formatStreamNameOrCount(rows.map(({ stream }) => stream)), context)),
+    subtitles: [
+      t('From {0}.', joinWithAnd([...new Set(rows.map(({ from }) => from.name))])),
+      t('Target: {0}.', plans[0] === undefined ? context : describeKnownServer(plans[0].server)),
+    ].map(toDisplayText),
+    notes: [
+      ...(refreshError === undefined ? [] : [createNote('error', refreshError.message)]),
+      ...[...shared.values()].map(({ severity, text }) => createNote(severity, t('Each stream to restore: {0}', text))),
+      ...(caution === undefined ? [] : [createNote('info', caution)]),
+    ],
+    columns: [
+      t('Stream'),
+      t('Action'),
+      t('Now on the server'),
+      t('In the backup'),
+      t('Messages lost'),
+      t('Consumers rewound'),
+    ],
+    rows: [
+      ...(rows.length > 1 ? [describeAllRow(review)] : []),
+      ...displayed.map(({ choice, notes }) => describeRow(review, choice, notes)),
+    ],
+    ...(rows.length > maxUnsearchedRows && { list: listView }),
+    ...summarizeReview(review),
+    refreshLabel: t('Refresh'),
+    isLocked: review.phase === 'confirming',
+  };
+}
+
+function dropRepeats(notes: readonly RawNote[]): RawNote[] {
+  return [...new Map(notes.map((note) => [note.text, note])).values()];
+}
+
+/** Returns the notes that all of several rows have word for word, by their text. */
+function findSharedNotes([first = [], ...others]: readonly (readonly RawNote[])[]): Map<string, RawNote> {
+  const isShared = ({ text }: RawNote) => others.every((notes) => notes.some((note) => note.text === text));
+  return new Map((others.length === 0 ? [] : first.filter(isShared)).map((note) => [note.text, note]));
+}
+
+function describeList({ list }: RestoreReview, count: number): ListView {
+  const pageCount = Math.max(1, Math.ceil(count / pageSize));
+  const page = Math.max(0, Math.min(list.page, pageCount - 1));
+  const [first, last] = [page * pageSize + 1, Math.min(count, (page + 1) * pageSize)];
+  const range =
+    count === 0
+      ? t('No matching streams')
+      : t('{0}–{1} of {2}', groupDigits(first), groupDigits(last), groupDigits(count));
+  const labels = {
+    ...{ query: t('Find a stream'), onlyWarnings: t('Only with warnings or errors') },
+    ...{ previous: t('Previous'), next: t('Next'), range },
+  };
+  return { ...list, page, pageCount, labels };
+}
+
+/** Describes the row that changes every stream, including those that the search hides. */
+function describeAllRow(review: RestoreReview): RowView {
+  const offered = new Set(review.rows.flatMap((row) => listActions(row, review.target.streams)));
+  const labels: [RowAction, string][] = [
+    ['restore', t('Restore missing streams')],
+    ['rename', t('Restore existing streams under new names')],
+    ['replace', t('Replace existing streams')],
+    ['update', t('Update the configuration of existing streams')],
+    ['skip', t('Skip all streams')],
+  ];
+  const options = labels.flatMap(([value, label]) => (offered.has(value) ? { value, label } : []));
+  const uploads = review.choices.filter(({ action }) => isUpload(action));
+  const isExpanded = review.isAllExpanded && uploads.length > 0;
+  return {
+    id: 'all',
+    name: t('All streams'),
+    details: [],
+    action: {
+      label: t('Action for all streams'),
+      value: '',
+      options: [{ value: '', label: t('Set for all…') }, ...options],
+    },
+    cells: [],
+    notes: [],
+    links: [],
+    ...(uploads.length > 0 && { toggle: { text: t('Options'), label: t('Options for all streams'), isExpanded } }),
+    fields: isExpanded ? describeFields(review, uploads, sharedFields) : [],
+  };
+}

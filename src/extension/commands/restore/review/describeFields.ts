@@ -1,0 +1,161 @@
+import { bucketOf, groupDigits } from '../../../../engine/helpers';
+import type { FieldName, FieldView } from '../../../../webview/protocol/restoreReview';
+import { formatFirstNames } from '../../../ui/format';
+import { t } from '../../../ui/l10n';
+import { sanitizeName } from '../../../ui/sanitize';
+import { toDisplayText } from './displayText';
+import { sharedFields } from './parseReviewMessage';
+import type { RowChoice } from './readChoices';
+import type { RestoreReview } from './restoreReview';
+import { configOf, defaultSubjectsOf, hasNameField, isRenamedBucket } from './reviewRow';
+
+/** Maximum number of clusters or tags that a hint lists. */
+const maxSuggestions = 8;
+
+/** The field that each option of the engine's errors refers to. */
+const fieldsByOption: Partial<Record<string, FieldName>> = {
+  ...{ renameTo: 'name', subjects: 'subjects', replicas: 'replicas', cluster: 'cluster', tags: 'tags' },
+  ...{ until: 'until', config: 'config' },
+};
+
+/** Returns the field that the engine rejected when it planned a row, with the reason. */
+export function findPlanFieldError(review: RestoreReview, { row }: RowChoice): [FieldName, string] | undefined {
+  const { option = '', message = '' } = review.planOf(row)?.error ?? {};
+  const field = fieldsByOption[option];
+  return field && [field, message];
+}
+
+/** Describes the fields of one row. */
+export function describeRowFields(review: RestoreReview, choice: RowChoice): FieldView[] {
+  const { row, name } = choice;
+  const own: FieldName[] = [
+    ...(hasNameField(row, review.target.streams) ? (['name'] as const) : []),
+    ...(isRenamedBucket(row, name) ? [] : (['subjects'] as const)),
+  ];
+  return describeFields(review, [choice], [...own, ...sharedFields]);
+}
+
+/** Describes fields that apply to the given rows. A field is empty if the rows have different values. */
+export function describeFields(
+  review: RestoreReview,
+  choices: readonly RowChoice[],
+  names: readonly FieldName[],
+): FieldView[] {
+  const hasOutputs = choices.some(
+    ({ row }) => (row.typed.outputs ?? review.planOf(row)?.planned?.outputs) !== undefined,
+  );
+  return names.flatMap((name) => {
+    if (name === 'outputs' && !hasOutputs) return [];
+    const values = new Set(choices.flatMap((choice) => readValue(review, choice, name) ?? []));
+    const [value = ''] = values.size === 1 ? values : [];
+    const error = choices.map((choice) => findError(review, choice, name)).find((each) => each !== undefined);
+    const field = describeField(review, name, value, choices);
+    const mixed = t('Differs between streams');
+    return {
+      ...field,
+      name,
+      value,
+      ...(values.size > 1 && { placeholder: mixed }),
+      ...(values.size > 1 && field.options && { options: [{ value: '', label: mixed }, ...field.options] }),
+      ...(error !== undefined && { error: toDisplayText(error) }),
+    };
+  });
+}
+
+function findError(review: RestoreReview, choice: RowChoice, name: FieldName): string | undefined {
+  const [field, message] = findPlanFieldError(review, choice) ?? [];
+  return choice.errors[name] ?? (field === name ? message : undefined);
+}
+
+/** Returns what the user typed, or else the sanitized default. Undefined if the field does not apply to the row. */
+function readValue(review: RestoreReview, { row, name: restoredName }: RowChoice, name: FieldName): string | undefined {
+  const typed = row.typed[name];
+  if (typed !== undefined && (typed !== '' || name !== 'replicas')) return typed;
+  if (name === 'outputs') return review.planOf(row)?.planned?.outputs;
+  const { num_replicas: replicas, placement } = configOf(row);
+  const defaults: Partial<Record<FieldName, unknown>> = {
+    name: restoredName,
+    subjects: name === 'subjects' ? defaultSubjectsOf(row, review.target.streams) : [],
+    replicas: replicas || 1,
+    cluster: placement?.cluster,
+    tags: placement?.tags,
+  };
+  return sanitizeName([defaults[name] ?? []].flat().join(', '));
+}
+
+function describeField(
+  review: RestoreReview,
+  name: FieldName,
+  value: string,
+  choices: readonly RowChoice[],
+): Omit<FieldView, 'name' | 'value'> {
+  switch (name) {
+    case 'name': {
+      const isBucket = choices.some(({ row }) => bucketOf(row.stream) !== undefined);
+      const bucketHint = t('Keep the KV_ or OBJ_ prefix to get a usable bucket. Its subjects follow the name.');
+      return { label: t('Name'), hint: isBucket ? bucketHint : t('The name of the restored stream.') };
+    }
+    case 'subjects':
+      return {
+        label: t('Subjects to listen on'),
+        hint: t('For new messages, separated by commas. Restored messages keep their subjects.'),
+      };
+    case 'until':
+      return {
+        label: t('Point in time'),
+        placeholder: t('End of the backup'),
+        hint: t('The last local time or sequence to restore, such as 2026-11-23 10:00 or 1500.'),
+      };
+    case 'filter':
+      return {
+        label: t('Restore only messages on'),
+        placeholder: t('All subjects'),
+        hint: t('Subject filters, such as orders.eu.>, separated by commas. Other messages are dropped.'),
+      };
+    case 'replicas': {
+      const options = [1, 2, 3, 4, 5].map((count) => ({ value: String(count), label: groupDigits(count) }));
+      return { label: t('Replicas'), options, hint: value === '' ? '' : describeFaultTolerance(Number(value)) };
+    }
+    case 'cluster':
+      return { label: t('Cluster'), placeholder: t('Any'), hint: describeSuggestions(review.target.clusters) };
+    case 'tags':
+      return { label: t('Server tags'), placeholder: t('None'), hint: describeSuggestions(listTags(review)) };
+    case 'outputs':
+      return {
+        label: t('Outputs'),
+        options: [
+          { value: 'inactive', label: t('Disable outputs') },
+          { value: 'active', label: t('Keep outputs active') },
+        ],
+        hint: t(
+          'Active push consumers, republish and message schedules reach the applications of the original stream.',
+        ),
+      };
+    case 'config':
+      return {
+        label: t('Other configuration fields'),
+        // Not translated: an example of JSON.
+        placeholder: '{ "max_msgs": 1000, "storage": "memory" }',
+        isMultiline: true,
+        hint: t('A JSON object whose fields replace those in the backup. A null value removes a field.'),
+      };
+  }
+}
+
+/** Returns the tags that streams use. They stand in for the server tags, which a regular client cannot query. */
+function listTags({ rows, target }: RestoreReview): string[] {
+  const configs = [...rows.map(configOf), ...[...target.streams.values()].map(({ config }) => config)];
+  return [...new Set(configs.flatMap((config) => config?.placement?.tags ?? []))].sort();
+}
+
+function describeSuggestions(names: readonly string[]): string {
+  return names.length === 0 ? '' : toDisplayText(t('In use: {0}', formatFirstNames(names, maxSuggestions)));
+}
+
+function describeFaultTolerance(replicas: number): string {
+  const toleratedFailures = replicas - (Math.floor(replicas / 2) + 1);
+  if (toleratedFailures === 0) return t('Unavailable if any of its servers goes down.');
+  return toleratedFailures === 1
+    ? t('Stays available if one of its servers goes down.')
+    : t('Stays available if {0} of its servers go down.', toleratedFailures);
+}

@@ -1,0 +1,77 @@
+import type { RestoreRequest, StreamConfig } from '../../../../engine';
+import { groupBy, isObject, stringifyJson } from '../../../../engine/helpers';
+
+/** What to restore for one row. */
+export interface StreamRequest {
+  id: number;
+  /** Name of the stream in the backup. */
+  stream: string;
+  /** Name that the stream is restored under. */
+  name: string;
+  config: StreamConfig;
+  /** The options that a request to the engine applies to all of its streams. */
+  options: Pick<RestoreRequest, 'source' | 'existing' | 'overrides' | 'inactive' | 'renameBuckets' | 'filter'>;
+}
+
+/** A restore request without the values that the window adds. */
+export type BatchRequest = StreamRequest['options'] &
+  Pick<RestoreRequest, 'streams' | 'before' | 'renameTo' | 'cleanUp' | 'assumeLost'>;
+
+/** Returns a text that is equal for two requests only if they restore a row in the same way. */
+export function keyOf({ name, options }: StreamRequest): string {
+  return stringifyJson({ name, options });
+}
+
+/** Returns the streams that can be planned next in one request: they have the same options, and no origin is left. */
+export function selectNextBatch(pending: readonly StreamRequest[]): StreamRequest[] {
+  const waiting = new Set(pending.map(({ name }) => name));
+  const isReady = (request: StreamRequest) => !originsOf(request).some((origin) => waiting.has(origin));
+  // In a cycle of sources, no stream is ready.
+  const first = pending.find(isReady) ?? pending[0];
+  if (first === undefined) return [];
+  const options = stringifyJson(first.options);
+  const candidates = new Set(pending.filter((each) => stringifyJson(each.options) === options));
+  const batch = new Set([first]);
+  for (let size = 0; size < batch.size;) {
+    size = batch.size;
+    for (const { name } of batch) waiting.delete(name);
+    for (const each of candidates) if (isReady(each)) batch.add(each);
+  }
+  return [...batch];
+}
+
+export function buildBatchRequest([first, ...others]: [StreamRequest, ...StreamRequest[]]): BatchRequest {
+  const batch = [first, ...others];
+  const renamed = batch.filter(({ stream, name }) => stream !== name);
+  const replaced = first.options.existing === 'replace' ? batch.map(({ name }) => name) : [];
+  return {
+    ...first.options,
+    streams: batch.map(({ stream }) => stream),
+    cleanUp: replaced,
+    // Plan as if any existing stream may be assumed lost. `confirmAssumedLost` then asks the user about the streams for
+    // which the plan relies on that assumption.
+    assumeLost: replaced,
+    ...(renamed.length > 0 && { renameTo: Object.fromEntries(renamed.map(({ stream, name }) => [stream, name])) }),
+  };
+}
+
+/** Returns the rows of `changed` and of all requests that are connected to them through mirrors and sources. */
+export function findConnectedRows(changed: readonly StreamRequest[], all: readonly StreamRequest[]): Set<number> {
+  const byName = groupBy(all, ({ name }) => name);
+  const readers = groupBy(
+    all.flatMap((reader) => originsOf(reader).map((origin) => ({ origin, reader }))),
+    ({ origin }) => origin,
+  );
+  const connected = new Set(changed);
+  for (const request of connected) {
+    for (const origin of originsOf(request)) for (const each of byName.get(origin) ?? []) connected.add(each);
+    for (const { reader } of readers.get(request.name) ?? []) connected.add(reader);
+  }
+  return new Set([...connected].map(({ id }) => id));
+}
+
+function originsOf({ config: { mirror, sources } }: StreamRequest): string[] {
+  return [mirror, ...(Array.isArray(sources) ? sources : [])].flatMap((origin) =>
+    isObject(origin) && typeof origin['name'] === 'string' && origin['external'] === undefined ? [origin['name']] : [],
+  );
+}

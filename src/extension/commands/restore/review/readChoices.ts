@@ -1,0 +1,143 @@
+import { findEntityNameProblem, type JsonObject, type MessageFilter, type RestoreOverrides } from '../../../../engine';
+import {
+  groupBy,
+  isObject,
+  isSubjectFilter,
+  JsoncSyntaxError,
+  parseJsonc,
+  parseMessagePosition,
+  RepeatedNameError,
+} from '../../../../engine/helpers';
+import type { FieldName, RowAction } from '../../../../webview/protocol/restoreReview';
+import { t } from '../../../ui/l10n';
+import type { StreamRequest } from './planBatches';
+import {
+  actionOf,
+  configOf,
+  defaultSubjectsOf,
+  hasNameField,
+  isRenamedBucket,
+  isUpload,
+  restoredNameOf,
+  type ExistingStreams,
+  type ReviewRow,
+} from './reviewRow';
+
+export type FieldErrors = Partial<Record<FieldName, string>>;
+
+/** What the choices in a row amount to. */
+export interface RowChoice {
+  row: ReviewRow;
+  action: RowAction;
+  /** Name that the stream is restored under. */
+  name: string;
+  errors: FieldErrors;
+  /** Undefined if the row uploads nothing or has an invalid field. */
+  request?: StreamRequest;
+}
+
+/** Configuration fields that have their own input. */
+const fieldsWithInput = ['name', 'subjects', 'num_replicas'];
+
+/** Validates the fields of all rows, and builds the request of each valid row. */
+export function readChoices(rows: readonly ReviewRow[], existing: ExistingStreams): RowChoice[] {
+  const choices = rows.map((row) => ({ row, action: actionOf(row, existing), name: restoredNameOf(row, existing) }));
+  const byName = groupBy(
+    choices.filter(({ action }) => isUpload(action)),
+    ({ name }) => name,
+  );
+  return choices.map((choice) => {
+    const { row, action, name } = choice;
+    if (!isUpload(action)) return { ...choice, errors: {} };
+    const errors: FieldErrors = {};
+    const isShared = (byName.get(name)?.length ?? 0) > 1;
+    const nameError = hasNameField(row, existing) ? findNameError(row, name, existing, isShared) : undefined;
+    if (nameError !== undefined) errors.name = nameError;
+    const [overrides, filter] = [readOverrides(row, name, existing, errors), readFilter(row, errors)];
+    if (Object.keys(errors).length > 0) return { ...choice, errors };
+    const isFixed = row.preset.as !== undefined;
+    const defaultInactive = isFixed ? false : 'copiesInSameAccount';
+    const options: StreamRequest['options'] = {
+      source: row.from.source,
+      existing: action === 'replace' ? 'replace' : 'fail',
+      overrides,
+      inactive: row.typed.outputs === undefined ? defaultInactive : row.typed.outputs === 'inactive',
+      // A promoted mirror already has the subjects of the bucket whose name it gets.
+      renameBuckets: !isFixed,
+      ...(filter && { filter }),
+    };
+    const config = { ...configOf(row), ...overrides.config };
+    return { ...choice, errors, request: { id: row.id, stream: row.stream, name, config, options } };
+  });
+}
+
+/** Splits a list whose items are separated by commas or spaces. */
+export function splitList(text: string): string[] {
+  return text.split(/[\s,]+/).filter((item) => item !== '');
+}
+
+function findNameError(row: ReviewRow, name: string, existing: ExistingStreams, isShared: boolean): string | undefined {
+  if (name === row.stream && !existing.has(name)) return undefined;
+  const problem = findEntityNameProblem(name);
+  if (problem !== undefined) return t('The stream name is invalid because it {0}.', problem);
+  if (existing.has(name)) return t('Stream {0} already exists. Enter another name.', name);
+  return isShared ? t('Another stream is also restored as {0}. Enter another name.', name) : undefined;
+}
+
+function readOverrides(row: ReviewRow, name: string, existing: ExistingStreams, errors: FieldErrors): RestoreOverrides {
+  const { replicas, cluster, tags, config = '' } = row.typed;
+  const subjects = isRenamedBucket(row, name) ? undefined : readSubjects(row, existing, errors);
+  return {
+    config: { ...row.preset.config, ...readConfig(config, errors), ...(subjects && { subjects }) },
+    ...(replicas !== undefined && replicas !== '' && { replicas: Number(replicas) }),
+    ...(cluster !== undefined && { cluster: cluster.trim() }),
+    ...(tags !== undefined && { tags: splitList(tags) }),
+  };
+}
+
+/** Returns the subjects to listen on, or undefined if they are those of the backup. */
+function readSubjects(row: ReviewRow, existing: ExistingStreams, errors: FieldErrors): string[] | undefined {
+  const { subjects: text } = row.typed;
+  const original = configOf(row).subjects ?? [];
+  const subjects = text === undefined ? defaultSubjectsOf(row, existing) : readSubjectList(text, 'subjects', errors);
+  if (subjects.length === 0 && original.length > 0) errors.subjects = t('Enter at least one subject.');
+  return subjects.join(' ') === original.join(' ') ? undefined : subjects;
+}
+
+function readSubjectList(text: string, field: FieldName, errors: FieldErrors): string[] {
+  const subjects = splitList(text);
+  const invalid = subjects.find((subject) => !isSubjectFilter(subject));
+  if (invalid !== undefined)
+    errors[field] = t('{0} is not a valid subject. A token cannot be empty, and > must be the last token.', invalid);
+  return subjects;
+}
+
+function readFilter({ typed }: ReviewRow, errors: FieldErrors): MessageFilter | undefined {
+  const text = typed.until?.trim() ?? '';
+  const until = parseMessagePosition(text);
+  if (text !== '' && until === undefined)
+    errors.until = t('Enter a sequence number, or a time such as 2026-11-23 10:00:00.');
+  const subjects = readSubjectList(typed.filter ?? '', 'filter', errors);
+  if (until === undefined && subjects.length === 0) return undefined;
+  return { ...(until && { until }), ...(subjects.length > 0 && { subjects }) };
+}
+
+function readConfig(text: string, errors: FieldErrors): JsonObject {
+  if (text.trim() === '') return {};
+  try {
+    const config = parseJsonc(text);
+    const field = isObject(config) ? fieldsWithInput.find((each) => each in config) : undefined;
+    if (isObject(config) && field === undefined) return config;
+    errors.config =
+      field === undefined
+        ? t('Enter a JSON object with stream configuration fields.')
+        : t('Remove "{0}" here, and use its field above.', field);
+  } catch (error) {
+    if (!(error instanceof JsoncSyntaxError || error instanceof RepeatedNameError)) throw error;
+    errors.config =
+      error instanceof RepeatedNameError
+        ? t('The text has {0}.', error.what)
+        : t('The text is not valid JSON (character {0}).', error.offset + 1);
+  }
+  return {};
+}

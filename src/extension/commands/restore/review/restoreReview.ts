@@ -1,0 +1,172 @@
+import { toBackupError, type BackupError, type PlannedStream, type RestorePlan } from '../../../../engine';
+import type { ReviewMessage, RowId } from '../../../../webview/protocol/restoreReview';
+import { readChoices, type RowChoice } from './readChoices';
+import { ReviewPlanner, type PlanningEngine, type RowPlan } from './reviewPlanner';
+import { isUpload, listActions, type ExistingStream, type ReviewRow } from './reviewRow';
+
+/** What is known about the target apart from the plans. */
+export interface ReviewTarget {
+  streams: Map<string, ExistingStream>;
+  /** Names of the clusters that host the account's streams. */
+  clusters: string[];
+  /** Descriptions of unfinished replaces and deletes, by stream name. */
+  unfinished: ReadonlyMap<string, readonly string[]>;
+}
+
+export interface ReviewServices extends PlanningEngine {
+  readTarget(): Promise<ReviewTarget>;
+  /** Called whenever the review must be rendered again. */
+  onChange(): void;
+}
+
+/** The displayed plan, at the moment when the user pressed the button. */
+export interface ApprovedRestore {
+  /** Undefined if only configurations are updated. */
+  plan: RestorePlan | undefined;
+  /** The rows whose configuration is updated after the restore. */
+  updates: ReviewRow[];
+}
+
+/** Time in milliseconds without a keystroke after which an edited row is planned. */
+const typingDelayMs = 700;
+
+/** The state of the restore review screen. It does not depend on VS Code. */
+export class RestoreReview {
+  /** Number that changes with every change to the choices or the plan. */
+  revision = 0;
+  choices: RowChoice[] = [];
+  list = { query: '', hasOnlyWarnings: false, page: 0 };
+  isAllExpanded = false;
+  /** `confirming` lasts from {@link approve} until {@link resume}. The plan cannot change during that time. */
+  phase: 'editing' | 'refreshing' | 'confirming' | 'closed' = 'editing';
+  /** The reason why the last refresh failed. */
+  refreshError: BackupError | undefined;
+  readonly planner: ReviewPlanner;
+
+  constructor(
+    readonly context: string,
+    readonly rows: readonly ReviewRow[],
+    public target: ReviewTarget,
+    private readonly services: ReviewServices,
+  ) {
+    this.planner = new ReviewPlanner(services, () => this.onPlanned());
+    this.replan(0);
+  }
+
+  /** Whether every row is valid and planned, and at least one of them changes the server. */
+  get canRun(): boolean {
+    const isReady = ({ action, row }: RowChoice) => !isUpload(action) || this.planOf(row)?.planned !== undefined;
+    const hasWork = ({ action, row }: RowChoice) => action === 'update' || isRestorable(this.planOf(row)?.planned);
+    return this.phase === 'editing' && this.choices.every(isReady) && this.choices.some(hasWork);
+  }
+
+  planOf({ id }: ReviewRow): RowPlan | undefined {
+    return this.planner.find(id);
+  }
+
+  /** Applies the user's input. */
+  apply(message: Extract<ReviewMessage, { kind: 'action' | 'edit' | 'toggle' | 'list' }>): void {
+    if (this.phase === 'confirming' || this.phase === 'closed') return;
+    if (message.kind === 'list') {
+      this.list = { query: message.query, hasOnlyWarnings: message.hasOnlyWarnings, page: message.page };
+    } else if (message.kind === 'toggle') {
+      if (message.row === 'all') this.isAllExpanded = !this.isAllExpanded;
+      else for (const row of this.rowsOf(message.row)) row.isExpanded = !row.isExpanded;
+    } else if (message.kind === 'edit') {
+      for (const row of this.rowsOf(message.row)) row.typed[message.field] = message.value;
+      this.replan(typingDelayMs);
+    } else {
+      for (const row of this.rowsOf(message.row)) {
+        if (!listActions(row, this.target.streams).includes(message.value)) continue;
+        row.chosenAction = message.value;
+        if (message.row !== 'all' && message.value === 'rename') row.isExpanded = true;
+      }
+      this.replan(0);
+    }
+    this.services.onChange();
+  }
+
+  /** Reads the server again and plans every row again. Never throws. */
+  async refresh(): Promise<void> {
+    if (this.phase !== 'editing') return;
+    this.setPhase('refreshing');
+    await this.planner.clear();
+    try {
+      this.target = await this.services.readTarget();
+      this.refreshError = undefined;
+    } catch (error) {
+      this.refreshError = toBackupError(error);
+    }
+    if (this.isClosed) return;
+    this.phase = 'editing';
+    this.replan(0);
+    this.services.onChange();
+  }
+
+  get isClosed(): boolean {
+    return this.phase === 'closed';
+  }
+
+  /** Locks the review and returns its plan, unless the plan cannot run or has changed since `revision` was displayed. */
+  approve(revision: number): ApprovedRestore | undefined {
+    if (revision !== this.revision || !this.canRun) return undefined;
+    this.setPhase('confirming');
+    const hasUploads = this.rows.some((row) => isRestorable(this.planOf(row)?.planned));
+    const updates = this.choices.flatMap(({ action, row }) => (action === 'update' ? row : []));
+    return { plan: hasUploads ? this.planner.merge() : undefined, updates };
+  }
+
+  /** Unlocks the review after the user has declined a confirmation. */
+  resume(): void {
+    if (this.phase === 'confirming') this.setPhase('editing');
+  }
+
+  /** Cancels planning and discards all plans. Call this only after an approved plan has run. */
+  async close(): Promise<void> {
+    this.phase = 'closed';
+    await this.planner.clear();
+  }
+
+  /** Returns the row with this ID, or all rows. */
+  rowsOf(id: RowId): readonly ReviewRow[] {
+    return id === 'all' ? this.rows : this.rows.slice(id, id + 1);
+  }
+
+  private setPhase(phase: RestoreReview['phase']): void {
+    this.phase = phase;
+    this.revision += 1;
+    this.services.onChange();
+  }
+
+  private replan(delayMs: number): void {
+    this.revision += 1;
+    this.choices = readChoices(this.rows, this.target.streams);
+    if (this.phase !== 'editing') return;
+    const requests = this.choices.flatMap(({ request }) => request ?? []);
+    this.planner.update(requests, delayMs, (planned) => !this.freesSubjects(planned));
+  }
+
+  /** Returns whether a replace changes the subjects of the existing stream, which another row may then use. */
+  private freesSubjects({ action, name, upload }: PlannedStream): boolean {
+    const before = this.target.streams.get(name)?.config?.subjects ?? [];
+    return action === 'replace' && before.some((subject) => upload?.config.subjects?.includes(subject) !== true);
+  }
+
+  /** Adopts what the plans found, because a plan is newer than the listing and also reads the archive. */
+  private onPlanned(): void {
+    const { streams } = this.target;
+    for (const row of this.rows) {
+      const planned = this.planOf(row)?.planned;
+      if (planned === undefined) continue;
+      if (planned.action === 'restore') streams.delete(planned.name);
+      else if (planned.exists && !streams.has(planned.name)) streams.set(planned.name, {});
+      if (row.backedUp?.config === undefined && planned.upload !== undefined) row.backedUp = planned.upload.source;
+    }
+    this.replan(0);
+    this.services.onChange();
+  }
+}
+
+export function isRestorable(planned: PlannedStream | undefined): boolean {
+  return planned?.action === 'restore' || planned?.action === 'replace';
+}

@@ -1,0 +1,151 @@
+import { CancellationTokenSource, commands, ViewColumn, window } from 'vscode';
+import { discardRestorePlan, inspectSource, isBackupError, type RestorePlan } from '../../../../engine';
+import { onAbort } from '../../../../engine/helpers';
+import type { LinkName } from '../../../../webview/protocol/restoreReview';
+import { commandId } from '../../../ids';
+import { backupUri } from '../../../services/documents/uris';
+import type { Transfers } from '../../../services/runs/transfers';
+import { t } from '../../../ui/l10n';
+import type { Notifier } from '../../../ui/notify';
+import { endBackNavigation } from '../../../ui/questions/backNavigation';
+import { openWebviewPanel } from '../../../ui/webviewPanel';
+import type { ContextPrompts } from '../../contexts/contextPrompts';
+import { buildReviewView } from './buildReviewView';
+import { parseReviewMessage } from './parseReviewMessage';
+import type { BatchRequest } from './planBatches';
+import { RestoreReview, type ApprovedRestore, type ReviewTarget } from './restoreReview';
+import type { ExistingStream, RestorePreset, ReviewRow, ReviewSource } from './reviewRow';
+
+export interface ReviewRequest<Confirmation, Result> {
+  context: string;
+  sources: readonly (ReviewSource & { streams: readonly string[] })[];
+  preset: RestorePreset;
+  /** Prompts after the user has pressed the button. If it returns undefined, the review continues. */
+  confirm: (approved: ApprovedRestore) => Promise<Confirmation | undefined>;
+  /** Runs the plan after the screen has closed. */
+  run: (approved: ApprovedRestore, confirmation: Confirmation) => Promise<Result>;
+}
+
+/** Shows a {@link RestoreReview} in a webview. */
+export class ReviewScreen {
+  constructor(
+    private readonly transfers: Transfers,
+    private readonly contexts: ContextPrompts,
+    private readonly notifier: Notifier,
+  ) {}
+
+  /**
+   * Shows the review until the user confirms a plan, then runs it.
+   *
+   * @returns Undefined if the user closes the screen.
+   * @throws BackupError if the backup or the server cannot be read.
+   */
+  async show<Confirmation, Result>(request: ReviewRequest<Confirmation, Result>): Promise<Result | undefined> {
+    const { context } = request;
+    const [rows, target] = [await readRows(request), await this.readTarget(context)];
+    endBackNavigation();
+    const review = new RestoreReview(context, rows, target, {
+      plan: (batch, signal) => this.plan(context, batch, signal),
+      discard: discardRestorePlan,
+      readTarget: () => this.readTarget(context),
+      onChange: () => panel.render(),
+    });
+    let isOpen = true;
+    let settle: (approved: ApprovedRestore | undefined) => void = () => undefined;
+    const panel = openWebviewPanel({
+      page: 'restoreReview',
+      title: t('Restore into {0}', context),
+      buildView: () => buildReviewView(review),
+      onMessage: (message) => {
+        const approved = this.handleMessage(review, message);
+        if (approved !== undefined) settle(approved);
+      },
+      onClose: () => {
+        isOpen = false;
+        settle(undefined);
+      },
+    });
+    try {
+      while (isOpen) {
+        const approved = await new Promise<ApprovedRestore | undefined>((resolve) => (settle = resolve));
+        const confirmation = approved && (await request.confirm(approved));
+        if (isOpen && approved !== undefined && confirmation !== undefined) {
+          panel.dispose();
+          return await request.run(approved, confirmation);
+        }
+        review.resume();
+      }
+      return undefined;
+    } finally {
+      panel.dispose();
+      await review.close();
+    }
+  }
+
+  /** Handles a message from the page. Returns the plan if the message approves it. */
+  private handleMessage(review: RestoreReview, received: unknown): ApprovedRestore | undefined {
+    const message = parseReviewMessage(received, review.rows.length);
+    if (message === undefined) return undefined;
+    if (message.kind === 'run') return review.approve(message.revision);
+    if (message.kind === 'refresh') void review.refresh();
+    else if (message.kind !== 'link') review.apply(message);
+    else {
+      const [row] = review.rowsOf(message.row);
+      if (row) followLink(review, row, message.link).catch((error) => this.notifier.error(message.link, error));
+    }
+    return undefined;
+  }
+
+  private async plan(context: string, batch: BatchRequest, signal: AbortSignal): Promise<RestorePlan> {
+    const cancellation = new CancellationTokenSource();
+    const stopListening = onAbort(signal, () => cancellation.cancel());
+    try {
+      const plan = await this.transfers.planRestore({ ...batch, context }, cancellation.token);
+      this.transfers.prestartWorker('restore');
+      return plan;
+    } finally {
+      stopListening();
+      cancellation.dispose();
+    }
+  }
+
+  private async readTarget(context: string): Promise<ReviewTarget> {
+    const { streams, missing } = await this.contexts.readStreamListing(context).catch(ignoreDeniedListing);
+    return {
+      streams: new Map<string, ExistingStream>([
+        ...streams.map(({ config, state }) => [config.name, { config, state }] as const),
+        ...missing.map((name) => [name, { isLost: true }] as const),
+      ]),
+      clusters: [...new Set(streams.flatMap(({ cluster }) => cluster?.name ?? []))].sort(),
+      unfinished: await this.transfers.describeUnfinishedOperations(context),
+    };
+  }
+}
+
+async function readRows({ sources, preset }: Pick<ReviewRequest<never, never>, 'sources' | 'preset'>) {
+  const rows: ReviewRow[] = [];
+  const isExpanded = sources.flatMap(({ streams }) => streams).length === 1;
+  for (const from of sources) {
+    const contents = new Map((await inspectSource(from.source)).streams.map((each) => [each.name, each]));
+    for (const stream of from.streams)
+      rows.push({ id: rows.length, stream, from, backedUp: contents.get(stream), preset, typed: {}, isExpanded });
+  }
+  return rows;
+}
+
+/** Returns an empty listing if the user may not list streams. The plan then finds each existing stream. */
+function ignoreDeniedListing(error: unknown): { streams: never[]; missing: string[] } {
+  if (isBackupError(error) && error.code === 'permissionDenied') return { streams: [], missing: [] };
+  throw error;
+}
+
+async function followLink(review: RestoreReview, { stream, from: { source } }: ReviewRow, link: LinkName) {
+  if (link === 'compare') {
+    await commands.executeCommand(commandId('compareWithLive'), { context: review.context, source, streams: [stream] });
+  } else if (link === 'showConfiguration') {
+    await window.showTextDocument(backupUri({ source, stream }, t('backup')), { viewColumn: ViewColumn.Beside });
+  } else {
+    await commands.executeCommand(commandId('resolveOperation'));
+    await review.refresh();
+  }
+}

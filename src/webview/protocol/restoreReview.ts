@@ -1,0 +1,94 @@
+/** The messages between the extension and the restore review page. All text is already translated and sanitized. */
+
+/** What a restore does with one stream. `rename` restores it next to the existing stream, under a new name. */
+export type RowAction = 'restore' | 'rename' | 'replace' | 'update' | 'skip';
+
+export type FieldName =
+  'name' | 'subjects' | 'replicas' | 'cluster' | 'tags' | 'until' | 'filter' | 'outputs' | 'config';
+
+/** The position of a stream in the review, or `all` for the row that changes every stream. */
+export type RowId = number | 'all';
+
+export type LinkName = 'compare' | 'showConfiguration' | 'resolveOperation';
+
+export type ReviewMessage =
+  | { kind: 'action'; row: RowId; value: RowAction }
+  | { kind: 'edit'; row: RowId; field: FieldName; value: string }
+  | { kind: 'toggle'; row: RowId }
+  | { kind: 'link'; row: RowId; link: LinkName }
+  | { kind: 'list'; query: string; hasOnlyWarnings: boolean; page: number }
+  | { kind: 'refresh' }
+  /** `revision` is that of the displayed view. The message is ignored if the plan has changed since. */
+  | { kind: 'run'; revision: number };
+
+export interface ReviewView {
+  revision: number;
+  title: string;
+  subtitles: string[];
+  /** Notes that apply to the whole restore. */
+  notes: Note[];
+  /** Headings of the stream, the action and each entry of `RowView.cells`. */
+  columns: string[];
+  /** The rows of the current page. */
+  rows: RowView[];
+  /** Search and paging controls. Absent if the list is short. */
+  list?: ListView;
+  status: { text: string; isBusy: boolean };
+  button: { label: string; isEnabled: boolean; isDestructive: boolean };
+  refreshLabel: string;
+  /** Whether input is disabled, because the user is confirming the displayed plan. */
+  isLocked: boolean;
+}
+
+export interface RowView {
+  id: RowId;
+  name: string;
+  /** Lines below the name, such as the new name. */
+  details: string[];
+  action: { label: string; value: string; options: Option[] };
+  cells: Cell[];
+  notes: Note[];
+  links: { name: LinkName; label: string }[];
+  /** The button that shows the fields. Absent if the row has none. */
+  toggle?: { text: string; label: string; isExpanded: boolean };
+  /** Empty unless the row is expanded. */
+  fields: FieldView[];
+}
+
+export interface Cell {
+  text: string;
+  detail?: string;
+  isWarning?: boolean;
+}
+
+export interface Note {
+  severity: 'info' | 'warning' | 'error';
+  /** Name of the severity, for screen readers. */
+  label: string;
+  text: string;
+}
+
+export interface Option {
+  value: string;
+  label: string;
+}
+
+export interface FieldView {
+  name: FieldName;
+  label: string;
+  value: string;
+  hint: string;
+  placeholder?: string;
+  error?: string;
+  /** The choices of a drop-down list. Absent for a text field. */
+  options?: Option[];
+  isMultiline?: boolean;
+}
+
+export interface ListView {
+  query: string;
+  hasOnlyWarnings: boolean;
+  page: number;
+  pageCount: number;
+  labels: Record<'query' | 'onlyWarnings' | 'previous' | 'next' | 'range', string>;
+}

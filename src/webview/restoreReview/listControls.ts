@@ -1,0 +1,39 @@
+import { element, setText, type Component } from '../page';
+import type { ListView, ReviewMessage } from '../protocol/restoreReview';
+
+/** Creates the search field and the paging buttons of a long list. */
+export function createListControls(send: (message: ReviewMessage) => void): Component<ListView | undefined> {
+  const query = element('input', { type: 'text', spellcheck: 'false' });
+  const [onlyWarnings, onlyWarningsText] = [element('input', { type: 'checkbox' }), element('span')];
+  const range = element('span', { class: 'range', role: 'status' });
+  const [previous, next] = [element('button', { class: 'secondary' }), element('button', { class: 'secondary' })];
+  const onlyWarningsLabel = element('label', {}, onlyWarnings, onlyWarningsText);
+  const root = element('div', { class: 'list-controls' }, query, onlyWarningsLabel, range, previous, next);
+  let currentPage = 0;
+
+  const showPage = (page: number) =>
+    send({ kind: 'list', query: query.value, hasOnlyWarnings: onlyWarnings.checked, page });
+  for (const input of [query, onlyWarnings]) input.addEventListener('input', () => showPage(0));
+  previous.addEventListener('click', () => showPage(currentPage - 1));
+  next.addEventListener('click', () => showPage(currentPage + 1));
+
+  return {
+    root,
+    update(view) {
+      root.hidden = view === undefined;
+      if (view === undefined) return;
+      const { labels, page, pageCount } = view;
+      currentPage = page;
+      if (document.activeElement !== query) query.value = view.query;
+      query.placeholder = query.ariaLabel = labels.query;
+      onlyWarnings.checked = view.hasOnlyWarnings;
+      setText(onlyWarningsText, labels.onlyWarnings);
+      setText(range, labels.range);
+      setText(previous, labels.previous);
+      setText(next, labels.next);
+      previous.hidden = next.hidden = pageCount < 2;
+      previous.ariaDisabled = String(page === 0);
+      next.ariaDisabled = String(page === pageCount - 1);
+    },
+  };
+}

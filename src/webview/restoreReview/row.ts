@@ -1,0 +1,84 @@
+import { createList, element, setText, type Component } from '../page';
+import type { Cell, FieldView, ReviewMessage, RowAction, RowId, RowView } from '../protocol/restoreReview';
+import { bindNotes, bindSelect, createField } from './controls';
+
+type Send = (message: ReviewMessage) => void;
+
+/** Creates the table rows of one stream: its figures, and below them its notes and fields. */
+export function createRow(row: RowId, columns: readonly string[], send: Send): Component<RowView> {
+  const [name, details] = [element('div', { class: 'name' }), element('div', { class: 'detail' })];
+  const select = element('select');
+  const toggle = element('button', { class: 'link toggle', 'aria-controls': `fields-${row}` });
+  const cells = columns.slice(2).map(createCell);
+  const notes = element('ul', { class: 'notes' });
+  const fields = element('div', { id: `fields-${row}`, class: 'fields', role: 'group' });
+  const links = element('div', { class: 'links' });
+  const below = element(
+    'tr',
+    { class: 'below' },
+    element('td', { colspan: `${columns.length}` }, notes, fields, links),
+  );
+  const figures = element(
+    'tr',
+    { class: 'figures' },
+    element('th', { scope: 'row' }, name, details),
+    element('td', {}, element('div', { class: 'action' }, select, toggle)),
+    ...cells.map(({ root }) => root),
+  );
+
+  select.addEventListener('change', () => send({ kind: 'action', row, value: select.value as RowAction }));
+  toggle.addEventListener('click', () => send({ kind: 'toggle', row }));
+  const [setOptions, setNotes] = [bindSelect(select), bindNotes(notes)];
+  const setFields = createList<FieldView>(
+    fields,
+    (field) => field.name,
+    (field) =>
+      createField(`${field.name}-${row}`, field, (value) => send({ kind: 'edit', row, field: field.name, value })),
+  );
+  const setLinks = createList<RowView['links'][number]>(
+    links,
+    (link) => link.name,
+    (link) => {
+      const root = element('button', { class: 'link' }, link.label);
+      root.addEventListener('click', () => send({ kind: 'link', row, link: link.name }));
+      return { root, update: () => undefined };
+    },
+  );
+
+  return {
+    root: element('tbody', row === 'all' ? { class: 'all' } : {}, figures, below),
+    update(view) {
+      setText(name, view.name);
+      setText(details, view.details.join('\n'));
+      select.setAttribute('aria-label', view.action.label);
+      select.disabled = view.action.options.length < 2;
+      setOptions(view.action.options, view.action.value);
+      toggle.hidden = view.toggle === undefined;
+      setText(toggle, view.toggle?.text ?? '');
+      for (const each of [toggle, fields]) each.setAttribute('aria-label', view.toggle?.label ?? '');
+      toggle.setAttribute('aria-expanded', String(view.toggle?.isExpanded === true));
+      for (const [index, cell] of cells.entries()) cell.update(view.cells[index] ?? { text: '' });
+      setNotes(view.notes);
+      setFields(view.fields);
+      setLinks(view.links);
+      fields.hidden = view.fields.length === 0;
+      links.hidden = view.links.length === 0;
+      below.hidden = view.notes.length + view.fields.length + view.links.length === 0;
+    },
+  };
+}
+
+function createCell(heading: string): Component<Cell> {
+  const [text, detail] = [element('div'), element('div', { class: 'detail' })];
+  // A narrow page has no header row, and shows `data-heading` in each cell instead.
+  const root = element('td', { class: 'figure', 'data-heading': heading }, text, detail);
+  return {
+    root,
+    update(view) {
+      setText(text, view.text);
+      setText(detail, view.detail ?? '');
+      root.classList.toggle('cost', view.isWarning === true);
+      root.classList.toggle('empty', view.text === '');
+    },
+  };
+}

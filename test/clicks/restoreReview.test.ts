@@ -1,0 +1,185 @@
+import assert from 'node:assert/strict';
+import { AckPolicy } from 'nats';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
+import { backupRequest, plainSettings, runBackup } from '../support/engine/engineRun';
+import { eventually } from '../support/eventually';
+import { startNatsServer } from '../support/servers/natsServer';
+import { natsServerVersions } from '../support/servers/tools';
+import { createSampleStreams, deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
+import { openWithContexts } from '../support/vscode/openWithContexts';
+import type { VscodeOptions } from '../support/vscode/servedVscode';
+
+describe('the restore review screen @full', () => {
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  let url: string;
+
+  beforeEach(async () => {
+    ({ url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop()));
+  });
+
+  const backUp = () => runBackup(backupRequest(plainSettings(url, 'shop'), temp('workspace', 'jetstream-backups')));
+
+  /** Opens VS Code, and the review of the latest backup with two clicks. */
+  async function openReview(options: Pick<VscodeOptions, 'theme'> = {}) {
+    const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }, options), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.runContextMenuEntry('Backups', /^shop.* streams? ·/, 'Restore Streams…');
+    return vscode;
+  }
+
+  it('restores a missing stream from its latest backup with three clicks', async () => {
+    await createSampleStreams(url);
+    await backUp();
+    await withClient(url, (nc) => nc.jetstream().publish('events.late', 'after the backup'));
+    const [orders, events] = [await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')];
+    await deleteStream(url, 'ORDERS');
+
+    const vscode = await openReview();
+    await vscode.review.press('Restore');
+    await vscode.waitForNotification(/Restored ORDERS into shop/);
+    assert.deepEqual([await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')], [orders, events]);
+  });
+
+  it('shows an error at its field, and restores a filtered copy by keyboard', async () => {
+    await withClient(url, async (nc, jsm) => {
+      await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.*'] });
+      for (const region of ['eu', 'us', 'eu', 'eu']) await nc.jetstream().publish(`orders.${region}`);
+    });
+    await backUp();
+    const vscode = await openReview();
+    const { review, page } = vscode;
+    const tabTo = async (label: string) => {
+      await page.keyboard.press('Tab');
+      await review.frame.getByLabel(label, { exact: true }).and(review.frame.locator(':focus')).waitFor();
+    };
+    await review.waitFor(/ORDERS already exists in shop/);
+    await vscode.screenshot('review-existing');
+
+    await review.frame.getByLabel('Action for ORDERS').press('ArrowDown');
+    await review.field('ORDERS', 'Name').waitFor();
+    await tabTo('Options for ORDERS');
+    await tabTo('Name');
+    await page.keyboard.type('EU');
+    await eventually(async () =>
+      assert.equal(await review.field('ORDERS', 'Subjects to listen on').inputValue(), 'EU.orders.*'),
+    );
+    await tabTo('Subjects to listen on');
+    await tabTo('Point in time');
+    await page.keyboard.type('3x');
+    await review.frame
+      .getByRole('alert')
+      .getByText(/Enter a sequence number, or a time/)
+      .waitFor();
+    assert.equal(await review.button('Restore').count(), 0);
+    await vscode.screenshotInBothThemes('review-invalid');
+    await page.keyboard.press('Backspace');
+    await tabTo('Restore only messages on');
+    await page.keyboard.type('orders.eu');
+    await review.waitFor(/2 kept, 2 dropped/);
+    await vscode.screenshot('review-filtered');
+    await review.button('Restore').press('Enter');
+
+    await vscode.waitForNotification(/Restored EU into shop: 2 messages/);
+    const [first, , third] = (await readStream(url, 'ORDERS')).messages;
+    assert.deepEqual((await readStream(url, 'EU')).messages, [first, third]);
+  });
+
+  it('shows names that contain HTML or invisible characters as text', async () => {
+    const [markup, reversed] = ['<img_src=x&amp;onerror="alert(1)"', 'A\u202eB'];
+    await withClient(url, async (_, jsm) => {
+      await jsm.streams.add({ name: markup, subjects: ['<b>bold</b>'] });
+      await jsm.streams.add({ name: reversed, subjects: ['reversed'] });
+    });
+    await backUp();
+    await withClient(url, async (_, jsm) => {
+      await jsm.streams.delete(reversed);
+      await jsm.streams.update(markup, { subjects: ['other'] });
+    });
+    const vscode = await openReview();
+    const { review } = vscode;
+    await review.choose(markup, 'Restore under a new name');
+    await review.waitFor(/2 streams will be restored/);
+    assert.equal(await review.field(markup, 'Subjects to listen on').inputValue(), `${markup}_restored.<b>bold</b>`);
+    await review.row('A\\u202eB').waitFor();
+    assert.equal(await review.frame.locator('img, b').count(), 0);
+    await assert.rejects(
+      review.frame.locator('main').evaluate((main) => Object.assign(main, { innerHTML: '<b>' })),
+      /TrustedHTML/,
+    );
+    await vscode.screenshot('review-names');
+
+    await review.press('Restore');
+    await vscode.waitForNotification(/Restored 2 streams into shop/);
+    const names = await withClient(url, (_, jsm) => jsm.streams.names().next());
+    assert.deepEqual(names.toSorted(), [markup, `${markup}_restored`, reversed]);
+  });
+
+  it('pages and searches 1,000 streams, and restores only the chosen one', async () => {
+    const names = Array.from({ length: 1000 }, (_, index) => `S${String(index).padStart(3, '0')}`);
+    await withClient(url, async (_, jsm) => {
+      for (const name of names) await jsm.streams.add({ name });
+    });
+    await backUp();
+    await withClient(url, async (_, jsm) => {
+      for (const name of names) await jsm.streams.delete(name);
+    });
+    const vscode = await openReview();
+    const { review } = vscode;
+    await review.waitFor(/1–50 of 1,000.*1,000 streams will be restored/);
+    await review.press('Next');
+    await review.row('S050').waitFor();
+    await vscode.screenshot('review-many');
+    await review.choose('All streams', 'Skip all streams');
+    await review.frame.getByLabel('Find a stream').fill('s777');
+    await review.choose('S777', 'Restore');
+    await review.waitFor(/S777 will be restored.*999 streams will be skipped/);
+    await review.press('Restore');
+    await vscode.waitForNotification(/Restored S777 into shop/);
+    assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), ['S777']);
+  });
+
+  for (const theme of ['dark', 'light', 'highContrast'] as const) {
+    it(`shows the costs of a replace without horizontal scrolling in the ${theme} theme`, async () => {
+      await createSampleStreams(url);
+      await withClient(url, (_, jsm) =>
+        jsm.consumers.add('EVENTS', { durable_name: 'AUDIT', ack_policy: AckPolicy.All }),
+      );
+      await backUp();
+      await withClient(url, async (nc) => {
+        await nc.jetstream().publish('events.late', 'after the backup');
+        await (await (await nc.jetstream().consumers.get('EVENTS', 'AUDIT')).next())?.ackAck();
+      });
+      await deleteStream(url, 'ORDERS');
+      const vscode = await openReview({ theme });
+      const { review } = vscode;
+      await review.choose('EVENTS', 'Replace');
+      await review.button('Delete and Replace').waitFor();
+      const costs = await review.row('EVENTS').locator('.cost').allInnerTexts();
+      assert.deepEqual(
+        costs.map((text) => text.trim()),
+        ['Up to 1', '1'],
+      );
+      for (const width of [1280, 1000, 720]) {
+        if (width === 1000) await review.row('ORDERS').getByRole('button', { name: 'Options for ORDERS' }).click();
+        await vscode.page.setViewportSize({ width, height: 800 });
+        await eventually(async () => {
+          const { clientWidth, scrollWidth } = await review.frame.locator('main').evaluate((main: Widths) => ({
+            clientWidth: main.clientWidth,
+            scrollWidth: main.scrollWidth,
+          }));
+          assert.ok(clientWidth < width - 300 && scrollWidth <= clientWidth, `${scrollWidth} of ${clientWidth}`);
+        });
+        await vscode.screenshot(`review-${theme}-${width}`);
+      }
+    });
+  }
+});
+
+/** The part of a DOM element that is used here. The Node typings do not declare it. */
+interface Widths {
+  clientWidth: number;
+  scrollWidth: number;
+}
