@@ -12,7 +12,7 @@ interface Assessment {
   report: RecoveryReport;
 }
 
-/** Returns the command lines that perform a runbook step. Each prints its plan and prompts, or is a backup. */
+/** Returns the command lines that perform a runbook step. The tool cannot remove a peer, so that step uses the NATS CLI. */
 export function formatCommandLines(
   { id, targets, elsewhere }: RunbookCommand,
   { invocation, context, report }: Assessment,

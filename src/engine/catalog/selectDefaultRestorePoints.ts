@@ -116,9 +116,11 @@ function describeOlderChoice(catalog: Catalog, stream: string, { reset, takenAt 
   if (newest === undefined || newest.takenAt === takenAt) return [];
   const reason = !catalog.isGood(newest)
     ? 'is damaged'
-    : newest.consumers === undefined
-      ? 'has the same messages but no consumers'
-      : 'holds a state that a later restore replaced';
+    : !newest.isComplete
+      ? 'is incomplete'
+      : newest.consumers === undefined
+        ? 'has the same messages but no consumers'
+        : 'holds a state that a later restore replaced';
   return [`${opening} ${newest.set.directory} ${reason}.`];
 }
 

@@ -1,5 +1,5 @@
 /**
- * What goes wrong if one of the server's MQTT streams changes while it runs. The server reads these streams when the
+ * The symptoms of changing one of a running server's MQTT streams. The server reads these streams when the
  * first MQTT client connects, and from then on relies on its own copy of their state (measured on 2.9.10 and 2.15.2).
  * It keeps no such copy of `$MQTT_qos2in`.
  */
