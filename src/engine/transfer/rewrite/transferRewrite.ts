@@ -30,11 +30,13 @@ export async function transferRewrite(
   const isKept = createMessageFilter(filter);
   const renamer = rename && new BucketRenamer(rename.from, rename.to);
   let dropped = 0;
+  let firstDroppedSeq: bigint | undefined;
   async function* readChangedMessages(): MessageBatches {
     dropped = 0;
     for await (const batch of original.readMessages(format === 'v1' ? 1 : 2)) {
       const kept = batch.filter(isKept);
       dropped += batch.length - kept.length;
+      if (dropped > 0) firstDroppedSeq ??= batch.find((message, index) => message !== kept[index])?.seq;
       yield renamer === undefined ? kept : kept.map((message) => renamer.renameMessage(message));
     }
   }
@@ -53,7 +55,7 @@ export async function transferRewrite(
   assertNothingLost(task, summary, copy.summary, dropped);
   // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
   copy.summary.exact ||= summary.exact;
-  return { original: summary, copy, state, dropped };
+  return { original: summary, copy, state, dropped, ...(firstDroppedSeq !== undefined && { firstDroppedSeq }) };
 }
 
 /** Returns the configuration for a V1 copy's `meta.inf`, with the storage type that the restore will request. */

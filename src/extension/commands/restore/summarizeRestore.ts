@@ -53,6 +53,14 @@ function describeRestoreOutcome(context: string, { streams, seconds }: RestoreRe
   const unrestored = streams.filter(({ outcome }) => outcome === 'failed' || outcome === 'cancelled');
   const isCancelled = unrestored.some(({ outcome }) => outcome === 'cancelled');
   const messages = restored.reduce((sum, stream) => sum + (stream.actual?.messages ?? 0), 0);
+  const dropped = restored.reduce((sum, { filtered }) => sum + (filtered?.dropped ?? 0), 0);
+  const matchText =
+    dropped === 0
+      ? t('The restored state was read back and matches the backup.')
+      : t(
+          'The restored state was read back and matches the backup, without the {0} that the filter dropped.',
+          countOf(dropped, 'message'),
+        );
   const streamsLabel =
     unrestored.length === 0
       ? formatStreamNameOrCount(restored.map(({ restoredAs }) => restoredAs))
@@ -60,9 +68,7 @@ function describeRestoreOutcome(context: string, { streams, seconds }: RestoreRe
   return [
     isCancelled ? t('The restore was canceled.') : unrestored.length > 0 ? t('The restore is incomplete.') : '',
     t('Restored {0} into {1}: {2} in {3} s.', streamsLabel, context, countOf(messages, 'message'), seconds.toFixed(1)),
-    restored.every(({ compared }) => compared === 'equal')
-      ? t('The restored state was read back and matches the backup.')
-      : '',
+    restored.every(({ compared }) => compared === 'equal') ? matchText : '',
   ];
 }
 
