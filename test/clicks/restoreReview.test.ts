@@ -76,11 +76,12 @@ describe('the restore review screen @full', () => {
     assert.equal(await review.button('Restore').count(), 0);
     await vscode.screenshotInBothThemes('review-invalid');
     await page.keyboard.press('Backspace');
-    await tabTo('Restore only messages on');
+    await tabTo('Subjects to restore');
     await page.keyboard.type('orders.eu');
     await review.waitFor(/2 kept, 2 dropped/);
     await vscode.screenshot('review-filtered');
-    await review.button('Restore').press('Enter');
+    await review.button('Restore').waitFor();
+    await page.keyboard.press('ControlOrMeta+Enter');
 
     await vscode.waitForNotification(/Restored EU into shop: 2 messages/);
     const [first, , third] = (await readStream(url, 'ORDERS')).messages;

@@ -48,6 +48,8 @@ export interface RowView {
   action: { label: string; value: string; options: Option[] };
   cells: Cell[];
   notes: Note[];
+  /** Whether the previous notes stay, dimmed, so that the fields below them do not move while the user types. */
+  areNotesOutdated?: boolean;
   links: { name: LinkName; label: string }[];
   /** The button that shows the fields. Absent if the row has none. */
   toggle?: { text: string; label: string; isExpanded: boolean };

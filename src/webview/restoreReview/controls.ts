@@ -43,18 +43,24 @@ export function createField(id: string, first: FieldView, onInput: (value: strin
   const label = element('label', { for: id });
   const error = element('p', { id: `${id}-error`, class: 'validation', role: 'alert' });
   const hint = element('p', { id: `${id}-hint`, class: 'hint' });
-  input.addEventListener('input', () => onInput(input.value));
+  let isTyping = false;
+  input.addEventListener('input', () => {
+    isTyping = true;
+    onInput(input.value);
+  });
+  input.addEventListener('blur', () => (isTyping = false));
   return {
     root: element('div', { class: `field field-${first.name}` }, label, input, error, hint),
     update(view) {
       setText(label, view.label);
       setText(hint, view.hint);
+      hint.hidden = view.error !== undefined;
       setText(error, view.error ?? '');
       input.setAttribute('aria-invalid', String(view.error !== undefined));
       textBox.placeholder = view.placeholder ?? '';
       setOptions?.(view.options ?? [], view.value);
       // The view can be older than what the user has typed since.
-      if (document.activeElement !== textBox) textBox.value = view.value;
+      if (!isTyping && textBox.value !== view.value) textBox.value = view.value;
     },
   };
 }

@@ -15,7 +15,7 @@ const headings = element('tr');
 const table = element('table', { 'aria-labelledby': 'title' }, element('thead', {}, headings));
 const controls = element('fieldset', {}, listControls.root, table);
 // The buttons use `aria-disabled`, because a `disabled` button would lose the focus whenever the plan is updated.
-const runButton = element('button', { class: 'run', 'aria-describedby': 'status' });
+const runButton = element('button', { class: 'run', 'aria-describedby': 'status', 'aria-keyshortcuts': 'Control+Enter Meta+Enter' });
 const refreshButton = element('button', { class: 'link' });
 const status = element('p', { id: 'status', role: 'status' });
 const progress = element('div', { class: 'progress' });
@@ -29,6 +29,9 @@ const setRows = createList<RowView>(
 
 runButton.addEventListener('click', () => {
   if (displayed?.button.isEnabled) send({ kind: 'run', revision: displayed.revision });
+});
+document.addEventListener('keydown', ({ key, ctrlKey, metaKey }) => {
+  if (key === 'Enter' && (ctrlKey || metaKey)) runButton.click();
 });
 refreshButton.addEventListener('click', () => send({ kind: 'refresh' }));
 

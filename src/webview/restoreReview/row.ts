@@ -10,7 +10,7 @@ export function createRow(row: RowId, columns: readonly string[], send: Send): C
   const select = element('select');
   const toggle = element('button', { class: 'link toggle', 'aria-controls': `fields-${row}` });
   const cells = columns.slice(2).map(createCell);
-  const notes = element('ul', { class: 'notes' });
+  const notes = element('ul', { class: 'notes', hidden: '' });
   const fields = element('div', { id: `fields-${row}`, class: 'fields', role: 'group' });
   const links = element('div', { class: 'links' });
   const below = element(
@@ -58,12 +58,13 @@ export function createRow(row: RowId, columns: readonly string[], send: Send): C
       for (const each of [toggle, fields]) each.setAttribute('aria-label', view.toggle?.label ?? '');
       toggle.setAttribute('aria-expanded', String(view.toggle?.isExpanded === true));
       for (const [index, cell] of cells.entries()) cell.update(view.cells[index] ?? { text: '' });
-      setNotes(view.notes);
+      notes.ariaBusy = String(view.areNotesOutdated === true);
+      if (!view.areNotesOutdated) setNotes(view.notes);
       setFields(view.fields);
       setLinks(view.links);
       fields.hidden = view.fields.length === 0;
       links.hidden = view.links.length === 0;
-      below.hidden = view.notes.length + view.fields.length + view.links.length === 0;
+      below.hidden = notes.hidden && fields.hidden && links.hidden;
     },
   };
 }

@@ -1,6 +1,6 @@
 import { describeKnownServer } from '../../../../engine';
 import { groupDigits } from '../../../../engine/helpers';
-import type { ListView, ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
+import type { ListView, Note, ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
 import { formatStreamNameOrCount, joinWithAnd } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { describeFields } from './describeFields';
@@ -19,7 +19,7 @@ const maxUnsearchedRows = 10;
 
 /** Builds everything that the review page displays. */
 export function buildReviewView(review: RestoreReview): ReviewView {
-  const { context, rows, choices, planner, refreshError, list } = review;
+  const { context, rows, choices, refreshError, list } = review;
   const noted = choices.map((choice) => ({ choice, notes: dropRepeats(listNotes(review, choice)) }));
   const shared = findSharedNotes(noted.flatMap(({ choice, notes }) => (isUpload(choice.action) ? [notes] : [])));
   const query = list.query.trim().toLowerCase();
@@ -32,19 +32,19 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     );
   const listView = describeList(review, matching.length);
   const displayed = matching.slice(listView.page * pageSize, (listView.page + 1) * pageSize);
-  const { plans } = planner;
-  const caution = plans.find((plan) => plan.caution !== undefined)?.caution;
+  const { server, caution } = review.plannedTarget ?? {};
   return {
     revision: review.revision,
     title: toDisplayText(t('Restore {0} into {1}', formatStreamNameOrCount(rows.map(({ stream }) => stream)), context)),
     subtitles: [
       t('From {0}.', joinWithAnd([...new Set(rows.map(({ from }) => from.name))])),
-      t('Target: {0}.', plans[0] === undefined ? context : describeKnownServer(plans[0].server)),
+      t('Target: {0}.', server === undefined ? context : describeKnownServer(server)),
     ].map(toDisplayText),
     notes: [
       ...(refreshError === undefined ? [] : [createNote('error', refreshError.message)]),
       ...[...shared.values()].map(({ severity, text }) => createNote(severity, t('Each stream to restore: {0}', text))),
       ...(caution === undefined ? [] : [createNote('info', caution)]),
+      ...explainActions(review),
     ],
     columns: [
       t('Stream'),
@@ -63,6 +63,18 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     refreshLabel: t('Refresh'),
     isLocked: review.phase === 'confirming',
   };
+}
+
+/** Explains the actions for existing streams if there is nothing to restore without one of them. */
+function explainActions({ choices, target }: RestoreReview): Note[] {
+  const isUndecided = choices.every(({ action, name }) => {
+    const existing = target.streams.get(name);
+    return action === 'skip' && existing !== undefined && !existing.isLost;
+  });
+  const text = t(
+    '"Restore under a new name" keeps the existing stream. "Replace" backs it up first, and rolls it back if the restore fails.',
+  );
+  return isUndecided ? [createNote('info', text)] : [];
 }
 
 function dropRepeats(notes: readonly RawNote[]): RawNote[] {
@@ -95,9 +107,8 @@ function describeAllRow(review: RestoreReview): RowView {
   const offered = new Set(review.rows.flatMap((row) => listActions(row, review.target.streams)));
   const labels: [RowAction, string][] = [
     ['restore', t('Restore missing streams')],
-    ['rename', t('Restore existing streams under new names')],
     ['replace', t('Replace existing streams')],
-    ['update', t('Update the configuration of existing streams')],
+    ['update', t('Update configurations only')],
     ['skip', t('Skip all streams')],
   ];
   const options = labels.flatMap(([value, label]) => (offered.has(value) ? { value, label } : []));
@@ -109,7 +120,7 @@ function describeAllRow(review: RestoreReview): RowView {
     details: [],
     action: {
       label: t('Action for all streams'),
-      value: '',
+      value: options.find(({ value }) => value === review.actionForAll)?.value ?? '',
       options: [{ value: '', label: t('Set for all…') }, ...options],
     },
     cells: [],

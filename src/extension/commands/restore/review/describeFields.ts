@@ -1,6 +1,6 @@
 import { bucketOf, groupDigits } from '../../../../engine/helpers';
 import type { FieldName, FieldView } from '../../../../webview/protocol/restoreReview';
-import { formatFirstNames } from '../../../ui/format';
+import { describeTimestamp, formatFirstNames } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { sanitizeName } from '../../../ui/sanitize';
 import { toDisplayText } from './displayText';
@@ -42,7 +42,7 @@ export function describeFields(
   names: readonly FieldName[],
 ): FieldView[] {
   const hasOutputs = choices.some(
-    ({ row }) => (row.typed.outputs ?? review.planOf(row)?.planned?.outputs) !== undefined,
+    ({ row }) => (row.typed.outputs ?? row.plannedOutputs) !== undefined,
   );
   return names.flatMap((name) => {
     if (name === 'outputs' && !hasOutputs) return [];
@@ -71,7 +71,7 @@ function findError(review: RestoreReview, choice: RowChoice, name: FieldName): s
 function readValue(review: RestoreReview, { row, name: restoredName }: RowChoice, name: FieldName): string | undefined {
   const typed = row.typed[name];
   if (typed !== undefined && (typed !== '' || name !== 'replicas')) return typed;
-  if (name === 'outputs') return review.planOf(row)?.planned?.outputs;
+  if (name === 'outputs') return row.plannedOutputs;
   const { num_replicas: replicas, placement } = configOf(row);
   const defaults: Partial<Record<FieldName, unknown>> = {
     name: restoredName,
@@ -93,7 +93,7 @@ function describeField(
     case 'name': {
       const isBucket = choices.some(({ row }) => bucketOf(row.stream) !== undefined);
       const bucketHint = t('Keep the KV_ or OBJ_ prefix to get a usable bucket. Its subjects follow the name.');
-      return { label: t('Name'), hint: isBucket ? bucketHint : t('The name of the restored stream.') };
+      return { label: t('Name'), hint: isBucket ? bucketHint : '' };
     }
     case 'subjects':
       return {
@@ -104,13 +104,13 @@ function describeField(
       return {
         label: t('Point in time'),
         placeholder: t('End of the backup'),
-        hint: t('The last local time or sequence to restore, such as 2026-11-23 10:00 or 1500.'),
+        hint: describePositions(choices),
       };
     case 'filter':
       return {
-        label: t('Restore only messages on'),
+        label: t('Subjects to restore'),
         placeholder: t('All subjects'),
-        hint: t('Subject filters, such as orders.eu.>, separated by commas. Other messages are dropped.'),
+        hint: t('Filters, such as orders.eu.>, separated by commas. Messages on other subjects are dropped.'),
       };
     case 'replicas': {
       const options = [1, 2, 3, 4, 5].map((count) => ({ value: String(count), label: groupDigits(count) }));
@@ -140,6 +140,15 @@ function describeField(
         hint: t('A JSON object whose fields replace those in the backup. A null value removes a field.'),
       };
   }
+}
+
+/** Explains the point in time. For a single stream, the end of its backup is the example. */
+function describePositions([first, ...others]: readonly RowChoice[]): string {
+  const { last_seq: seq, last_ts: time, messages } = first?.row.backedUp?.state ?? {};
+  if (others.length > 0 || typeof seq !== 'number' || typeof time !== 'string' || messages === 0)
+    return t('The last local time or sequence to restore, such as 2026-11-23 10:00 or 1500.');
+  const end = describeTimestamp(time);
+  return toDisplayText(t('The last local time or sequence to restore. The backup ends at {0}, sequence {1}.', end, seq));
 }
 
 /** Returns the tags that streams use. They stand in for the server tags, which a regular client cannot query. */

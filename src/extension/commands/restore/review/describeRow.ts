@@ -31,6 +31,7 @@ export function describeRow(review: RestoreReview, choice: RowChoice, notes: rea
     action: { label: t('Action for {0}', stream), value: action, options },
     cells: [describeServer(review, choice), describeBackup(choice, planned), ...describeCosts(choice, planned)],
     notes: notes.map(({ severity, text }) => createNote(severity, text)),
+    areNotesOutdated: isExpanded && review.planOf(row) === undefined,
     links: listLinks(review, choice),
     ...(isUpload(action) && { toggle: { text: t('Options'), label: t('Options for {0}', stream), isExpanded } }),
     fields: isExpanded ? describeRowFields(review, choice) : [],

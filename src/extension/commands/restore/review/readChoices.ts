@@ -85,10 +85,13 @@ function findNameError(row: ReviewRow, name: string, existing: ExistingStreams, 
 }
 
 function readOverrides(row: ReviewRow, name: string, existing: ExistingStreams, errors: FieldErrors): RestoreOverrides {
-  const { replicas, cluster, tags, config = '' } = row.typed;
+  const { replicas, cluster, tags, config: text = '' } = row.typed;
+  const config = { ...row.preset.config, ...readConfig(text, errors) };
   const subjects = isRenamedBucket(row, name) ? undefined : readSubjects(row, existing, errors);
+  if (subjects?.length === 0 && !(config['mirror'] ?? config['sources'] ?? configOf(row)['sources']))
+    errors.subjects = t('Enter at least one subject.');
   return {
-    config: { ...row.preset.config, ...readConfig(config, errors), ...(subjects && { subjects }) },
+    config: { ...config, ...(subjects && { subjects }) },
     ...(replicas !== undefined && replicas !== '' && { replicas: Number(replicas) }),
     ...(cluster !== undefined && { cluster: cluster.trim() }),
     ...(tags !== undefined && { tags: splitList(tags) }),
@@ -100,7 +103,6 @@ function readSubjects(row: ReviewRow, existing: ExistingStreams, errors: FieldEr
   const { subjects: text } = row.typed;
   const original = configOf(row).subjects ?? [];
   const subjects = text === undefined ? defaultSubjectsOf(row, existing) : readSubjectList(text, 'subjects', errors);
-  if (subjects.length === 0 && original.length > 0) errors.subjects = t('Enter at least one subject.');
   return subjects.join(' ') === original.join(' ') ? undefined : subjects;
 }
 

@@ -1,5 +1,5 @@
 import { toBackupError, type BackupError, type PlannedStream, type RestorePlan } from '../../../../engine';
-import type { ReviewMessage, RowId } from '../../../../webview/protocol/restoreReview';
+import type { ReviewMessage, RowAction, RowId } from '../../../../webview/protocol/restoreReview';
 import { readChoices, type RowChoice } from './readChoices';
 import { ReviewPlanner, type PlanningEngine, type RowPlan } from './reviewPlanner';
 import { isUpload, listActions, type ExistingStream, type ReviewRow } from './reviewRow';
@@ -37,6 +37,10 @@ export class RestoreReview {
   choices: RowChoice[] = [];
   list = { query: '', hasOnlyWarnings: false, page: 0 };
   isAllExpanded = false;
+  /** The action that was set for all rows, until the user changes a single row. */
+  actionForAll: RowAction | undefined;
+  /** What the latest plans found out about the server. It is kept while rows are planned again. */
+  plannedTarget: Pick<RestorePlan, 'server' | 'caution'> | undefined;
   /** `confirming` lasts from {@link approve} until {@link resume}. The plan cannot change during that time. */
   phase: 'editing' | 'refreshing' | 'confirming' | 'closed' = 'editing';
   /** The reason why the last refresh failed. */
@@ -76,10 +80,11 @@ export class RestoreReview {
       for (const row of this.rowsOf(message.row)) row.typed[message.field] = message.value;
       this.replan(typingDelayMs);
     } else {
+      this.actionForAll = message.row === 'all' ? message.value : undefined;
       for (const row of this.rowsOf(message.row)) {
         if (!listActions(row, this.target.streams).includes(message.value)) continue;
         row.chosenAction = message.value;
-        if (message.row !== 'all' && message.value === 'rename') row.isExpanded = true;
+        if (message.value === 'rename') row.isExpanded = true;
       }
       this.replan(0);
     }
@@ -155,9 +160,11 @@ export class RestoreReview {
   /** Adopts what the plans found, because a plan is newer than the listing and also reads the archive. */
   private onPlanned(): void {
     const { streams } = this.target;
+    if (this.planner.plans.length > 0) this.plannedTarget = this.planner.merge();
     for (const row of this.rows) {
       const planned = this.planOf(row)?.planned;
       if (planned === undefined) continue;
+      row.plannedOutputs = planned.outputs;
       if (planned.action === 'restore') streams.delete(planned.name);
       else if (planned.exists && !streams.has(planned.name)) streams.set(planned.name, {});
       if (row.backedUp?.config === undefined && planned.upload !== undefined) row.backedUp = planned.upload.source;

@@ -1,4 +1,4 @@
-import type { JsonObject, SourceStream, StreamConfig, StreamState } from '../../../../engine';
+import type { JsonObject, PlannedStream, SourceStream, StreamConfig, StreamState } from '../../../../engine';
 import { bucketOf } from '../../../../engine/helpers';
 import type { FieldName, RowAction } from '../../../../webview/protocol/restoreReview';
 
@@ -34,6 +34,8 @@ export interface ReviewRow {
   /** The text of each field that the user has edited. */
   typed: Partial<Record<FieldName, string>>;
   isExpanded: boolean;
+  /** The state of the outputs in the latest plan. It is kept while the row is planned again. */
+  plannedOutputs?: PlannedStream['outputs'];
 }
 
 /** A stream on the target server. It has no configuration and state if the user may not list streams. */

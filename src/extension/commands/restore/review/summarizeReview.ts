@@ -6,12 +6,15 @@ import { t } from '../../../ui/l10n';
 import { toDisplayText } from './displayText';
 import type { RowChoice } from './readChoices';
 import { isRestorable, type RestoreReview } from './restoreReview';
+import { isUpload } from './reviewRow';
 
 /** Builds the button and the text next to it. The text covers all rows, including those that are not displayed. */
 export function summarizeReview(review: RestoreReview): Pick<ReviewView, 'status' | 'button'> {
   const actions = new Set(review.choices.map(({ action }) => action));
-  const isDestructive = actions.has('replace');
-  const isUpdateOnly = actions.has('update') && !actions.has('restore') && !actions.has('rename');
+  const isDestructive = review.choices.some(
+    ({ action, row }) => action === 'replace' && review.planOf(row)?.planned?.action !== 'refused',
+  );
+  const isUpdateOnly = actions.has('update') && ![...actions].some(isUpload);
   const label = isDestructive ? t('Delete and Replace') : isUpdateOnly ? t('Preview Changes') : t('Restore');
   return {
     status: {

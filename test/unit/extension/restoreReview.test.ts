@@ -1,0 +1,226 @@
+import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
+import { BackupError, type PlannedStream, type RestorePlan, type StreamConfig } from '../../../src/engine';
+import { rememberSecrets } from '../../../src/engine/helpers';
+import { buildReviewView } from '../../../src/extension/commands/restore/review/buildReviewView';
+import { parseReviewMessage } from '../../../src/extension/commands/restore/review/parseReviewMessage';
+import type { BatchRequest } from '../../../src/extension/commands/restore/review/planBatches';
+import { RestoreReview } from '../../../src/extension/commands/restore/review/restoreReview';
+import type { RestorePreset } from '../../../src/extension/commands/restore/review/reviewRow';
+import type { FieldName, RowId } from '../../../src/webview/protocol/restoreReview';
+import { eventually } from '../../support/eventually';
+
+interface Scenario {
+  /** Streams that the listing reports. */
+  existing?: string[];
+  preset?: RestorePreset;
+  /** Changes the planned stream that the stand-in for the engine returns. */
+  adjust?: (name: string, request: BatchRequest) => Partial<PlannedStream>;
+}
+
+/** Opens a review whose engine records its requests, and plans every stream as requested. */
+function openReview(streams: (string | StreamConfig)[], { existing = [], preset = {}, adjust }: Scenario = {}) {
+  const configs = streams.map((each) => (typeof each === 'string' ? { name: each, subjects: [`in.${each}`] } : each));
+  const from = { source: '/backups/today', name: 'the backup of today' };
+  const rows = configs.map((config, id) => {
+    return { id, stream: config.name, from, backedUp: { config }, preset, typed: {}, isExpanded: true };
+  });
+  const calls: { request: BatchRequest; signal: AbortSignal }[] = [];
+  const undiscarded = new Set<PlannedStream>();
+  const readTarget = () => ({ streams: new Map(existing.map((name) => [name, {}])), clusters: [], unfinished: new Map() });
+  const review = new RestoreReview('prod', rows, readTarget(), {
+    plan: async (request, signal) => {
+      calls.push({ request, signal });
+      await setImmediate();
+      const planned = (request.streams ?? []).map((stream): PlannedStream => {
+        const name = (request.renameTo as Record<string, string> | undefined)?.[stream] ?? stream;
+        const exists = request.existing === 'replace';
+        const expected = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 0 };
+        const renamed = name === stream ? {} : { renamedFrom: stream };
+        const base = { name, ...renamed, exists, expected, warnings: [], trimmed: false };
+        return { ...base, action: exists ? 'replace' : 'restore', ...adjust?.(name, request) };
+      });
+      for (const each of planned) undiscarded.add(each);
+      return { source: from.source, streams: planned, server: { created: new Map() } } as unknown as RestorePlan;
+    },
+    discard: ({ streams: discarded }) => Promise.resolve(discarded.forEach((each) => undiscarded.delete(each))),
+    readTarget: () => Promise.resolve(readTarget()),
+    onChange: () => undefined,
+  });
+  return {
+    ...{ review, calls, undiscarded },
+    edit: (row: RowId, field: FieldName, value: string) => review.apply({ kind: 'edit', row, field, value }),
+    plannedStreams: () => calls.map(({ request }) => request.streams?.join()),
+    settled: () =>
+      eventually(() => {
+        const view = buildReviewView(review);
+        assert.ok(!view.status.isBusy);
+        return view;
+      }),
+  };
+}
+
+describe('the restore review', () => {
+  const namesOf = (plan: RestorePlan | undefined) => plan?.streams.map(({ name }) => name);
+
+  it('skips an existing stream by default, without verifying its backup', async () => {
+    const { review, settled, plannedStreams } = openReview(['A', 'B'], { existing: ['A'] });
+    const { button, revision } = await settled();
+    assert.deepEqual([button.label, plannedStreams()], ['Restore', ['B']]);
+    assert.deepEqual(namesOf(review.approve(revision)?.plan), ['B']);
+  });
+
+  it('skips a stream that only the plan finds on the server', async () => {
+    const { settled } = openReview(['A'], { adjust: () => ({ action: 'refused', exists: true }) });
+    const { rows, button } = await settled();
+    assert.deepEqual([rows[0]?.action.value, rows[0]?.cells[0]?.text, button.isEnabled], ['skip', 'Exists', false]);
+  });
+
+  it('approves only the displayed plan, and ignores edits during the confirmation', async () => {
+    const { review, settled, edit } = openReview(['A'], { existing: ['A'] });
+    review.apply({ kind: 'action', row: 0, value: 'rename' });
+    const harmless = await settled();
+    review.apply({ kind: 'action', row: 0, value: 'replace' });
+    assert.equal(review.approve(review.revision), undefined, 'approved before it was planned');
+    const destructive = await settled();
+    assert.equal(review.approve(harmless.revision), undefined);
+    assert.equal(destructive.button.label, 'Delete and Replace');
+    assert.equal(review.approve(destructive.revision)?.plan?.streams[0]?.action, 'replace');
+    assert.equal(review.approve(review.revision), undefined, 'approved twice');
+    edit(0, 'until', '5');
+    assert.deepEqual(review.rows[0]?.typed, {});
+  });
+
+  it('plans only the edited stream, once for several keystrokes', async () => {
+    const { review, calls, settled, edit, plannedStreams } = openReview(['A', 'B', 'C']);
+    await settled();
+    for (const text of ['1', '12', '123']) {
+      edit(1, 'until', text);
+      await setImmediate();
+    }
+    const { revision } = await settled();
+    assert.deepEqual(plannedStreams(), ['A,B,C', 'B']);
+    assert.deepEqual(calls[1]?.request.filter, { until: { seq: 123n } });
+    assert.deepEqual(
+      calls[1]?.request.before?.map(({ name }) => name),
+      ['A', 'C'],
+    );
+    assert.deepEqual(namesOf(review.approve(revision)?.plan), ['A', 'C', 'B']);
+  });
+
+  it('plans the readers of a changed origin again, and restores them after it', async () => {
+    const mirror = { name: 'MIRROR', mirror: { name: 'ORIGIN' } };
+    const { review, settled, plannedStreams } = openReview([mirror, 'OTHER', 'ORIGIN'], { existing: ['ORIGIN'] });
+    await settled();
+    review.apply({ kind: 'action', row: 2, value: 'replace' });
+    const { revision } = await settled();
+    assert.deepEqual(plannedStreams(), ['MIRROR,OTHER', 'ORIGIN', 'MIRROR']);
+    assert.deepEqual(namesOf(review.approve(revision)?.plan), ['OTHER', 'ORIGIN', 'MIRROR']);
+  });
+
+  it('cancels an outdated plan, and discards every plan that is not in use', async () => {
+    const { review, calls, undiscarded, settled } = openReview(['A', 'B']);
+    while (calls.length === 0) await Promise.resolve();
+    review.apply({ kind: 'action', row: 0, value: 'skip' });
+    await settled();
+    assert.deepEqual([calls[0]?.signal.aborted, [...undiscarded].map(({ name }) => name)], [true, ['B']]);
+    await review.close();
+    assert.equal(undiscarded.size, 0);
+  });
+
+  it('cannot run while a plan has failed, and plans again on refresh', async () => {
+    let isDown = true;
+    const adjust = () => {
+      if (isDown) throw new BackupError('timeout', 'The server did not reply.');
+      return {};
+    };
+    const { review, settled } = openReview(['A'], { adjust });
+    const { rows, button } = await settled();
+    assert.deepEqual([rows[0]?.notes[0]?.text, button.isEnabled], ['The server did not reply.', false]);
+    isDown = false;
+    await review.refresh();
+    assert.equal((await settled()).button.isEnabled, true);
+  });
+
+  const invalid: [FieldName, string, RegExp][] = [
+    ['name', 'a.b', /name is invalid/],
+    ['name', '', /name is invalid/],
+    ['name', 'TAKEN', /TAKEN already exists/],
+    ['name', 'B', /also restored as B/],
+    ['subjects', ' ', /at least one subject/],
+    ['subjects', 'a..b', /a\.\.b is not a valid subject/],
+    ['filter', 'ok, a.>.b', /a\.>\.b is not a valid subject/],
+    ['until', '2026-02-30 10:00', /sequence number, or a time/],
+    ['until', '0', /sequence number, or a time/],
+    ['config', '{ "max_msgs": }', /not valid JSON/],
+    ['config', '[]', /JSON object/],
+    ['config', '{ "name": "X" }', /Remove "name"/],
+  ];
+  for (const [field, text, error] of invalid) {
+    it(`shows an error at the field ${field} for ${JSON.stringify(text)}, and cannot run`, async () => {
+      const { review, settled, edit } = openReview(['A', 'B'], { existing: ['TAKEN'] });
+      await settled();
+      edit(0, field, text);
+      const { rows, revision } = buildReviewView(review);
+      assert.match(rows[1]?.fields.find(({ name }) => name === field)?.error ?? '', error);
+      assert.equal(review.approve(revision), undefined);
+      await review.close();
+    });
+  }
+
+  it('applies the fields of all streams in one request', async () => {
+    const { calls, settled, edit, plannedStreams } = openReview(['A', 'B']);
+    edit('all', 'replicas', '3');
+    edit('all', 'tags', 'ssd, eu');
+    await settled();
+    assert.deepEqual(plannedStreams(), ['A,B']);
+    assert.deepEqual(calls[0]?.request.overrides, { config: {}, replicas: 3, tags: ['ssd', 'eu'] });
+  });
+
+  it('leaves the subjects of a renamed bucket to the engine, except in a promotion', async () => {
+    const copy = openReview(['KV_A'], { existing: ['KV_A'] });
+    copy.review.apply({ kind: 'action', row: 0, value: 'rename' });
+    const promotion = openReview(['KV_A'], { preset: { as: 'KV_B' } });
+    await Promise.all([copy.settled(), promotion.settled()]);
+    const [renamed, promoted] = [copy.calls[0]?.request, promotion.calls[0]?.request];
+    assert.deepEqual([renamed?.renameBuckets, renamed?.overrides], [true, { config: {} }]);
+    assert.deepEqual([promoted?.renameBuckets, promoted?.inactive], [false, false]);
+  });
+
+  it('counts a deletion on another page next to the button, and finds its row by its warning', async () => {
+    const names = Array.from({ length: 1000 }, (_, index) => `S${index}`);
+    const adjust = (name: string) => ({ warnings: name === 'S999' ? ['Shared.', 'Own.'] : ['Shared.'] });
+    const { review, settled } = openReview(names, { existing: ['S999'], adjust });
+    for (const row of review.rows) row.isExpanded = false;
+    review.apply({ kind: 'action', row: 'all', value: 'replace' });
+    const { rows, notes, status } = await settled();
+    assert.deepEqual([rows.length, notes.map(({ text }) => text)], [51, ['Each stream to restore: Shared.']]);
+    assert.match(status.text, /^This deletes S999 on the server, after a safety backup\./);
+    review.apply({ kind: 'list', query: '', hasOnlyWarnings: true, page: 7 });
+    const listed = (await settled()).rows.map(({ name, notes: own }) => [name, ...own.map(({ text }) => text)]);
+    assert.deepEqual(listed, [['All streams'], ['S999', 'Own.']]);
+  });
+
+  it('redacts secrets and escapes invisible characters in every text', async () => {
+    rememberSecrets(['review-s3cret']);
+    const name = 'A\u202eB';
+    const config = { name, subjects: [name], placement: { cluster: name, tags: [name] } };
+    const { settled } = openReview([config], { adjust: () => ({ warnings: [`${name} uses review-s3cret.`] }) });
+    const text = JSON.stringify(await settled());
+    assert.match(text, /A\\\\u202eB uses …/);
+    assert.doesNotMatch(text, /\u202e|s3cret/);
+  });
+
+  it('rejects messages that the page could not have sent', () => {
+    const edit = { kind: 'edit', row: 1, field: 'name', value: 'X' };
+    assert.deepEqual(parseReviewMessage({ ...edit, extra: true }, 2), edit);
+    const messages = [
+      ...[null, 'run', [], { kind: 'run' }, { kind: 'run', revision: '1' }, { kind: 'list', query: 1 }],
+      ...[2, -1, 0.5, '0', 'all'].map((row) => ({ ...edit, row })),
+      ...[{ field: '__proto__' }, { value: 1 }, { field: 'replicas', value: '9' }].map((part) => ({ ...edit, ...part })),
+      { kind: 'action', row: 0, value: 'delete' },
+      { kind: 'link', row: 0, link: 'workbench.action.quit' },
+    ];
+    for (const message of messages) assert.equal(parseReviewMessage(message, 2), undefined, JSON.stringify(message));
+  });
+});
