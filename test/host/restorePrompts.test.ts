@@ -104,16 +104,20 @@ describe('the prompts of a restore', () => {
   });
 
   it('restore a bucket under a new name that a client can open @full', async () => {
-    const { command, review } = await openReview('origin', streamRow(newer, 'KV_CONF'));
-    review.choose('KV_CONF', 'Restore under a new name');
+    await withClient(origin, async (nc) => (await nc.jetstream().views.kv('FLAGS')).put('color', 'blue'));
+    const saved = await commands.executeCommand<{ directory: string }>('jetstream.backupStream', {
+      context: 'origin',
+      streams: 'KV_FLAGS',
+    });
+    const { command, review } = await openReview('origin', streamRow(saved.directory, 'KV_FLAGS'));
+    review.choose('KV_FLAGS', 'Restore under a new name');
     await review.press('Restore');
-    await prompts.notification(/Restored KV_CONF_restored into origin/);
+    await prompts.notification(/Restored KV_FLAGS_restored into origin/);
     await command;
-    const subjectsOf = async (stream: string) =>
-      (await readStream(origin, stream)).messages.map(({ subject }) => subject);
-    assert.deepEqual((await streamInfo(origin, 'KV_CONF_restored')).config.subjects, ['$KV.CONF_restored.>']);
-    const expected = (await subjectsOf('KV_CONF')).map((subject) => subject.replace('.CONF.', '.CONF_restored.'));
-    assert.deepEqual(await subjectsOf('KV_CONF_restored'), expected);
+    const entry = await withClient(origin, async (nc) =>
+      (await nc.jetstream().views.kv('FLAGS_restored', { bindOnly: true })).get('color'),
+    );
+    assert.equal(entry?.string(), 'blue');
   });
 
   for (const outputs of ['inactive', 'active']) {

@@ -15,7 +15,11 @@ const headings = element('tr');
 const table = element('table', { 'aria-labelledby': 'title' }, element('thead', {}, headings));
 const controls = element('fieldset', {}, listControls.root, table);
 // The buttons use `aria-disabled`, because a `disabled` button would lose the focus whenever the plan is updated.
-const runButton = element('button', { class: 'run', 'aria-describedby': 'status', 'aria-keyshortcuts': 'Control+Enter Meta+Enter' });
+const runButton = element('button', {
+  class: 'run',
+  'aria-describedby': 'status',
+  'aria-keyshortcuts': 'Control+Enter Meta+Enter',
+});
 const refreshButton = element('button', { class: 'link' });
 const status = element('p', { id: 'status', role: 'status' });
 const progress = element('div', { class: 'progress' });

@@ -27,7 +27,11 @@ function openReview(streams: (string | StreamConfig)[], { existing = [], preset 
   });
   const calls: { request: BatchRequest; signal: AbortSignal }[] = [];
   const undiscarded = new Set<PlannedStream>();
-  const readTarget = () => ({ streams: new Map(existing.map((name) => [name, {}])), clusters: [], unfinished: new Map() });
+  const readTarget = () => ({
+    streams: new Map(existing.map((name) => [name, {}])),
+    clusters: [],
+    unfinished: new Map(),
+  });
   const review = new RestoreReview('prod', rows, readTarget(), {
     plan: async (request, signal) => {
       calls.push({ request, signal });
@@ -151,7 +155,7 @@ describe('the restore review', () => {
     ['subjects', 'a..b', /a\.\.b is not a valid subject/],
     ['filter', 'ok, a.>.b', /a\.>\.b is not a valid subject/],
     ['until', '2026-02-30 10:00', /sequence number, or a time/],
-    ['until', '0', /sequence number, or a time/],
+    ['until', '-1', /sequence number, or a time/],
     ['config', '{ "max_msgs": }', /not valid JSON/],
     ['config', '[]', /JSON object/],
     ['config', '{ "name": "X" }', /Remove "name"/],
@@ -178,9 +182,10 @@ describe('the restore review', () => {
   });
 
   it('leaves the subjects of a renamed bucket to the engine, except in a promotion', async () => {
-    const copy = openReview(['KV_A'], { existing: ['KV_A'] });
+    const bucket = { name: 'KV_A', subjects: ['$KV.A.>'] };
+    const copy = openReview([bucket], { existing: ['KV_A'] });
     copy.review.apply({ kind: 'action', row: 0, value: 'rename' });
-    const promotion = openReview(['KV_A'], { preset: { as: 'KV_B' } });
+    const promotion = openReview([bucket], { preset: { as: 'KV_B' } });
     await Promise.all([copy.settled(), promotion.settled()]);
     const [renamed, promoted] = [copy.calls[0]?.request, promotion.calls[0]?.request];
     assert.deepEqual([renamed?.renameBuckets, renamed?.overrides], [true, { config: {} }]);
@@ -217,7 +222,10 @@ describe('the restore review', () => {
     const messages = [
       ...[null, 'run', [], { kind: 'run' }, { kind: 'run', revision: '1' }, { kind: 'list', query: 1 }],
       ...[2, -1, 0.5, '0', 'all'].map((row) => ({ ...edit, row })),
-      ...[{ field: '__proto__' }, { value: 1 }, { field: 'replicas', value: '9' }].map((part) => ({ ...edit, ...part })),
+      ...[{ field: '__proto__' }, { value: 1 }, { field: 'replicas', value: '9' }].map((part) => ({
+        ...edit,
+        ...part,
+      })),
       { kind: 'action', row: 0, value: 'delete' },
       { kind: 'link', row: 0, link: 'workbench.action.quit' },
     ];

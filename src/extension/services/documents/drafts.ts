@@ -171,7 +171,9 @@ interface StoredDraft {
  */
 function readStoredDrafts(memory: PersistentText): StoredDraft[] {
   try {
-    return parseJson(memory.read() ?? '[]') as unknown as StoredDraft[];
+    const stored = parseJson(memory.read() ?? '[]') as unknown as StoredDraft[];
+    // Earlier versions also stored drafts of restores, which are now edited on the review screen.
+    return stored.filter(({ draft }) => draft.kind === 'change');
   } catch {
     return [];
   }

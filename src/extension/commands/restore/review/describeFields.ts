@@ -41,9 +41,7 @@ export function describeFields(
   choices: readonly RowChoice[],
   names: readonly FieldName[],
 ): FieldView[] {
-  const hasOutputs = choices.some(
-    ({ row }) => (row.typed.outputs ?? row.plannedOutputs) !== undefined,
-  );
+  const hasOutputs = choices.some(({ row }) => (row.typed.outputs ?? row.plannedOutputs) !== undefined);
   return names.flatMap((name) => {
     if (name === 'outputs' && !hasOutputs) return [];
     const values = new Set(choices.flatMap((choice) => readValue(review, choice, name) ?? []));
@@ -148,7 +146,9 @@ function describePositions([first, ...others]: readonly RowChoice[]): string {
   if (others.length > 0 || typeof seq !== 'number' || typeof time !== 'string' || messages === 0)
     return t('The last local time or sequence to restore, such as 2026-11-23 10:00 or 1500.');
   const end = describeTimestamp(time);
-  return toDisplayText(t('The last local time or sequence to restore. The backup ends at {0}, sequence {1}.', end, seq));
+  return toDisplayText(
+    t('The last local time or sequence to restore. The backup ends at {0}, sequence {1}.', end, seq),
+  );
 }
 
 /** Returns the tags that streams use. They stand in for the server tags, which a regular client cannot query. */

@@ -1,5 +1,5 @@
 import type { JsonObject, PlannedStream, SourceStream, StreamConfig, StreamState } from '../../../../engine';
-import { bucketOf } from '../../../../engine/helpers';
+import { bucketOf, bucketSubjectsOf } from '../../../../engine/helpers';
 import type { FieldName, RowAction } from '../../../../webview/protocol/restoreReview';
 
 /** The backup that a row's stream is restored from. */
@@ -93,9 +93,11 @@ export function restoredNameOf(row: ReviewRow, existing: ExistingStreams): strin
 }
 
 /** Returns whether the stream becomes another bucket, whose subjects the engine derives from the new name. */
-export function isRenamedBucket({ stream, preset }: ReviewRow, name: string): boolean {
-  const kind = bucketOf(stream)?.kind;
-  return preset.as === undefined && name !== stream && kind !== undefined && kind === bucketOf(name)?.kind;
+export function isRenamedBucket(row: ReviewRow, name: string): boolean {
+  const bucket = bucketOf(row.stream);
+  if (row.preset.as !== undefined || name === row.stream || bucket === undefined) return false;
+  const { subjects = [] } = configOf(row);
+  return bucket.kind === bucketOf(name)?.kind && subjects.every((each) => bucketSubjectsOf(bucket).includes(each));
 }
 
 /** Returns the subjects to listen on unless the user edits them. A copy must not overlap with its original. */
