@@ -77,6 +77,7 @@ export { describeComparison } from './jobs/backup/describeComparison';
 export { describeLosses } from './jobs/backup/describeLosses';
 export { BucketClient } from './jobs/buckets/bucketClient';
 export type * from './jobs/buckets/bucketRequests';
+export { findBucketByName } from './jobs/buckets/findBucketArchive';
 export { applyConfiguration } from './jobs/configuration/apply';
 export { backupConfiguration, type BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export {

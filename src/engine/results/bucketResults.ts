@@ -36,7 +36,7 @@ export interface BucketEntry {
   digest?: string;
   /** Present if the object is a link. */
   link?: ObjectLink;
-  /** Reason why an object's metadata is invalid. Such an object cannot be read or restored. */
+  /** Reason why an object is damaged, such as invalid metadata. It completes "The object is damaged: …". */
   problem?: string;
 }
 
@@ -62,6 +62,11 @@ export interface EntryPage {
   total?: number;
   /** True if the page may include entries that limits had removed, because the archive does not record every removal. */
   mayHaveRemoved?: true;
+  /**
+   * Name of another bucket whose subjects the entries have. Present for a mirror, and for a bucket that was restored
+   * under a new name without rewriting its subjects. Clients do not find the entries of such a restored bucket.
+   */
+  subjectsOf?: string;
 }
 
 /** A key or object to read. */

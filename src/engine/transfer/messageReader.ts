@@ -1,5 +1,6 @@
 import { readArchivePage } from '../archive/messages/archivePage';
 import { MessageIndexer, type MessageIndex } from '../archive/messages/messageIndex';
+import type { ArchiveBytes } from '../archive/messages/readSections';
 import { readFileIdentity, readChunks, type FileIdentity } from '../disk/archiveFile';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { BackupError, toBackupError } from '../errors';
@@ -36,34 +37,47 @@ export class MessageReader {
     emit: EmitProgress,
     signal: AbortSignal,
   ): Promise<MessagesTaskResult> {
-    const path = archive.archivePath;
-    const key = JSON.stringify([archive, await readFileIdentity(path)]);
-    const cachedArchive = this.cache.get(key);
-    const { index, identity, isGzip } = this.cacheIndex(
-      key,
-      cachedArchive ?? (await buildIndex(archive, emit, signal)),
-    );
+    const { index, bytes: source, size, wasCached } = await this.open(archive, emit, signal);
     let bytes = 0;
     async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {
-      const chunks = isGzip
-        ? sliceChunks((await openArchiveStream(path, identity, signal)).chunks, begin, end)
-        : readChunks(path, { signal, identity, inPlace: true, range: { begin, end } });
-      for await (const chunk of chunks) {
+      for await (const chunk of source.read(begin, end)) {
         bytes += chunk.length;
-        emit({ stream, phase: 'read', bytes, total: identity.size, archiveBytes: bytes, chunks: 0 });
+        emit({ stream, phase: 'read', bytes, total: size, archiveBytes: bytes, chunks: 0 });
         yield chunk;
       }
     }
     try {
-      const page = await readArchivePage(index, { canSeek: !isGzip, read }, query);
-      return { page, bytesRead: bytes + (cachedArchive === undefined ? identity.size : 0) };
+      const page = await readArchivePage(index, { canSeek: source.canSeek, read }, query);
+      return { page, bytesRead: bytes + (wasCached ? 0 : size) };
     } catch (thrown) {
       const error = toBackupError(thrown);
       if (!['archiveDamaged', 'archiveTruncated', 'limitExceeded'].includes(error.code)) throw error;
-      this.cache.delete(key);
-      const text = `The messages in ${path} cannot be read: ${error.message}. Verify the backup.`;
+      for (const [key, cached] of this.cache) if (cached.index === index) this.cache.delete(key);
+      const text = `The messages in ${archive.archivePath} cannot be read: ${error.message}. Verify the backup.`;
       throw new BackupError(error.code, text, { cause: error });
     }
+  }
+
+  /**
+   * Returns the index of an archive and access to its bytes. Verifies the archive unless its index is cached.
+   *
+   * @throws The same errors as {@link transferVerify}.
+   */
+  async open(
+    archive: VerifyTask,
+    emit: EmitProgress,
+    signal: AbortSignal,
+  ): Promise<{ index: MessageIndex; bytes: ArchiveBytes; size: number; wasCached: boolean }> {
+    const path = archive.archivePath;
+    const key = JSON.stringify([archive, await readFileIdentity(path)]);
+    const cached = this.cache.get(key);
+    const { index, identity, isGzip } = this.cacheIndex(key, cached ?? (await buildIndex(archive, emit, signal)));
+    async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {
+      yield* isGzip
+        ? sliceChunks((await openArchiveStream(path, identity, signal)).chunks, begin, end)
+        : readChunks(path, { signal, identity, inPlace: true, range: { begin, end } });
+    }
+    return { index, bytes: { canSeek: !isGzip, read }, size: identity.size, wasCached: cached !== undefined };
   }
 
   private cacheIndex(key: string, archive: IndexedArchive): IndexedArchive {

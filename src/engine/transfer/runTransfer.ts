@@ -1,5 +1,6 @@
 import { RateLimiter, type TransferProgress } from '../progress';
 import type { BackupReceiver } from './backup/backupReceiver';
+import { runBucketTask } from './buckets/runBucketTask';
 import type { MessageReader } from './messageReader';
 import type { RestoreSender } from './restoreSender';
 import { transferRewrite } from './rewrite/transferRewrite';
@@ -10,13 +11,14 @@ import { transferExtract } from './transferExtract';
 import { transferHash } from './transferHash';
 import type { TransferResult, TransferTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
+import type { WriteOutput } from './threads/workerPool';
 import { progressIntervalMs } from './threads/workerProtocol';
 
 /**
  * Runs one task in the calling worker thread. Progress is emitted at most every 100 ms, and once at the end.
  *
  * @param thread State that the thread keeps between tasks.
- * @param waitForLock Resolves when a restore has acquired the server lock.
+ * @param mainThread.waitForLock Resolves when a restore has acquired the server lock.
  */
 export async function runTransfer(
   task: TransferTask,
@@ -29,7 +31,7 @@ export async function runTransfer(
     restores: RestoreSender;
     messages: MessageReader;
   },
-  waitForLock: () => Promise<void>,
+  mainThread: { waitForLock: () => Promise<void>; write: WriteOutput },
 ): Promise<TransferResult<TransferTask>> {
   const limiter = new RateLimiter(emit, progressIntervalMs);
   const progress = (value: TransferProgress) => limiter.push(value);
@@ -42,7 +44,7 @@ export async function runTransfer(
       case 'verify':
         return await transferVerify(task, progress, signal, { workerFile: thread.workerFile });
       case 'restore':
-        return await thread.restores.send(task, progress, signal, waitForLock);
+        return await thread.restores.send(task, progress, signal, mainThread.waitForLock);
       case 'rewrite':
         return await transferRewrite(task, progress, signal, thread.workerFile);
       case 'extract':
@@ -55,6 +57,18 @@ export async function runTransfer(
       case 'copy':
         await transferCopy(task, progress, signal);
         return undefined;
+      case 'listEntries':
+      case 'readEntry':
+      case 'listRevisions':
+      case 'compareBucket':
+      case 'planEntries':
+      case 'restoreEntries':
+        return await runBucketTask(task, {
+          openArchive: (archive) => thread.messages.open(archive, progress, signal),
+          write: mainThread.write,
+          emit: progress,
+          signal,
+        });
     }
   } finally {
     limiter.flush();

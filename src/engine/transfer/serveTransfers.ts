@@ -17,7 +17,8 @@ import type { FromWorkerMessage, ToWorkerMessage } from './threads/workerProtoco
  */
 export function serveTransfers(port: MessagePort, workerFile: string): void {
   const runningTasks = new Map<number, AbortController>();
-  const lockWaiters = new Map<number, () => void>();
+  /** Callbacks that continue the tasks that are waiting for a reply from the main thread. */
+  const waiters = new Map<number, () => void>();
   const [connections, spool] = [new TransferConnectionPool(), new SpoolThread(workerFile)];
   const thread = {
     workerFile,
@@ -41,7 +42,8 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
       case 'abort':
         return runningTasks.get(message.id)?.abort();
       case 'turn':
-        return lockWaiters.get(message.id)?.();
+      case 'written':
+        return waiters.get(message.id)?.();
       case 'run':
         return run(message.id, message.task);
     }
@@ -50,17 +52,22 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
   function run(id: number, task: TransferTask): void {
     const abort = new AbortController();
     runningTasks.set(id, abort);
-    const waitForLock = () =>
+    const request = (message: FromWorkerMessage) =>
       new Promise<void>((resolve) => {
-        lockWaiters.set(id, resolve);
-        send({ type: 'turn', id });
+        waiters.set(id, resolve);
+        send(message);
       });
-    runTransfer(task, (progress) => send({ type: 'progress', id, progress }), abort.signal, thread, waitForLock)
+    const mainThread = {
+      waitForLock: () => request({ type: 'turn', id }),
+      // Copy the bytes, because posting a view would clone its entire buffer.
+      write: (bytes: Uint8Array) => request({ type: 'output', id, bytes: new Uint8Array(bytes) }),
+    };
+    runTransfer(task, (progress) => send({ type: 'progress', id, progress }), abort.signal, thread, mainThread)
       .then((result) => send({ type: 'done', id, result }))
       .catch((error: unknown) => send({ type: 'failed', id, error: toPlainError(error) }))
       .finally(() => {
         runningTasks.delete(id);
-        lockWaiters.delete(id);
+        waiters.delete(id);
       });
   }
 }

@@ -10,6 +10,9 @@ export const configFolder = 'config';
 /** Subfolder of a context's folder that stores configurations from before a change. */
 export const undoFolderName = 'undo';
 
+/** Subfolder of a context's folder that stores the values of keys and objects from before they were overwritten. */
+export const overwrittenFolderName = 'overwritten';
+
 /**
  * Name of the folder next to a context's backup sets that holds verification results, the stream resets that the user
  * accepted, and the prune lock.

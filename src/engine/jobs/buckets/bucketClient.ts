@@ -1,17 +1,20 @@
 import type { Writable } from 'node:stream';
-import { BackupError } from '../../errors';
-import type { RunEvent } from '../../progress';
-import type {
-  BucketComparison,
-  EntryHistory,
-  EntryPage,
-  EntryQuery,
-  EntryRestoreResult,
-  EntrySelector,
-  EntryValue,
-  ReadEntry,
+import { BackupError, messageOf } from '../../errors';
+import type { RunEvent, TransferProgress } from '../../progress';
+import {
+  maxEntryBytesInMemory,
+  type BucketComparison,
+  type EntryHistory,
+  type EntryPage,
+  type EntryQuery,
+  type EntryRestoreResult,
+  type EntrySelector,
+  type EntryValue,
+  type ReadEntry,
 } from '../../results/bucketResults';
+import { IdleWorkerPool } from '../messages/idleWorkerPool';
 import { runEvents } from '../run/runEvents';
+import { RunMeter } from '../run/runMeter';
 import type {
   BucketLocation,
   CompareBucketRequest,
@@ -20,64 +23,128 @@ import type {
   EntryRestorePlan,
   EntryRestoreRequest,
 } from './bucketRequests';
+import { resolveLocation, serverOf, taskBaseOf, type BucketRun } from './bucketRun';
+import { planEntryRestore, runEntryRestore } from './entryRestore';
+import { findBucketArchive } from './findBucketArchive';
+import { readEntryHistory } from './readEntryHistory';
+import { readFollowingLinks } from './readFollowingLinks';
+
+const defaultMaxDifferences = 10_000;
 
 type Run<Result> = AsyncGenerator<RunEvent<Result>, void>;
 
 /**
- * Lists, reads, compares and restores the keys and objects of buckets. It keeps one worker with the indexes of recently
- * used archives, so create one instance and dispose of it at the end.
+ * Lists, reads, compares and restores the keys and objects of buckets. It keeps a worker with the indexes of recently
+ * used archives, so create one instance and dispose of it at the end. The first use of an archive takes as long as
+ * verifying it, and nothing is read from a damaged archive. Only `restore` changes or creates anything on a server.
+ *
+ * Every operation can throw `cancelled`, `streamNotFound` for a missing bucket, the verification error of the backup,
+ * a connection error, or `notSupported` with the option `force` if a reply could close a leaf node connection.
  */
 export class BucketClient {
-  constructor(readonly workerFile: string) {}
+  private readonly workers: IdleWorkerPool;
+
+  constructor(workerFile: string) {
+    this.workers = new IdleWorkerPool(workerFile);
+  }
 
   /** Lists one page of keys or objects. */
   list(location: BucketLocation, query: EntryQuery, signal: AbortSignal): Run<EntryPage> {
-    return pending(location, query, signal);
+    return this.start(signal, async ({ runTask }) => {
+      const from = await resolveLocation(location, signal);
+      return await runTask({ kind: 'listEntries', ...taskBaseOf(location.bucket), from, query });
+    });
   }
 
   /**
    * Reads a value or object into memory.
    *
-   * @throws BackupError `entryNotFound` if it is missing or deleted; `limitExceeded` above `maxEntryBytesInMemory`
+   * @throws BackupError `entryNotFound` if it is missing or deleted; `objectDamaged`; `limitExceeded` above
+   * {@link maxEntryBytesInMemory}
    */
   read(location: BucketLocation, entry: EntrySelector, signal: AbortSignal): Run<EntryValue> {
-    return pending(location, entry, signal);
+    return this.start(signal, async (run) => {
+      const parts: Uint8Array[] = [];
+      const write = (bytes: Uint8Array) => Promise.resolve(void parts.push(bytes));
+      const result = await readFollowingLinks(location, entry, { write, maxBytes: maxEntryBytesInMemory }, run);
+      return { ...result, value: Buffer.concat(parts) };
+    });
   }
 
-  /** Writes a value or object to a file. An existing file is replaced only after the content has been checked. */
+  /**
+   * Writes a value or object to a file. An existing file is replaced only after the content has been checked.
+   *
+   * @throws BackupError `entryNotFound`, `objectDamaged`, `fileAccess`, `diskFull`
+   */
   save(location: BucketLocation, entry: EntrySelector, path: string, signal: AbortSignal): Run<ReadEntry> {
-    return pending(location, entry, path, signal);
+    return this.start(signal, (run) => readFollowingLinks(location, entry, { path }, run));
   }
 
-  /** Writes a value or object to a stream, which is left open. */
+  /**
+   * Writes a value or object to a stream, which is left open. After an error, the bytes written so far are not valid.
+   *
+   * @throws BackupError `entryNotFound`, `objectDamaged`, `fileAccess`
+   */
   pipe(location: BucketLocation, entry: EntrySelector, output: Writable, signal: AbortSignal): Run<ReadEntry> {
-    return pending(location, entry, output, signal);
+    const write = (bytes: Uint8Array) => writeToStream(output, bytes);
+    return this.start(signal, (run) => readFollowingLinks(location, entry, { write }, run));
   }
 
   /** Lists the revisions of a key or object in one backup, or in all backups of a context. */
   readHistory(request: EntryHistoryRequest, signal: AbortSignal): Run<EntryHistory> {
-    return pending(request, signal);
+    return this.start(signal, (run) => readEntryHistory(request, run));
   }
 
   /** Compares a bucket's backup with the server. */
   compare(request: CompareBucketRequest, signal: AbortSignal): Run<BucketComparison> {
-    return pending(request, signal);
+    const { bucket, filter = '', limit = defaultMaxDifferences } = request;
+    return this.start(signal, async ({ runTask }) => {
+      const sides = { from: await findBucketArchive(request, signal), server: serverOf(request) };
+      return await runTask({ kind: 'compareBucket', ...taskBaseOf(bucket), ...sides, filter, limit });
+    });
   }
 
-  /** Plans the restore of keys or objects. Changes nothing. */
+  /**
+   * Plans the restore of keys or objects. Changes nothing.
+   *
+   * @throws BackupError `notSupported` if the bucket is sealed, is a mirror, or accepts no writes for another reason
+   */
   planRestore(request: EntryRestoreRequest, signal: AbortSignal): Run<EntryRestorePlan> {
-    return pending(request, signal);
+    return this.start(signal, (run) => planEntryRestore(request, run));
   }
 
-  /** Saves the values that a plan overwrites, then writes each entry that has not changed since the plan. */
+  /**
+   * Saves the values that a plan overwrites, then writes each entry that has not changed since the plan.
+   *
+   * @throws BackupError only if nothing was written, for example `readOnlyContext`, or `changedMeanwhile` for another
+   * server or a recreated bucket
+   */
   restore(plan: EntryRestorePlan, options: EntryRestoreOptions, signal: AbortSignal): Run<EntryRestoreResult> {
-    return pending(plan, options, signal);
+    return this.start(signal, (run) => runEntryRestore(plan, options, run));
   }
 
   /** Stops the worker. The next operation starts a new one. */
-  async dispose(): Promise<void> {}
+  async dispose(): Promise<void> {
+    await this.workers.dispose();
+  }
+
+  private start<Result>(signal: AbortSignal, body: (run: BucketRun) => Promise<Result>): Run<Result> {
+    return runEvents((emit) => {
+      const runTask: BucketRun['runTask'] = (task, write) => {
+        const meter = new RunMeter('read', [[task.stream, 0]]);
+        const report = (progress: TransferProgress) => emit({ kind: 'progress', progress: meter.report(progress) });
+        return this.workers.use((pool) => pool.run(task, report, signal, undefined, write));
+      };
+      return body({ runTask, emit, signal });
+    });
+  }
 }
 
-function pending<Result>(...inputs: unknown[]): Run<Result> {
-  return runEvents(() => Promise.reject(new BackupError('notSupported', `Not implemented yet (${inputs.length}).`)));
+function writeToStream(output: Writable, bytes: Uint8Array): Promise<void> {
+  return new Promise((resolve, reject) => {
+    output.write(bytes, (cause) => {
+      if (cause) reject(new BackupError('fileAccess', `Could not write the output: ${messageOf(cause)}.`, { cause }));
+      else resolve();
+    });
+  });
 }

@@ -4,13 +4,10 @@ import { BackupError } from '../../errors';
 import type { MessageQuery } from '../../results/messageResults';
 import type { RunEvent, TransferProgress } from '../../progress';
 import type { MessagesTask, MessagesTaskResult, VerifyTask } from '../../transfer/threads/transferTasks';
-import { WorkerPool } from '../../transfer/threads/workerPool';
 import { runEvents } from '../run/runEvents';
 import { RunMeter } from '../run/runMeter';
 import { buildVerifyTask } from '../verify/archiveStatistics';
-
-/** Idle time after the last page read before the worker is stopped and its indexes are discarded. */
-const idleTimeoutMs = 15 * 60_000;
+import { IdleWorkerPool } from './idleWorkerPool';
 
 /** A stream in a backup. */
 export interface BackedUpStream {
@@ -21,16 +18,16 @@ export interface BackedUpStream {
 
 /** Reads pages of messages from backups, using a single worker that keeps the archive indexes in memory. */
 export class BackupMessageReader {
-  private pool: WorkerPool | undefined;
-  private activeReads = 0;
-  private idleTimer: NodeJS.Timeout | undefined;
+  private readonly workers: IdleWorkerPool;
   /**
    * The most recently used archive. It is cached because finding a stream among thousands takes longer than reading a
    * page.
    */
   private cachedArchive: (BackedUpStream & { archive: VerifyTask; stamp: string }) | undefined;
 
-  constructor(private readonly workerFile: string) {}
+  constructor(workerFile: string) {
+    this.workers = new IdleWorkerPool(workerFile);
+  }
 
   /**
    * Reads one page of messages. The first page of an archive takes as long as verifying the archive. No messages are
@@ -49,26 +46,18 @@ export class BackupMessageReader {
       const meter = new RunMeter('verify', [[stream, 0]]);
       const reportProgress = (progress: TransferProgress) =>
         emit({ kind: 'progress', progress: meter.report(progress) });
-      clearTimeout(this.idleTimer);
-      this.activeReads += 1;
       try {
-        return await (this.pool ??= new WorkerPool(this.workerFile)).run(task, reportProgress, signal);
+        return await this.workers.use((pool) => pool.run(task, reportProgress, signal));
       } catch (error) {
         this.cachedArchive = undefined;
         throw error;
-      } finally {
-        this.activeReads -= 1;
-        if (this.activeReads === 0) this.idleTimer = setTimeout(() => void this.dispose(), idleTimeoutMs).unref();
       }
     });
   }
 
   /** Stops the worker. The next read starts a new one. */
   async dispose(): Promise<void> {
-    const { pool } = this;
-    this.pool = undefined;
-    clearTimeout(this.idleTimer);
-    await pool?.dispose();
+    await this.workers.dispose();
   }
 
   private async findArchive({ source, stream }: BackedUpStream): Promise<VerifyTask> {

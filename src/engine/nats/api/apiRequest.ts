@@ -15,6 +15,9 @@ export const serverCodes = {
   streamNotFound: 10059,
   consumerNotFound: 10014,
   noMessage: 10037,
+  /** A publish expected another last sequence. Servers use the second code if a competing publish is in flight. */
+  wrongLastSequence: 10071,
+  wrongLastSequenceInFlight: 10164,
   notClustered: 10010,
   restoreFailed: 10062,
   snapshotFailed: 10064,

@@ -68,6 +68,30 @@ export async function readNextRawMessage(
   }
 }
 
+/**
+ * Reads the last message on a subject.
+ *
+ * @returns undefined if there is none
+ * @throws BackupError as `apiRequest`
+ */
+export async function readLastRawMessage(
+  connection: ServerConnection,
+  stream: string,
+  subject: string,
+  timeoutMs?: number,
+): Promise<RawMessage | undefined> {
+  const [tokens, operation] = [['STREAM', 'MSG', 'GET', stream], `Reading messages of stream ${stream}`];
+  try {
+    const reply = await apiRequest(connection, tokens, operation, { last_by_subj: subject }, timeoutMs);
+    const message = toRawMessage(objectOf(reply['message']));
+    if (message.seq > 0n && isServerTime(message.time)) return message;
+    throw new BackupError('serverError', `${operation}: the reply is not a valid message.`);
+  } catch (error) {
+    if (isBackupError(error) && error.serverCode === serverCodes.noMessage) return undefined;
+    throw error;
+  }
+}
+
 function toRawMessage(message: JsonObject): RawMessage {
   return {
     seq: bigintOf(message['seq']),

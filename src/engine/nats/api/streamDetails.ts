@@ -44,6 +44,30 @@ export async function countMessagesBySubject(
   }
 }
 
+/**
+ * Lists the subjects that match a filter, in pages of up to 100,000 that follow the server's sort order. Consecutive
+ * pages overlap, so that no subject is skipped if a few earlier ones are removed during the listing.
+ *
+ * @throws BackupError as `apiRequest`; `notSupported` if a reply could close a leaf node connection
+ */
+export async function* listSubjects(
+  api: JetStreamApi,
+  info: StreamInfo,
+  filter: string,
+): AsyncGenerator<{ subjects: string[]; total: number; isLast: boolean }, void> {
+  const readPage = (offset: number) => readSubjectPage(api, info.config.name, offset, filter);
+  const replyBytes = await safeReplyBytes(api, info);
+  // The stream's size includes its subjects, and JSON needs at most six bytes for each of their bytes.
+  if (6 * info.state.bytes > replyBytes) await assertSubjectsFit(info, replyBytes, readPage);
+  for (let offset = 0, isLast = false; !isLast;) {
+    const page = await readPage(offset);
+    const subjects = Object.keys(page.subjects);
+    isLast = subjects.length === 0 || offset + subjects.length >= page.total;
+    yield { subjects, total: page.total, isLast };
+    offset += Math.ceil(subjects.length * 0.99);
+  }
+}
+
 interface SubjectPage {
   /** Message counts by subject. */
   subjects: JsonObject;
@@ -52,8 +76,8 @@ interface SubjectPage {
 }
 
 /** Reads the subjects of a stream from an offset in their sorted list. */
-export async function readSubjectPage(api: JetStreamApi, stream: string, offset: number): Promise<SubjectPage> {
-  const body = { subjects_filter: '>', ...(offset === 0 ? {} : { offset }) };
+export async function readSubjectPage(api: JetStreamApi, stream: string, offset: number, filter = '>'): Promise<SubjectPage> {
+  const body = { subjects_filter: filter, ...(offset === 0 ? {} : { offset }) };
   const operation = `Counting the messages per subject of stream ${stream}`;
   const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], operation, body, 30_000);
   return { subjects: objectOf(objectOf(reply['state'])['subjects']), total: numberOf(reply['total']) };

@@ -1,5 +1,6 @@
 import type { Msg, NatsConnection, ServerInfo, Status, Subscription } from 'nats';
 import { ErrorCode, NatsError } from 'nats/lib/nats-base-client/core';
+import { MsgHdrsImpl } from 'nats/lib/nats-base-client/headers';
 import type { NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod';
 import { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
@@ -181,14 +182,17 @@ export class ServerConnection {
    *
    * @throws any error of the NATS client
    */
-  async request(subject: Subject, data: Uint8Array | string = '', timeoutMs = 5000): Promise<Uint8Array> {
+  async request(subject: Subject, data: Uint8Array | string = '', timeoutMs = 5000, headers: readonly (readonly [name: string, value: string])[] = []): Promise<Uint8Array> {
+    const block = new MsgHdrsImpl();
+    for (const [name, value] of headers) block.append(name, value);
+    const options = { timeout: timeoutMs, ...(headers.length > 0 && { headers: block }) };
     let onLost = () => {};
     const lost = new Promise<never>((_, reject) => {
       onLost = () => reject(new NatsError('the connection was lost', ErrorCode.Disconnect));
     });
     this.pendingRequestRejecters.add(onLost);
     try {
-      return (await Promise.race([this.#client.request(subject, data, { timeout: timeoutMs }), lost])).data;
+      return (await Promise.race([this.#client.request(subject, data, options), lost])).data;
     } finally {
       this.pendingRequestRejecters.delete(onLost);
     }

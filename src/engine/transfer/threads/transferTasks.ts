@@ -15,6 +15,7 @@ import type { MessagePage, MessageQuery } from '../../results/messageResults';
 import type { StoreOwner } from '../../serverStore/findStore';
 import type { RestoreStep } from '../../nats/stream/restoreStream';
 import type { SnapshotRequest } from '../../nats/stream/snapshot';
+import type { BucketResultsByKind, BucketTask } from './bucketTasks';
 import type { RewriteTask, RewriteTaskResult } from './rewriteTask';
 
 /** A task that writes one stream's snapshot to a folder. */
@@ -220,9 +221,9 @@ export interface HashTask {
 export type HashTaskResult = { path: string; error: PlainError }[];
 
 export type TransferTask =
-  HashTask | BackupTask | TailTask | VerifyTask | RestoreTask | RewriteTask | ExtractTask | CopyTask | MessagesTask;
+  HashTask | BackupTask | TailTask | VerifyTask | RestoreTask | RewriteTask | ExtractTask | CopyTask | MessagesTask | BucketTask<VerifyTask>;
 
-interface ResultsByKind {
+interface ResultsByKind extends BucketResultsByKind {
   backup: BackupTaskResult;
   copy: undefined;
   extract: undefined;

@@ -20,6 +20,8 @@ const abortGraceMs = 1000;
  * for that reply because it shows whether the restore created the stream.
  */
 const restoreAbortGraceMs = 500;
+/** Grace period for an aborted restore of keys or objects, which finishes its current write and purges its chunks. */
+const entryRestoreAbortGraceMs = 20_000;
 /** Grace period for a thread to terminate. A thread that is blocked on the disk exits only when the disk responds. */
 const terminateGraceMs = 300;
 
@@ -31,12 +33,21 @@ export const maxSmallTransfersPerWorker = 64;
  */
 export const maxVerificationsPerWorker = 8;
 
+/** Consumes a part of a task's output. The task continues when the promise resolves, and fails if it rejects. */
+export type WriteOutput = (bytes: Uint8Array) => Promise<void>;
+
+const indexedReadKinds: readonly TransferTask['kind'][] = ['messages', 'listEntries', 'readEntry', 'listRevisions', 'compareBucket', 'planEntries'];
+
+/** The error of a task whose worker was terminated after an abort, so that the task's effects are unknown. */
+export class WorkerAbandonedError extends BackupError {}
+
 interface PendingTask {
   task: TransferTask;
   resolve: (result: never) => void;
   reject: (error: Error) => void;
   progress: (progress: TransferProgress) => void;
   turn: () => Promise<void>;
+  write: WriteOutput | undefined;
 }
 
 /**
@@ -65,10 +76,11 @@ export class WorkerPool {
     progress: (progress: TransferProgress) => void,
     signal?: AbortSignal,
     waitForLock: () => Promise<void> = () => Promise.resolve(),
+    write?: WriteOutput,
   ): Promise<TransferResult<T>> {
     const worker = this.selectWorker(task);
     try {
-      return await worker.run(task, progress, signal, waitForLock);
+      return await worker.run(task, progress, signal, waitForLock, write);
     } finally {
       if (!worker.isAlive) this.workers.delete(worker);
       await this.yielder.yieldIfDue();
@@ -170,18 +182,19 @@ class TransferWorker {
     progress: (progress: TransferProgress) => void,
     signal: AbortSignal | undefined,
     waitForLock: () => Promise<void>,
+    write: WriteOutput | undefined,
   ): Promise<TransferResult<T>> {
     if (signal?.aborted) throw taskCanceledError(task);
     const id = ++this.lastTaskId;
     const done = new Promise<TransferResult<T>>((resolve, reject) => {
-      this.pending.set(id, { task, resolve, reject, progress, turn: waitForLock });
+      this.pending.set(id, { task, resolve, reject, progress, turn: waitForLock, write });
     });
     this.post({ type: 'run', id, task });
     let graceTimer: NodeJS.Timeout | undefined;
     const stopListening = onAbort(signal, () => {
       this.post({ type: 'abort', id });
       graceTimer = setTimeout(() => {
-        this.failPendingTasks(taskCanceledError);
+        this.failPendingTasks((each) => new WorkerAbandonedError('cancelled', taskCanceledError(each).message));
         void this.worker.terminate();
       }, abortGraceMsOf(task));
     });
@@ -223,6 +236,15 @@ class TransferWorker {
           () => this.post({ type: 'abort', id: message.id }),
         );
         break;
+      case 'output':
+        pending?.write?.(message.bytes).then(
+          () => this.post({ type: 'written', id: message.id }),
+          (error: unknown) => {
+            this.post({ type: 'abort', id: message.id });
+            pending.reject(toBackupError(error));
+          },
+        );
+        break;
       case 'done':
         pending?.resolve(message.result as never);
         break;
@@ -239,11 +261,11 @@ class TransferWorker {
 }
 
 /**
- * Returns whether a task can share a thread with similar tasks. Tasks for small archives can, and so can message reads,
- * because the thread caches the archives' message indexes.
+ * Returns whether a task can share a thread with similar tasks. Tasks for small archives can, and so can reads of
+ * messages and buckets, because the thread caches the archives' message indexes.
  */
 function canShareWorker(task: TransferTask): boolean {
-  return task.kind === 'messages' || ('isSmall' in task && task.isSmall === true);
+  return indexedReadKinds.includes(task.kind) || ('isSmall' in task && task.isSmall === true);
 }
 
 function workerFailedError(cause: Error): BackupError {
@@ -254,6 +276,7 @@ function workerFailedError(cause: Error): BackupError {
 }
 
 function abortGraceMsOf(task: TransferTask): number {
+  if (task.kind === 'restoreEntries') return entryRestoreAbortGraceMs;
   return task.kind === 'restore' ? (task.abortReplyTimeoutMs ?? abortGraceMs) + restoreAbortGraceMs : abortGraceMs;
 }
 
@@ -267,6 +290,12 @@ const taskDescriptions = {
   copy: 'copy of',
   hash: 'verification of',
   messages: 'reading of stream',
+  listEntries: 'reading of stream',
+  readEntry: 'reading of stream',
+  listRevisions: 'reading of stream',
+  compareBucket: 'comparison of stream',
+  planEntries: 'restore into stream',
+  restoreEntries: 'restore into stream',
 } as const;
 
 function taskCanceledError({ kind, stream }: TransferTask, cause?: unknown): BackupError {

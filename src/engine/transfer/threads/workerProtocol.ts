@@ -9,17 +9,20 @@ export const progressIntervalMs = 100;
 /**
  * Messages between the main thread and a worker. Tasks and aborts go to the worker; rate-limited progress and results
  * come back. A restore sends `turn` to request the server lock when it is ready, and holds the lock once it receives
- * `turn`. Before its first task, a worker may be sent `prepare` and `connect`.
+ * `turn`. A task that streams its result sends `output`, and continues once it receives `written`.
+ * Before its first task, a worker may be sent `prepare` and `connect`.
  */
 export type ToWorkerMessage =
   | { type: 'prepare'; kind: TransferTask['kind'] }
   | { type: 'connect'; settings: ConnectionSettings }
   | { type: 'run'; id: number; task: TransferTask }
   | { type: 'abort'; id: number }
-  | { type: 'turn'; id: number };
+  | { type: 'turn'; id: number }
+  | { type: 'written'; id: number };
 
 export type FromWorkerMessage =
   | { type: 'progress'; id: number; progress: TransferProgress }
   | { type: 'turn'; id: number }
+  | { type: 'output'; id: number; bytes: Uint8Array }
   | { type: 'done'; id: number; result: TransferResult<TransferTask> }
   | { type: 'failed'; id: number; error: PlainError };

@@ -1,0 +1,44 @@
+import { inspectSource } from '../../backupSet/read/inspectSource';
+import { BackupError } from '../../errors';
+import type { Bucket } from '../../model';
+import type { BucketArchive } from '../../transfer/threads/bucketTasks';
+import type { VerifyTask } from '../../transfer/threads/transferTasks';
+import { bucketOf, streamNameOf } from '../../util/bucketNames';
+import { joinNames } from '../../util/joinNames';
+import { buildVerifyTask } from '../verify/archiveStatistics';
+import type { BackedUpBucket } from './bucketRequests';
+
+/**
+ * Finds the archive of a bucket in a backup.
+ *
+ * @throws BackupError `streamNotFound`, the stream's problem, or as `inspectSource`
+ */
+export async function findBucketArchive(
+  { source, bucket }: BackedUpBucket,
+  signal: AbortSignal,
+): Promise<BucketArchive<VerifyTask>> {
+  const stream = streamNameOf(bucket);
+  const found = (await inspectSource(source, signal)).streams.find(({ name }) => name === stream);
+  if (found !== undefined) return { source, archive: buildVerifyTask(found) };
+  const text = `${source} contains no data of bucket ${bucket.name} (stream ${stream}). Choose another backup.`;
+  throw new BackupError('streamNotFound', text);
+}
+
+/**
+ * Finds a bucket in a backup by its name, or else by the name of its stream.
+ *
+ * @throws BackupError `streamNotFound`; `invalidOption` if a KV bucket and an object store both have the name
+ */
+export async function findBucketByName(source: string, name: string, signal: AbortSignal): Promise<Bucket> {
+  const buckets = (await inspectSource(source, signal)).streams.flatMap((stream) => bucketOf(stream.name) ?? []);
+  const [named, other] = buckets.filter((bucket) => bucket.name === name);
+  if (other !== undefined) {
+    const text = `${source} has both a KV bucket and an object store named ${name}. Specify KV_${name} or OBJ_${name}.`;
+    throw new BackupError('invalidOption', text, { option: 'bucket' });
+  }
+  const found = named ?? buckets.find((bucket) => streamNameOf(bucket) === name);
+  if (found !== undefined) return found;
+  const names = buckets.map((bucket) => bucket.name);
+  const advice = names.length === 0 ? 'It has no buckets. Choose another backup.' : `It has: ${joinNames(names)}.`;
+  throw new BackupError('streamNotFound', `${source} contains no data of bucket ${name}. ${advice}`);
+}

@@ -1,0 +1,82 @@
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isSetFolderName, overwrittenFolderName } from '../../backupSet/layout/layout';
+import { contextFolderName } from '../../backupSet/layout/names';
+import { readBackupJson } from '../../backupSet/read/backupJson';
+import { CatalogReader } from '../../catalog/catalogReader';
+import { isDataRestorePoint } from '../../catalog/restorePoint';
+import { ifExists } from '../../disk/readJson';
+import { isCancelled, toPlainError } from '../../errors';
+import { compareNames } from '../../nats/api/jetstreamApi';
+import type { BackedUpRevision, EntryHistory } from '../../results/bucketResults';
+import { streamNameOf } from '../../util/bucketNames';
+import type { EntryHistoryRequest } from './bucketRequests';
+import { taskBaseOf, type BucketRun } from './bucketRun';
+import { findBucketArchive } from './findBucketArchive';
+
+/** A backup and its time in milliseconds since 1970. */
+interface DatedSource {
+  source: string;
+  time: number;
+}
+
+/** Returns the folder for a context's overwritten values: `<location>/<context>/overwritten`. */
+export function overwrittenFolderOf(location: string, context: string): string {
+  return join(location, contextFolderName(context), overwrittenFolderName);
+}
+
+/**
+ * Lists the revisions of an entry in the requested backups. A context's backups include the saved overwritten values.
+ *
+ * @throws BackupError `cancelled`, or the error of `source` if no catalog is requested
+ */
+export async function readEntryHistory(request: EntryHistoryRequest, run: BucketRun): Promise<EntryHistory> {
+  const { bucket, name, catalog } = request;
+  const found = catalog === undefined ? [] : await findSources(catalog, streamNameOf(bucket), run.signal);
+  const sources = new Set([...found, ...(request.source === undefined ? [] : [request.source])]);
+  const revisions = new Map<string, BackedUpRevision>();
+  const unreadable: EntryHistory['unreadable'] = [];
+  for (const source of sources) {
+    try {
+      const from = await findBucketArchive({ source, bucket }, run.signal);
+      for (const entry of await run.runTask({ kind: 'listRevisions', ...taskBaseOf(bucket), from, name })) {
+        // A recreated bucket reuses revision numbers, but a restored one keeps the times.
+        const key = `${entry.time} ${entry.revision}`;
+        revisions.set(key, { ...entry, sources: [...(revisions.get(key)?.sources ?? []), source] });
+      }
+    } catch (error) {
+      if (catalog === undefined || isCancelled(error)) throw error;
+      unreadable.push({ source, error: toPlainError(error) });
+    }
+  }
+  return {
+    revisions: [...revisions.values()].sort((a, b) => compareNames(b.time, a.time) || Number(b.revision - a.revision)),
+    backups: sources.size - unreadable.length,
+    unreadable,
+  };
+}
+
+/** Returns the backups of a context that have messages of a stream, newest first. */
+async function findSources(
+  { locations, context }: NonNullable<EntryHistoryRequest['catalog']>,
+  stream: string,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { input } = await new CatalogReader().read(locations, context, { signal });
+  const points = input.sets.flatMap((set) => set.points.filter((point) => point.stream === stream));
+  const sources: DatedSource[] = points.filter(isDataRestorePoint).map(({ set, time }) => ({ source: set.directory, time }));
+  for (const location of locations) sources.push(...(await findOverwritten(overwrittenFolderOf(location, context), stream)));
+  return sources.sort((a, b) => b.time - a.time).map(({ source }) => source);
+}
+
+async function findOverwritten(parent: string, stream: string): Promise<DatedSource[]> {
+  const sources: DatedSource[] = [];
+  for (const name of ((await ifExists(readdir(parent))) ?? []).filter(isSetFolderName)) {
+    const source = join(parent, name);
+    // A folder without a readable `backup.json` is from an interrupted restore, which overwrote nothing.
+    const backupJson = await readBackupJson(source).catch(() => undefined);
+    const time = Date.parse(name.replace(/T(\d\d)-(\d\d)-(\d\d)Z.*/, 'T$1:$2:$3Z'));
+    if (backupJson?.config.name === stream) sources.push({ source, time });
+  }
+  return sources;
+}

@@ -1,0 +1,61 @@
+import type { JsonObject } from '../../model';
+import { objectOf, textOf } from '../../nats/api/replies';
+import type { ObjectLink } from '../../results/bucketResults';
+import { isObject } from '../../util/isObject';
+import { parseReplyJson } from '../../util/json/losslessJson';
+import { findTokenProblem } from '../../util/token';
+
+/** The content of an object's metadata message, which nats.go calls `ObjectInfo`. */
+export interface ObjectMetadata {
+  name: string;
+  /** Last token of the subject of the object's chunks. It is never a wildcard, so a purge can use it safely. */
+  nuid: string;
+  size: number;
+  chunks: number;
+  digest: string | undefined;
+  /** The hash in `digest`, in hex. */
+  sha256: string | undefined;
+  isDeleted: boolean;
+  link: ObjectLink | undefined;
+  /** All fields, including unknown ones. */
+  json: JsonObject;
+}
+
+/** Parses the metadata of an object. Returns the reason as text if the metadata is invalid. */
+export function parseObjectMetadata(body: Uint8Array): ObjectMetadata | string {
+  const json = parseObject(body);
+  if (json === undefined) return 'its metadata is not a JSON object';
+  const [name, nuid, digest] = [textOf(json['name']), textOf(json['nuid']), textOf(json['digest'])];
+  const [size, chunks] = [json['size'] ?? 0, json['chunks'] ?? 0];
+  const [, hash] = /^SHA-256=([\w+/-]{43})=?$/i.exec(digest) ?? [];
+  if (findTokenProblem(nuid) !== undefined) return 'its metadata has no valid nuid';
+  if (!isCount(size) || !isCount(chunks)) return 'its metadata has no valid size or chunk count';
+  if (digest !== '' && hash === undefined) return 'its metadata has no valid SHA-256 digest';
+  return {
+    ...{ name, nuid, size, chunks, json },
+    digest: digest || undefined,
+    sha256: hash && Buffer.from(hash, 'base64').toString('hex'),
+    isDeleted: json['deleted'] === true,
+    link: parseLink(json),
+  };
+}
+
+function parseObject(body: Uint8Array): JsonObject | undefined {
+  try {
+    const json = parseReplyJson(new TextDecoder().decode(body));
+    return isObject(json) ? objectOf(json) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function parseLink(json: JsonObject): ObjectLink | undefined {
+  const { link } = objectOf(json['options']);
+  if (!isObject(link)) return undefined;
+  const name = textOf(link['name']);
+  return { bucket: textOf(link['bucket']), ...(name !== '' && { name }) };
+}
+
+function isCount(value: unknown): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+}

@@ -1,0 +1,77 @@
+import { toPlainError } from '../../../errors';
+import type { EntrySelector, PlannedEntry } from '../../../results/bucketResults';
+import { countOf } from '../../../util/countOf';
+import type { BucketResultsByKind } from '../../threads/bucketTasks';
+import type { BucketSource } from '../bucketSource';
+import { findUnusableRevisionError } from '../readEntry';
+import { findObjectProblem, ObjectDamagedError } from '../readObject';
+import { haveSameContent, readRevisions, type Revision } from '../revisions';
+import type { ServerBucket } from '../serverBucket';
+import { trackProgress, type TaskContext } from '../taskContext';
+import { buildEntryHeaders, ttlHeader } from './entryHeaders';
+import { entryChangedError, type WritableBucket } from './writableBucket';
+
+type RequestedEntry = EntrySelector & { expectedRevision?: bigint };
+
+/** Determines what a restore would do with each entry. Reads every object in the backup that it would write. */
+export async function planEntries(
+  backup: BucketSource,
+  target: WritableBucket,
+  requested: readonly RequestedEntry[],
+  context: TaskContext,
+): Promise<BucketResultsByKind['planEntries']> {
+  const { server } = target;
+  const idOf = (name: string) => backup.subjects.idOfName(name);
+  const savedById = await readRevisions(backup, requested.map(({ name, revision }) => ({ id: idOf(name), seq: revision })));
+  const liveById = await readRevisions(server, requested.map(({ name }) => ({ id: idOf(name) })));
+  const advance = trackProgress(context, server.info.config.name, 'verify', 0);
+
+  async function planEntry(request: RequestedEntry): Promise<PlannedEntry> {
+    const { name } = request;
+    const [saved, live] = [savedById.get(idOf(name)), liveById.get(idOf(name))];
+    const sides = { name, ...(saved && { backup: saved.entry }), ...(live && { server: live.entry }) };
+    const reject = (error: unknown): PlannedEntry => ({ ...sides, action: 'reject', error: toPlainError(error) });
+    const unusable = await findUnusableRevisionError(backup, request, saved?.entry);
+    if (saved === undefined || unusable !== undefined) return reject(unusable);
+    const current = live?.entry.revision ?? 0n;
+    if ((request.expectedRevision ?? current) !== current) return reject(entryChangedError(server, name));
+    if (live !== undefined && haveSameContent(saved, live)) {
+      // Equal metadata does not prove that the server still has the chunks.
+      const problem = live.object && (await findObjectProblem(server, live.object, advance));
+      if (problem === undefined) return { ...sides, action: 'none' };
+      sides.server = { ...live.entry, problem };
+    }
+    const problem = saved.object && (await findObjectProblem(backup, saved.object, advance));
+    if (problem !== undefined) return reject(new ObjectDamagedError(backup, name, problem));
+    try {
+      const headers = buildEntryHeaders(saved, server.info.config, current);
+      target.assertCanPublish(name, headers, saved.object === undefined ? saved.entry.size : 0);
+    } catch (error) {
+      return reject(error);
+    }
+    return { ...sides, action: live?.entry.state === 'present' ? 'overwrite' : 'create' };
+  }
+
+  const entries: PlannedEntry[] = [];
+  for (const request of requested) entries.push(await planEntry(request));
+  const written = entries.filter(({ action }) => action === 'create' || action === 'overwrite');
+  return { entries, warnings: listWarnings(server, written.flatMap(({ name }) => savedById.get(idOf(name)) ?? [])) };
+}
+
+function listWarnings({ bucket, info: { config } }: ServerBucket, written: readonly Revision[]): string[] {
+  if (written.length === 0) return [];
+  const warnings: string[] = [];
+  const links = written.filter(({ entry }) => entry.link !== undefined).length;
+  const withTtl = written.filter(({ headers }) => headers.some(([name]) => name === ttlHeader)).length;
+  const isLimited = Number(config.max_bytes ?? -1) > 0 || Number(config.max_msgs ?? -1) > 0;
+  if (isLimited && config.discard !== 'new')
+    warnings.push(`Bucket ${bucket.name} discards its oldest data if it is full, so the restore may remove other entries.`);
+  if (Number(config.max_age ?? 0) > 0)
+    warnings.push(`Bucket ${bucket.name} has a TTL. The restored entries expire again, counting from the restore.`);
+  if (withTtl > 0) {
+    const effect = config['allow_msg_ttl'] === true ? 'starts again' : 'is dropped, because the bucket does not allow it';
+    warnings.push(`The TTL of ${countOf(withTtl, 'key')} ${effect}.`);
+  }
+  if (links > 0) warnings.push(`The selection includes ${countOf(links, 'link')}. Restoring a link does not restore its target.`);
+  return warnings;
+}

@@ -1,0 +1,119 @@
+import { BackupError, toBackupError } from '../../../errors';
+import type { BucketEntry, PlannedEntry, RestoredEntry } from '../../../results/bucketResults';
+import type { BucketResultsByKind } from '../../threads/bucketTasks';
+import type { BucketSource } from '../bucketSource';
+import { readRevisions, toRevision, type Revision } from '../revisions';
+import { trackProgress, type TaskContext } from '../taskContext';
+import { saveOverwritten } from './saveOverwritten';
+import { entryChangedError, type WritableBucket } from './writableBucket';
+import { commitEntry, toFailure, writeObject } from './writeEntry';
+
+/**
+ * Runs a plan: saves the values that it overwrites, then writes the entries one at a time. A failure of one entry does
+ * not stop the others.
+ *
+ * @throws BackupError `changedMeanwhile` if the bucket was recreated. Nothing has been written in that case.
+ */
+export async function restoreEntries(
+  backup: BucketSource,
+  target: WritableBucket,
+  plan: { created: string; entries: readonly PlannedEntry[]; overwrittenFolder: string },
+  context: TaskContext,
+): Promise<BucketResultsByKind['restoreEntries']> {
+  if (target.server.info.created !== plan.created) {
+    const text = `Bucket ${backup.bucket.name} was recreated after the plan was created. Check it, then try again.`;
+    throw new BackupError('changedMeanwhile', text);
+  }
+  const run = new EntryRestore(backup, target, plan.entries, context);
+  let remainderError: unknown = new BackupError(
+    'changedMeanwhile',
+    'The backup has changed since the plan was created. Create the plan again.',
+  );
+  try {
+    await run.checkServer();
+    await run.saveOverwritten(plan.overwrittenFolder);
+    await run.writeEntries();
+  } catch (error) {
+    remainderError = error;
+  }
+  const entries = plan.entries.map(({ name }) => run.results.get(name) ?? { name, ...toFailure(remainderError) });
+  return { entries, ...(run.savedIn !== undefined && { savedIn: run.savedIn }) };
+}
+
+class EntryRestore {
+  /** The results of the finished entries, by name. */
+  readonly results = new Map<string, RestoredEntry>();
+  savedIn: string | undefined;
+  /** The unfinished entries, by ID. */
+  private readonly pending = new Map<string, PlannedEntry>();
+  private live = new Map<string, Revision>();
+
+  constructor(
+    private readonly backup: BucketSource,
+    private readonly target: WritableBucket,
+    entries: readonly PlannedEntry[],
+    private readonly context: TaskContext,
+  ) {
+    for (const planned of entries) {
+      const { name, action, error } = planned;
+      if (action === 'reject') this.results.set(name, { name, outcome: 'failed', ...(error && { error }) });
+      else this.pending.set(backup.subjects.idOfName(name), planned);
+    }
+  }
+
+  /** Finishes the entries that changed since the plan, and those that need no write. */
+  async checkServer(): Promise<void> {
+    const { server } = this.target;
+    this.live = await readRevisions(server, [...this.pending.keys()].map((id) => ({ id })));
+    for (const [id, planned] of this.pending) {
+      if (!isSameRevision(this.live.get(id)?.entry, planned.server)) this.finishAsChanged(id, planned);
+      else if (planned.action === 'none') this.finish(id, { name: planned.name, outcome: 'unchanged' });
+    }
+  }
+
+  async saveOverwritten(parent: string): Promise<void> {
+    const overwritten = [...this.live.values()].filter(({ id, entry }) => this.pending.has(id) && entry.state === 'present');
+    if (overwritten.length === 0) return;
+    const saved = await saveOverwritten(this.target.server, overwritten, parent, this.context).catch((thrown: unknown) => {
+      const error = toBackupError(thrown);
+      const text = `Nothing was written, because the current values could not be saved first. ${error.message}`;
+      throw new BackupError(error.code, text, { cause: error });
+    });
+    this.savedIn = saved.folder;
+    for (const { id, entry } of overwritten) if (!saved.sequences.has(entry.revision)) this.finishAsChanged(id, entry);
+  }
+
+  async writeEntries(): Promise<void> {
+    const { backup, target, pending } = this;
+    const total = [...pending.values()].reduce((sum, planned) => sum + (planned.backup?.size ?? 0), 0);
+    const advance = trackProgress(this.context, target.server.info.config.name, 'upload', total);
+    const requests = [...pending].map(([id, planned]) => ({ id, seq: planned.backup?.revision }));
+    for await (const message of backup.readEntries(requests)) {
+      const saved = toRevision(backup, message);
+      const { id, entry, object } = saved;
+      if (!isSameRevision(entry, pending.get(id)?.backup)) continue;
+      advance(object === undefined ? entry.size : 0);
+      const live = this.live.get(id);
+      const write = { backup, target, saved, live, advance };
+      const result = await (object === undefined ? commitEntry(write, message.body) : writeObject(write, object));
+      const wasOverwritten = result.outcome === 'restored' && live?.entry.state === 'present';
+      this.finish(id, { name: entry.name, ...result, ...(wasOverwritten && { overwritten: live.entry.revision }) });
+      // Stop early, so that the remaining entries are reported as not written instead of unknown.
+      const { lostReason } = target.server.api.connection;
+      if (lostReason !== undefined) throw lostReason;
+    }
+  }
+
+  private finishAsChanged(id: string, { name }: { name: string }): void {
+    this.finish(id, { name, ...toFailure(entryChangedError(this.target.server, name)) });
+  }
+
+  private finish(id: string, result: RestoredEntry): void {
+    this.pending.delete(id);
+    this.results.set(result.name, result);
+  }
+}
+
+function isSameRevision(one: BucketEntry | undefined, other: BucketEntry | undefined): boolean {
+  return one?.revision === other?.revision && one?.time === other?.time;
+}

@@ -1,0 +1,114 @@
+import { createHash, type Hash } from 'node:crypto';
+import { rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { MessageRecord } from '../../../archive/messages/messageRecord';
+import { forEachMessage } from '../../../archive/messages/messageSource';
+import { readEntries } from '../../../archive/messages/readEntries';
+import { readMessages } from '../../../archive/messages/readSections';
+import { EntryWriter } from '../../../archive/write/entryWriter';
+import { writeArchiveV2 } from '../../../archive/write/writeArchiveV2';
+import { createUndoFolder } from '../../../backupSet/configuration/saveConfigurations';
+import { formatSetFolderName } from '../../../backupSet/layout/layout';
+import { writeBackupJson } from '../../../backupSet/read/backupJson';
+import { openArchiveFile, type ArchiveSink } from '../../../backupSet/write/openArchiveFile';
+import { readChunks } from '../../../disk/archiveFile';
+import { flush } from '../../../disk/privateFile';
+import { BackupError } from '../../../errors';
+import { parseTimeToNanoseconds } from '../../../util/serverTime';
+import type { Revision } from '../revisions';
+import type { ServerBucket } from '../serverBucket';
+import { trackProgress, type TaskContext } from '../taskContext';
+import { readInSequenceOrder } from './readInSequenceOrder';
+
+export interface SavedRevisions {
+  /** Absolute path of the backup. Undefined if none of the revisions exists anymore. */
+  folder?: string;
+  /** The revisions that the backup contains. */
+  sequences: ReadonlySet<bigint>;
+}
+
+/**
+ * Saves revisions of a live bucket in a new subfolder of `parent`, as the backup of a stream that has nothing else. A
+ * safety backup of the whole bucket could take hours and fill the disk, only to protect one value. The folder is not a
+ * backup set, so the catalog never mistakes it for a restore point.
+ *
+ * @throws BackupError `fileAccess`, `diskFull`, `archiveMismatch`, `cancelled`. The folder is then removed.
+ */
+export async function saveOverwritten(
+  server: ServerBucket,
+  revisions: readonly Revision[],
+  parent: string,
+  context: TaskContext,
+): Promise<SavedRevisions> {
+  const folder = await createUndoFolder(parent, formatSetFolderName(new Date()));
+  let sequences = new Set<bigint>();
+  try {
+    sequences = await writeBackup(server, revisions, folder, context);
+    return { ...(sequences.size > 0 && { folder }), sequences };
+  } finally {
+    if (sequences.size === 0) await rm(folder, { recursive: true, force: true }).catch(() => undefined);
+  }
+}
+
+async function writeBackup(
+  server: ServerBucket,
+  revisions: readonly Revision[],
+  folder: string,
+  context: TaskContext,
+): Promise<Set<bigint>> {
+  const description = 'Not the whole bucket: only the values that a restore of keys or objects overwrote.';
+  const config = { ...server.info.config, description };
+  // The messages are spooled, because the writer reads them twice and the server may remove them in between.
+  const spool = openArchiveFile(folder, false);
+  let file: ArchiveSink | undefined;
+  try {
+    const { sequences, last, sha256 } = await spoolMessages(server, revisions, spool, context);
+    if (last === undefined) return sequences;
+    const messages = () => readEntries(readChunks(spool.path, { signal: context.signal }));
+    file = openArchiveFile(folder);
+    const state = await writeArchiveV2({ config, messages, last, consumers: [] }, file.write.bind(file));
+    spool.abort();
+    const archivePath = join(folder, (await file.finish('v2')).name);
+    writeBackupJson(folder, { config, state });
+    for (const path of [folder, dirname(folder), dirname(dirname(folder))]) await flush(path, 'folder');
+    if ((await hashArchive(archivePath, config.name, context)) === sha256) return sequences;
+    throw new BackupError('archiveMismatch', `${archivePath} differs from the values on the server. Check the disk.`);
+  } finally {
+    spool.abort();
+    file?.abort();
+  }
+}
+
+async function spoolMessages(
+  server: ServerBucket,
+  revisions: readonly Revision[],
+  spool: ArchiveSink,
+  context: TaskContext,
+): Promise<{ sequences: Set<bigint>; last: MessageRecord | undefined; sha256: string }> {
+  const total = revisions.reduce((sum, { entry }) => sum + entry.size, 0);
+  const advance = trackProgress(context, server.info.config.name, 'backup', total);
+  const [hash, sequences] = [createHash('sha256'), new Set<bigint>()];
+  const writer = new EntryWriter((chunk) => spool.write(chunk));
+  let last: MessageRecord | undefined;
+  for await (const { time, subject, ...parts } of readInSequenceOrder(server, revisions)) {
+    advance(parts.body.length);
+    if (subject.startsWith(server.subjects.entryPrefix)) sequences.add(parts.seq);
+    last = MessageRecord.from({ ...parts, subject: Buffer.from(subject), nanoseconds: parseTimeToNanoseconds(time) });
+    hashMessage(hash, last);
+    writer.add(last);
+  }
+  writer.end();
+  return { sequences, last, sha256: hash.digest('hex') };
+}
+
+/** Verifies an archive, and hashes its messages as a later restore would read them. */
+async function hashArchive(archivePath: string, stream: string, context: TaskContext): Promise<string> {
+  const { index, bytes } = await context.openArchive({ kind: 'verify', archivePath, stream });
+  const hash = createHash('sha256');
+  await forEachMessage(readMessages(index, bytes), (message) => hashMessage(hash, message));
+  return hash.digest('hex');
+}
+
+function hashMessage(hash: Hash, { seq, subject, headers, body }: MessageRecord): void {
+  for (const part of [subject, headers, body]) hash.update(`${seq} ${part.length} `).update(part);
+}

@@ -1,0 +1,141 @@
+import { BackupError, toBackupError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
+import { readReply, serverCodes } from '../../../nats/api/apiRequest';
+import { leafNodeChunkBytes, maxMessageBytesOf, safeMessageBytes } from '../../../nats/api/leafNodeLimits';
+import { mayCrossLeafNode } from '../../../nats/api/leafNodeRoute';
+import { measureMessage, publishToStream, type Headers } from '../../../nats/api/publishToStream';
+import { parseSubject, type Subject } from '../../../nats/connection/subject';
+import { bucketSubjectsOf } from '../../../util/bucketNames';
+import { describeEntry } from '../bucketSource';
+import type { ServerBucket } from '../serverBucket';
+
+const defaultApiPrefix = '$JS.API';
+
+/** A limit on the size of a message, with a phrase that names it. */
+interface SizeLimit {
+  bytes: number;
+  name: string;
+}
+
+/** A live bucket that accepts writes through its normal protocol. */
+export class WritableBucket {
+  private constructor(
+    readonly server: ServerBucket,
+    private readonly sizeLimit: SizeLimit,
+    /** Size of the largest chunk that can be written. */
+    readonly maxChunkBytes: number,
+  ) {}
+
+  /**
+   * Checks that a bucket accepts writes, and determines its size limits.
+   *
+   * @param force Whether to allow values that could close a leaf node connection when they are read back.
+   * @throws BackupError `notSupported`
+   */
+  static async open(server: ServerBucket, force: boolean): Promise<WritableBucket> {
+    const { api, info, bucket, place } = server;
+    const problem = findConfigurationProblem(server, info.config) ?? (await findRoutingProblem(server));
+    if (problem !== undefined)
+      throw new BackupError('notSupported', `Cannot write to bucket ${bucket.name} ${place}: ${problem}`);
+    const limit = [
+      { bytes: api.server.maxPayload, name: "the server's max_payload" },
+      { bytes: maxMessageBytesOf(info.config), name: "the bucket's maximum value size (max_msg_size)" },
+      { bytes: force ? Infinity : await safeMessageBytes(api, info), name: 'the limit of a leaf node connection' },
+    ].reduce((smallest, each) => (each.bytes < smallest.bytes ? each : smallest));
+    const routeBytes = (await mayCrossLeafNode(api, info)) ? leafNodeChunkBytes : Infinity;
+    return new WritableBucket(server, limit, Math.min(limit.bytes, routeBytes));
+  }
+
+  /**
+   * Checks that an entry's message can be published.
+   *
+   * @throws BackupError `invalidOption` for an invalid key; `limitExceeded`
+   */
+  assertCanPublish(name: string, headers: Headers, bodySize: number): void {
+    this.publishSubjectOf(name);
+    const size = measureMessage(headers, bodySize);
+    if (size <= this.sizeLimit.bytes) return;
+    const text =
+      `Cannot write the ${describeEntry(this.server, name)}: its message has ${size} bytes with headers, but ` +
+      `${this.sizeLimit.name} is ${this.sizeLimit.bytes} bytes. Raise the limit, or save the value to a file.`;
+    throw new BackupError('limitExceeded', text);
+  }
+
+  /**
+   * Publishes a key's value or an object's metadata, and returns its revision.
+   *
+   * @throws BackupError `changedMeanwhile` if the expected sequence in the headers is wrong, or as `publishToStream`
+   */
+  async publishEntry(name: string, headers: Headers, body: Uint8Array): Promise<bigint> {
+    this.assertCanPublish(name, headers, body.length);
+    try {
+      return await this.publish(name, this.publishSubjectOf(name), headers, body);
+    } catch (error) {
+      const { serverCode } = toBackupError(error);
+      const isConflict =
+        serverCode === serverCodes.wrongLastSequence || serverCode === serverCodes.wrongLastSequenceInFlight;
+      throw isConflict ? entryChangedError(this.server, name) : error;
+    }
+  }
+
+  async publishChunk(name: string, nuid: string, body: Uint8Array): Promise<void> {
+    await this.publish(name, parseSubject(this.server.subjects.chunkSubjectOf(nuid)), [], body);
+  }
+
+  /** Purges the chunks of an object. Returns a warning instead of throwing, because leftover chunks only use space. */
+  async purgeChunks(nuid: string): Promise<string[]> {
+    const { api, info, subjects } = this.server;
+    const subject = subjects.chunkSubjectOf(nuid);
+    try {
+      await api.purgeStream(info.config.name, { subject: parseSubject(subject) });
+      return [];
+    } catch (error) {
+      return [`Unused chunks may remain on the subject ${subject}. ${toBackupError(error).message}`];
+    }
+  }
+
+  private async publish(name: string, subject: Subject, headers: Headers, body: Uint8Array): Promise<bigint> {
+    const operation = `Writing the ${describeEntry(this.server, name)}`;
+    return await publishToStream(this.server.api.connection, { subject, headers, body }, operation);
+  }
+
+  /** Follows nats.go, which puts keys through a JetStream domain or API prefix, but not objects. */
+  private publishSubjectOf(name: string): Subject {
+    const { api, bucket, subjects } = this.server;
+    const { apiPrefix } = api.connection.settings;
+    const prefix = bucket.kind === 'kv' && apiPrefix !== defaultApiPrefix ? `${apiPrefix}.` : '';
+    return parseSubject(prefix + subjects.subjectOf(subjects.idOfName(name)));
+  }
+}
+
+export function entryChangedError(server: ServerBucket, name: string): BackupError {
+  const text = `The ${describeEntry(server, name)} has changed since it was checked, and was not overwritten. Review it, then try again.`;
+  return new BackupError('changedMeanwhile', text);
+}
+
+function findConfigurationProblem({ bucket }: ServerBucket, config: StreamConfig): string | undefined {
+  if (config.sealed === true) return 'it is sealed. Restore the whole bucket under a new name, or save the value to a file.';
+  if (config.mirror !== undefined) return 'it is a mirror. Restore the entry in the bucket that it mirrors.';
+  const missing = bucketSubjectsOf(bucket).find((subject) => config.subjects?.includes(subject) !== true);
+  if (missing !== undefined) return `its stream does not listen on ${missing}. Add that subject to the stream.`;
+  const field = ['subject_transform', 'no_ack'].find((name) => Boolean(config[name]));
+  return field && `its stream has the setting ${field}, so a write cannot be confirmed. Save the value to a file instead.`;
+}
+
+/**
+ * Detects a local object store with the same name as one behind a JetStream domain or API prefix. The subjects of
+ * objects have no prefix, so the local one would receive the writes.
+ */
+async function findRoutingProblem({ api: { connection }, bucket, info }: ServerBucket): Promise<string | undefined> {
+  if (bucket.kind === 'kv' || connection.settings.apiPrefix === defaultApiPrefix) return undefined;
+  const local = await connection
+    .request(parseSubject(`${defaultApiPrefix}.STREAM.INFO.${info.config.name}`))
+    .then((reply) => readReply(reply, 'Reading the local bucket'))
+    // The connected server usually has no such stream, or no JetStream for this account.
+    .catch(() => undefined);
+  if (local === undefined || local['created'] === info.created) return undefined;
+  return (
+    'the connected server has another object store with this name, which would also receive the object. ' +
+    "Use a context that connects directly to the bucket's servers and account."
+  );
+}

@@ -1,0 +1,112 @@
+import { createHash, randomUUID } from 'node:crypto';
+import { BackupError, toBackupError, toPlainError } from '../../../errors';
+import { objectOf } from '../../../nats/api/replies';
+import type { RestoredEntry } from '../../../results/bucketResults';
+import { stringifyJson } from '../../../util/json/losslessJson';
+import { describeEntry, type BucketSource } from '../bucketSource';
+import type { ObjectMetadata } from '../objectMetadata';
+import { findObjectProblem, readObject } from '../readObject';
+import type { Revision } from '../revisions';
+import { buildEntryHeaders } from './entryHeaders';
+import { uploadChunks } from './uploadChunks';
+import type { WritableBucket } from './writableBucket';
+
+/** Chunk size in bytes for an object whose metadata has none. The same as in nats.go. */
+const defaultChunkBytes = 128 * 1024;
+
+/** The restore of one entry. */
+export interface EntryWrite {
+  backup: BucketSource;
+  target: WritableBucket;
+  saved: Revision;
+  /** The entry's latest revision on the server. */
+  live: Revision | undefined;
+  /** Reports written bytes, and throws if the restore is canceled. */
+  advance: (bytes: number) => void;
+}
+
+type WriteResult = Omit<RestoredEntry, 'name' | 'overwritten'>;
+
+export function toFailure(thrown: unknown): Pick<RestoredEntry, 'outcome' | 'error'> {
+  const error = toPlainError(thrown);
+  return { outcome: error.code === 'cancelled' ? 'cancelled' : 'failed', error };
+}
+
+/**
+ * Publishes a key's value or an object's metadata on condition that the entry is unchanged, and reads it back. Never
+ * throws.
+ */
+export async function commitEntry({ target, saved, live }: EntryWrite, body: Uint8Array): Promise<WriteResult> {
+  const { server } = target;
+  const { name } = saved.entry;
+  const expected = live?.entry.revision ?? 0n;
+  let acknowledged: bigint | undefined;
+  let cause = 'The server acknowledged the write, but the bucket does not contain it.';
+  try {
+    acknowledged = await target.publishEntry(name, buildEntryHeaders(saved, server.info.config, expected), body);
+  } catch (thrown) {
+    const error = toBackupError(thrown);
+    if (error.code !== 'timeout' && error.code !== 'connectionLost') return toFailure(error);
+    cause = error.message;
+  }
+  let code: BackupError['code'] = acknowledged === undefined ? 'timeout' : 'restoredDiffers';
+  try {
+    const latest = await server.readEntry({ id: saved.id });
+    if (latest !== undefined && latest.seq > expected && Buffer.compare(latest.body, body) === 0)
+      return { outcome: 'restored', revision: latest.seq };
+    if (latest !== undefined && acknowledged !== undefined && acknowledged > expected && latest.seq > acknowledged) {
+      const warning = `Another client has since changed the ${describeEntry(server, name)}.`;
+      return { outcome: 'restored', revision: acknowledged, warnings: [warning] };
+    }
+  } catch (thrown) {
+    ({ code, message: cause } = toBackupError(thrown));
+  }
+  const text = `The ${describeEntry(server, name)} may or may not have been written. Check its value. ${cause}`;
+  return { outcome: 'unknown', error: toPlainError(new BackupError(code, text)) };
+}
+
+/**
+ * Writes an object as nats.go does: chunks on a new subject, then the metadata, then a purge of the previous chunks.
+ * The previous object stays intact until the new chunks have been read back. Never throws.
+ */
+export async function writeObject(write: EntryWrite, object: ObjectMetadata): Promise<WriteResult> {
+  const { target, live } = write;
+  const nuid = randomUUID().replaceAll('-', '');
+  const result = await uploadObject(write, object, nuid).then((metadata) => commitEntry(write, metadata), toFailure);
+  // If the outcome is unknown, either set of chunks may be in use.
+  if (result.outcome === 'unknown') return result;
+  const unused = result.outcome === 'restored' ? live?.object : { nuid, size: object.size };
+  const purgeWarnings = unused === undefined || unused.size === 0 ? [] : await target.purgeChunks(unused.nuid);
+  const warnings = [...('warnings' in result ? (result.warnings ?? []) : []), ...purgeWarnings];
+  return { ...result, ...(warnings.length > 0 && { warnings }) };
+}
+
+/** Uploads and checks the chunks of an object, and returns the body of its new metadata message. */
+async function uploadObject(
+  { backup, target, saved, advance }: EntryWrite,
+  object: ObjectMetadata,
+  nuid: string,
+): Promise<Uint8Array> {
+  const { server } = target;
+  const { name, link } = saved.entry;
+  const options = objectOf(object.json['options']);
+  // Clients ignore the recorded time and use that of the message.
+  const fields = { ...object.json, name, bucket: server.bucket.name, nuid, mtime: '0001-01-01T00:00:00Z' };
+  if (link !== undefined) return Buffer.from(stringifyJson({ ...fields, options: { ...options, link: { ...link } } }));
+  const recordedSize = Math.floor(Number(options['max_chunk_size']));
+  const chunkBytes = Math.min(recordedSize > 0 ? recordedSize : defaultChunkBytes, target.maxChunkBytes);
+  const hash = createHash('sha256');
+  const chunks = await uploadChunks(readObject(backup, object), chunkBytes, async (chunk) => {
+    advance(chunk.length);
+    hash.update(chunk);
+    await target.publishChunk(name, nuid, chunk);
+  });
+  const sha256 = hash.digest();
+  const problem = await findObjectProblem(server, { ...object, nuid, chunks, sha256: sha256.toString('hex') }, () => advance(0));
+  if (problem !== undefined) {
+    const text = `The ${describeEntry(server, name)} was not restored, because its uploaded copy is incomplete: ${problem}. Check the bucket's limits.`;
+    throw new BackupError('restoredDiffers', text);
+  }
+  const digest = `SHA-256=${sha256.toString('base64url')}=`;
+  return Buffer.from(stringifyJson({ ...fields, chunks, digest, options: { ...options, max_chunk_size: chunkBytes } }));
+}

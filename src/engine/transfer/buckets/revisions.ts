@@ -1,0 +1,87 @@
+import { isDeepStrictEqual } from 'node:util';
+import { sha256Of } from '../../disk/privateFile';
+import { objectOf, textOf } from '../../nats/api/replies';
+import type { RawMessage } from '../../nats/api/storedMessages';
+import type { BucketEntry, EntryState } from '../../results/bucketResults';
+import { readMessageHeaders } from '../../util/messageHeaders';
+import { formatNanosecondTime, parseTimeToNanoseconds } from '../../util/serverTime';
+import type { BucketSource, MessageRequest } from './bucketSource';
+import { parseObjectMetadata, type ObjectMetadata } from './objectMetadata';
+
+/** One revision of an entry, without its value. */
+export interface Revision {
+  id: string;
+  entry: BucketEntry;
+  headers: [name: string, value: string][];
+  /** Hash of the message's body: a key's value, or an object's metadata. */
+  bodySha256: string;
+  /** Undefined for a key, and for an object with invalid metadata. */
+  object?: ObjectMetadata;
+}
+
+const statesByOperation = new Map<string, EntryState>([
+  ['DEL', 'deleted'],
+  ['PURGE', 'purged'],
+]);
+const statesByMarkerReason = new Map<string, EntryState>([
+  ['MaxAge', 'expired'],
+  ['Purge', 'purged'],
+  ['Remove', 'deleted'],
+]);
+
+/** Interprets the message of a key, or the metadata message of an object. */
+export function toRevision({ bucket, subjects }: BucketSource, message: RawMessage): Revision {
+  const id = subjects.idOfSubject(message.subject);
+  const name = subjects.nameOf(id);
+  const headers = readMessageHeaders(message.headers);
+  const state = stateOf(headers);
+  // Servers omit trailing zeros, so equal times need the same format to be equal strings.
+  const time = formatNanosecondTime(parseTimeToNanoseconds(message.time));
+  const entry = { name, revision: message.seq, time, state, size: 0 };
+  const revision = { id, entry, headers, bodySha256: sha256Of(message.body) };
+  if (state !== 'present') return revision;
+  if (bucket.kind === 'kv') return { ...revision, entry: { ...entry, size: message.body.length } };
+  const object = subjects.idOfName(name) === id ? parseObjectMetadata(message.body) : 'its subject is not an encoded name';
+  if (typeof object === 'string') return { ...revision, entry: { ...entry, problem: object } };
+  if (object.isDeleted) return { ...revision, object, entry: { ...entry, state: 'deleted' } };
+  const { size, digest } = object;
+  // In a mirror or a renamed bucket, a link within the bucket still has the original bucket's name.
+  const link = object.link?.bucket === subjects.bucket.name ? { ...object.link, bucket: bucket.name } : object.link;
+  return { ...revision, object, entry: { ...entry, size, ...(digest && { digest }), ...(link && { link }) } };
+}
+
+/** Reads revisions by their entry's ID. At most one may be requested for each entry. */
+export async function readRevisions(
+  source: BucketSource,
+  requests: readonly MessageRequest[],
+): Promise<Map<string, Revision>> {
+  const revisions = new Map<string, Revision>();
+  for await (const message of source.readEntries(requests)) {
+    const revision = toRevision(source, message);
+    revisions.set(revision.id, revision);
+  }
+  return revisions;
+}
+
+/** Returns whether two revisions are both present and have the same content. Object chunks are not read. */
+export function haveSameContent(one: Revision, other: Revision): boolean {
+  if (one.entry.state !== 'present' || other.entry.state !== 'present') return false;
+  if (one.object === undefined || other.object === undefined) return one.bodySha256 === other.bodySha256;
+  return isDeepStrictEqual(contentOf(one.object, one.entry), contentOf(other.object, other.entry));
+}
+
+function contentOf({ sha256, size, nuid, json }: ObjectMetadata, { link }: BucketEntry): unknown[] {
+  // Without a digest, only the same chunks are known to be equal.
+  const bytes = size === 0 ? undefined : (sha256 ?? nuid);
+  const fieldsOf = (field: string) => ({ ...objectOf(json[field]) });
+  return [size, bytes, link, textOf(json['description']), fieldsOf('headers'), fieldsOf('metadata')];
+}
+
+/** Follows nats.go, in which a client's operation takes precedence over a server's marker. */
+function stateOf(headers: Revision['headers']): EntryState {
+  const valueOf = (header: string) => headers.find(([name]) => name === header)?.[1] ?? '';
+  const operation = valueOf('KV-Operation');
+  const state =
+    operation === '' ? statesByMarkerReason.get(valueOf('Nats-Marker-Reason')) : statesByOperation.get(operation);
+  return state ?? 'present';
+}

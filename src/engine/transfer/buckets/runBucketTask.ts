@@ -1,0 +1,64 @@
+import type { Bucket } from '../../model';
+import { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { connectServer } from '../../nats/connection/connect';
+import type { BucketArchive, BucketServer, BucketTask } from '../threads/bucketTasks';
+import type { TransferResult, VerifyTask } from '../threads/transferTasks';
+import { ArchivedBucket } from './archivedBucket';
+import type { BucketSource } from './bucketSource';
+import { compareBucket } from './compareBucket';
+import { listEntries } from './listEntries';
+import { listRevisions, readEntry } from './readEntry';
+import { planEntries } from './restore/planEntries';
+import { restoreEntries } from './restore/restoreEntries';
+import { WritableBucket } from './restore/writableBucket';
+import { ServerBucket } from './serverBucket';
+import type { TaskContext } from './taskContext';
+
+type Task = BucketTask<VerifyTask>;
+
+/** Runs a bucket task in the calling worker thread. A task that needs a server has its own connection. */
+export async function runBucketTask(task: Task, context: TaskContext): Promise<TransferResult<Task>> {
+  const { bucket } = task;
+  if (task.kind === 'listEntries') {
+    return await withSource(task, context, async (source) => {
+      const isInexact = source instanceof ArchivedBucket && !source.archive.index.exact;
+      return { ...(await listEntries(source, task.query)), ...(isInexact && { mayHaveRemoved: true as const }) };
+    });
+  }
+  if (task.kind === 'readEntry') return await withSource(task, context, (source) => readEntry(source, task, context));
+  const backup = await openBackup(bucket, task.from, context);
+  if (task.kind === 'listRevisions') return await listRevisions(backup, task.name);
+  return await withServer<TransferResult<Task>>(task, task.server, context, async (server) => {
+    if (task.kind === 'compareBucket') return await compareBucket(backup, await server.withStoredSubjects(), task, context);
+    const target = await WritableBucket.open(server, task.server.force);
+    return await (task.kind === 'planEntries'
+      ? planEntries(backup, target, task.entries, context)
+      : restoreEntries(backup, target, task, context));
+  });
+}
+
+async function withSource<T>(task: Task, context: TaskContext, body: (source: BucketSource) => Promise<T>): Promise<T> {
+  const { bucket, from } = task;
+  if ('archive' in from) return await body(await openBackup(bucket, from, context));
+  return await withServer(task, from, context, async (server) => await body(await server.withStoredSubjects()));
+}
+
+async function openBackup(bucket: Bucket, from: BucketArchive<VerifyTask>, context: TaskContext) {
+  return await ArchivedBucket.open(bucket, from.source, await context.openArchive(from.archive));
+}
+
+async function withServer<T>(
+  { kind, bucket }: Task,
+  { settings, force }: BucketServer,
+  { signal }: TaskContext,
+  body: (server: ServerBucket) => Promise<T>,
+): Promise<T> {
+  // A canceled restore still needs the connection, to confirm its last write and to purge its chunks.
+  const outlivesAbort = kind === 'restoreEntries';
+  const connection = await connectServer(settings, { purpose: 'transfer', signal, outlivesAbort });
+  try {
+    return await body(await ServerBucket.open(await JetStreamApi.open(connection), bucket, force));
+  } finally {
+    await connection.close();
+  }
+}

@@ -1,0 +1,122 @@
+import { BackupError } from '../../errors';
+import type { Bucket, StreamInfo } from '../../model';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { canReadMessages, describeUnreadable } from '../../nats/api/leafNodeLimits';
+import { readLastRawMessage, readNextRawMessage, type RawMessage } from '../../nats/api/storedMessages';
+import { listSubjects } from '../../nats/api/streamDetails';
+import { streamNameOf } from '../../util/bucketNames';
+import type { BucketSource, IdBatch, MessageRequest } from './bucketSource';
+import { BucketSubjects } from './bucketSubjects';
+
+/** Maximum number of concurrent requests, and the expected total size of the messages in their replies. */
+const [maxConcurrentRequests, maxInFlightBytes] = [64, 4 * 1024 * 1024];
+const readTimeoutMs = 30_000;
+
+/**
+ * A bucket on a server. It is read from the stream's leader with API requests, which create nothing on the server. Its
+ * methods throw the same errors as `apiRequest`.
+ */
+export class ServerBucket implements BucketSource {
+  readonly place: string;
+
+  private constructor(
+    readonly bucket: Bucket,
+    readonly subjects: BucketSubjects,
+    readonly api: JetStreamApi,
+    readonly info: StreamInfo,
+  ) {
+    this.place = `in context "${api.connection.settings.context}"`;
+  }
+
+  /**
+   * Opens a bucket with its own subjects, which are the ones that clients use.
+   *
+   * @throws BackupError `streamNotFound`; `notSupported` with the option `force` if a reply could close a leaf node
+   * connection
+   */
+  static async open(api: JetStreamApi, bucket: Bucket, force: boolean): Promise<ServerBucket> {
+    const info = await readBucketInfo(api, bucket);
+    if (!force && !(await canReadMessages(api, info)))
+      throw new BackupError('notSupported', await describeUnreadable(api, info), { option: 'force' });
+    return new ServerBucket(bucket, new BucketSubjects(bucket), api, info);
+  }
+
+  /** Returns the bucket with the subjects of its first entry if no entry has its own subjects, as in a mirror. */
+  async withStoredSubjects(): Promise<ServerBucket> {
+    const { bucket, api, info } = this;
+    const first = await this.readNext(BucketSubjects.anyBucketFilter(bucket.kind), 1n);
+    if (first === undefined || first.subject.startsWith(this.subjects.entryPrefix)) return this;
+    if ((await this.readNext(this.subjects.subjectOf('>'), 1n)) !== undefined) return this;
+    return new ServerBucket(bucket, BucketSubjects.fromSubject(bucket.kind, first.subject), api, info);
+  }
+
+  async *listIds(pattern: string): AsyncGenerator<IdBatch, void> {
+    for await (const { subjects, isLast } of listSubjects(this.api, this.info, this.subjects.subjectOf(pattern))) {
+      yield { ids: subjects.map((subject) => this.subjects.idOfSubject(subject)), isLast };
+    }
+  }
+
+  async *readEntries(requests: readonly MessageRequest[]): AsyncGenerator<RawMessage, void> {
+    for (let at = 0, width = 4; at < requests.length;) {
+      const replies = await Promise.all(requests.slice(at, at + width).map((request) => this.readEntry(request)));
+      const messages = replies.filter((message) => message !== undefined);
+      at += width;
+      width = limitWidth(2 * width, messages);
+      yield* messages;
+    }
+  }
+
+  /**
+   * Requests the next message from several consecutive sequences concurrently, because the chunks of an object are
+   * usually adjacent. If they are not, the replies repeat and fewer requests are sent.
+   */
+  async *readSubject(subject: string): AsyncGenerator<RawMessage, void> {
+    for (let from = 1n, width = 1; ;) {
+      const starts = Array.from({ length: width }, (_, offset) => from + BigInt(offset));
+      const messages: RawMessage[] = [];
+      for (const message of await Promise.all(starts.map((start) => this.readNext(subject, start)))) {
+        if (message?.subject !== subject) return yield* messages;
+        if (message.seq < from) continue;
+        messages.push(message);
+        from = message.seq + 1n;
+      }
+      width = limitWidth(messages.length === width ? 2 * width : messages.length, messages);
+      yield* messages;
+    }
+  }
+
+  /** Reads the first message at or after a sequence that matches a subject filter. */
+  async readNext(filter: string, from: bigint): Promise<RawMessage | undefined> {
+    return await readNextRawMessage(this.api.connection, this.info.config.name, from, filter, readTimeoutMs);
+  }
+
+  async readEntry({ id, seq }: MessageRequest): Promise<RawMessage | undefined> {
+    const subject = this.subjects.subjectOf(id);
+    const message = await (seq === undefined
+      ? readLastRawMessage(this.api.connection, this.info.config.name, subject, readTimeoutMs)
+      : this.readNext(subject, seq));
+    // The subjects differ if the ID has a wildcard.
+    return message?.subject === subject && message.seq === (seq ?? message.seq) ? message : undefined;
+  }
+}
+
+/**
+ * Reads the info of a bucket's stream.
+ *
+ * @throws BackupError `streamNotFound`, or as `apiRequest`
+ */
+export async function readBucketInfo(api: JetStreamApi, bucket: Bucket): Promise<StreamInfo> {
+  const stream = streamNameOf(bucket);
+  const info = await api.findStream(stream);
+  if (info !== undefined) return info;
+  const text =
+    `Bucket ${bucket.name} does not exist in context "${api.connection.settings.context}". ` +
+    `Restore the whole stream ${stream}, or create the bucket first.`;
+  throw new BackupError('streamNotFound', text);
+}
+
+/** Limits the number of concurrent requests by the size of the most recent replies. */
+function limitWidth(width: number, recent: readonly RawMessage[]): number {
+  const largest = Math.max(1, ...recent.map(({ body }) => body.length));
+  return Math.max(1, Math.min(width, maxConcurrentRequests, Math.floor(maxInFlightBytes / largest)));
+}

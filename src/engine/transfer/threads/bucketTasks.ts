@@ -1,0 +1,71 @@
+import type { Bucket, ConnectionSettings } from '../../model';
+import type {
+  BucketComparison,
+  BucketEntry,
+  EntryPage,
+  EntryQuery,
+  EntryRestoreResult,
+  EntrySelector,
+  PlannedEntry,
+} from '../../results/bucketResults';
+
+/** The server that has a live bucket. */
+export interface BucketServer {
+  settings: ConnectionSettings;
+  /** Whether to read even if a large message could close a leaf node connection. */
+  force: boolean;
+}
+
+/** The backup of a bucket. */
+export interface BucketArchive<Verification> {
+  /** Absolute path of the backup, for use in messages. */
+  source: string;
+  /** The verification to run before the archive is first read. */
+  archive: Verification;
+}
+
+/** The operations on a bucket, each with its inputs. */
+type BucketOperation<Verification> =
+  | { kind: 'listEntries'; from: BucketServer | BucketArchive<Verification>; query: EntryQuery }
+  /** Reads a value into the file at `path`, or else into the task's output. A link is returned without content. */
+  | {
+      kind: 'readEntry';
+      from: BucketServer | BucketArchive<Verification>;
+      entry: EntrySelector;
+      path?: string;
+      maxBytes?: number;
+    }
+  | { kind: 'listRevisions'; from: BucketArchive<Verification>; name: string }
+  | { kind: 'compareBucket'; from: BucketArchive<Verification>; server: BucketServer; filter?: string; limit: number }
+  | {
+      kind: 'planEntries';
+      from: BucketArchive<Verification>;
+      server: BucketServer;
+      entries: readonly (EntrySelector & { expectedRevision?: bigint })[];
+    }
+  | {
+      kind: 'restoreEntries';
+      from: BucketArchive<Verification>;
+      server: BucketServer;
+      /** Creation time of the stream that the plan was created for. */
+      created: string;
+      entries: readonly PlannedEntry[];
+      /** Absolute path of the folder in which a subfolder is created for the overwritten values. */
+      overwrittenFolder: string;
+    };
+
+/**
+ * A task that reads or restores the keys or objects of a bucket.
+ *
+ * @typeParam Verification The task that verifies an archive.
+ */
+export type BucketTask<Verification> = { stream: string; bucket: Bucket } & BucketOperation<Verification>;
+
+export interface BucketResultsByKind {
+  listEntries: EntryPage;
+  readEntry: BucketEntry;
+  listRevisions: BucketEntry[];
+  compareBucket: BucketComparison;
+  planEntries: { entries: PlannedEntry[]; warnings: string[] };
+  restoreEntries: Pick<EntryRestoreResult, 'entries' | 'savedIn'>;
+}
