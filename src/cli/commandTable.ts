@@ -69,6 +69,17 @@ export const commandTable = {
     flags: ['parallel'],
     examples: ['verify --directory /mnt/backups --name prod', 'verify /mnt/offsite/2026-03-01T02-30-00Z'],
   },
+  get: {
+    arguments: ['<source>', '<bucket>', '<name>'],
+    summary: 'Print a KV value or an object from a backup',
+    description:
+      "Verifies the bucket's backup, then writes the value of a key or the content of an object. Needs no server. The source is any backup that restore accepts.",
+    flags: ['output', 'revision', 'history'],
+    examples: [
+      'get /mnt/backups/prod/2026-03-01T02-30-00Z CONFIG db.url',
+      'get /mnt/backups/prod/2026-03-01T02-30-00Z FILES logo.png --output logo.png',
+    ],
+  },
   prune: {
     arguments: [],
     summary: 'Delete the backup sets that a retention rule does not need',

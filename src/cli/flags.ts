@@ -82,6 +82,9 @@ export const flags = {
   'keep-monthly': text('months', 'Keep one restore point for each of this many months'),
   'max-age': text('duration', "Maximum age of each stream's latest backup, such as 26h or 7d"),
   'accept-reset': list('stream', 'Accept the loss of messages in this stream'),
+  output: text('file', 'Write the value to this file instead of standard output'),
+  revision: text('number', 'Revision of the key (default: the latest in the backup)'),
+  history: toggle('List the revisions in the backup instead of printing a value'),
   'system-context': text('name', 'Context of the system account, which shows all servers'),
 } satisfies Record<string, Flag>;
 

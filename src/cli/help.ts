@@ -5,7 +5,7 @@ import { readVersion } from './installation';
 
 const toolName = 'jetstream-backup';
 const maxLineLength = 100;
-const leftColumnWidth = 29;
+const leftColumnWidth = 31;
 
 const exitCodeRows: Row[] = [
   ['0    ok', 'The command completed and found no problems'],

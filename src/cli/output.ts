@@ -4,7 +4,11 @@ import { ProgressDisplay } from './progressDisplay';
 import type { Invocation } from './readArguments';
 
 /** A report together with the result or error that it describes. */
-export type Outcome = RunReport & ({ result: object } | { error: PlainError });
+export type Outcome = RunReport &
+  ({ result: object } | { error: PlainError }) & {
+    /** True if the command has written its result to standard output, to which nothing may be added. */
+    isPrinted?: true;
+  };
 
 type LogLevel = 'info' | 'warning' | 'error';
 
@@ -28,6 +32,7 @@ const loggedProblems = new Set<string>();
 /** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */
 export function printOutcome(outcome: Outcome, asJson: boolean): void {
   progress.clear();
+  if (outcome.isPrinted) return;
   if (asJson) {
     // JSON allows C1 control characters in strings, but a terminal would act on them.
     const json = stringifyRedacted({ exitCode: exitCodes[outcome.status], ...outcome });
@@ -64,6 +69,10 @@ export function printLog({ quiet }: Invocation, level: LogLevel, text: string): 
   const label = hasColor && color !== undefined ? `\u001b[${color}m${level}\u001b[0m` : level;
   progress.clear();
   process.stderr.write(`${label}: ${toTerminalText(text)}\n`);
+}
+
+export function clearProgress(): void {
+  progress.clear();
 }
 
 export function printLines(output: NodeJS.WriteStream, lines: readonly string[]): void {

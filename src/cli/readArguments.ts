@@ -1,7 +1,7 @@
 import { isAbsolute, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { findContextNameProblem, messageOf } from '../engine';
-import { checkStreamNames, findUnexpandedPath, resolveUserPath, type PathBase } from '../engine/helpers';
+import { checkStreamNames, findUnexpandedPath, joinNames, resolveUserPath, type PathBase } from '../engine/helpers';
 import { commandTable, isCommand, type CommandName, type CommandSpec } from './commandTable';
 import { commonFlags, connectionFlags, flags, type Flag, type FlagValues } from './flags';
 import { readInteger, usageError } from './usageError';
@@ -14,9 +14,11 @@ export interface Invocation {
   /** The flags as they were specified. The fields below are the validated values of the most common ones. */
   flags: FlagValues;
   context: string | undefined;
+  /** The positional arguments as they were specified. */
+  positionals: readonly string[];
   /** The first positional argument. */
   source: string | undefined;
-  /** The second positional argument. */
+  /** The second positional argument of `copy`. */
   target: string | undefined;
   /** Names and patterns. */
   streams: string[] | undefined;
@@ -60,8 +62,9 @@ export function readArguments(args: string[]): Invocation {
     command,
     flags: values,
     context: values.context,
+    positionals: paths,
     source: source && resolvePath(source, command === 'export' ? 'write' : 'read', 'source'),
-    target: target && resolvePath(target, 'write', 'target'),
+    target: command === 'copy' ? target && resolvePath(target, 'write', 'target') : undefined,
     streams: values.stream,
     exclude: values.exclude,
     ...readDirectory(
@@ -97,10 +100,10 @@ function checkPaths(command: CommandName, paths: readonly string[]): void {
   }
   const requiredCount = spec.arguments.filter((name) => name.startsWith('<')).length;
   if (paths.length < requiredCount || paths.length > spec.arguments.length) {
-    const expected = spec.arguments.map((name) => `one ${name.slice(1, -1)}`).join(' and ');
+    const expected = joinNames(spec.arguments.map((name) => `one ${name.slice(1, -1)}`));
     throw usageError(`The ${command} command ${requiredCount > 0 ? 'needs' : 'accepts only'} ${expected}.`);
   }
-  if (paths.includes('')) throw usageError(`The paths of the ${command} command must not be empty.`);
+  if (paths.includes('')) throw usageError(`The ${command === 'get' ? 'arguments' : 'paths'} of the ${command} command must not be empty.`);
 }
 
 /** Expands `~`, which a shell leaves alone in `--directory=~/backups` and in quotes. */

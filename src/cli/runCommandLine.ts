@@ -5,6 +5,7 @@ import { runBackup } from './commands/backup';
 import { runCopy } from './commands/copy';
 import { runDrift } from './commands/drift';
 import { runExport } from './commands/export';
+import { runGet } from './commands/get';
 import { runList } from './commands/list';
 import { runPrune } from './commands/prune';
 import { runRestore } from './commands/restore';
@@ -24,6 +25,7 @@ const runners: Record<CommandName, CommandRunner> = {
   restore: runRestore,
   list: runList,
   verify: runVerify,
+  get: runGet,
   prune: runPrune,
   status: runStatus,
   copy: runCopy,

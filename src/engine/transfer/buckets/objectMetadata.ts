@@ -8,7 +8,7 @@ import { findTokenProblem } from '../../util/token';
 /** The content of an object's metadata message, which nats.go calls `ObjectInfo`. */
 export interface ObjectMetadata {
   name: string;
-  /** Last token of the subject of the object's chunks. It is never a wildcard, so a purge can use it safely. */
+  /** Last token of the subject of the object's chunks. It is a valid token without wildcards unless `size` is 0. */
   nuid: string;
   size: number;
   chunks: number;
@@ -28,8 +28,9 @@ export function parseObjectMetadata(body: Uint8Array): ObjectMetadata | string {
   const [name, nuid, digest] = [textOf(json['name']), textOf(json['nuid']), textOf(json['digest'])];
   const [size, chunks] = [json['size'] ?? 0, json['chunks'] ?? 0];
   const [, hash] = /^SHA-256=([\w+/-]{43})=?$/i.exec(digest) ?? [];
-  if (findTokenProblem(nuid) !== undefined) return 'its metadata has no valid nuid';
   if (!isCount(size) || !isCount(chunks)) return 'its metadata has no valid size or chunk count';
+  // nats.js writes links without a nuid.
+  if (size > 0 && findTokenProblem(nuid) !== undefined) return 'its metadata has no valid nuid';
   if (digest !== '' && hash === undefined) return 'its metadata has no valid SHA-256 digest';
   return {
     ...{ name, nuid, size, chunks, json },

@@ -1,0 +1,93 @@
+import { isUtf8 } from 'node:buffer';
+import {
+  BucketClient,
+  findBucketByName,
+  forwardRunEvents,
+  reportEntryError,
+  toBackupError,
+  toPlainError,
+  type BackedUpBucket,
+  type EntrySelector,
+} from '../../engine';
+import { countOf, escapeInvisible, formatBytes } from '../../engine/helpers';
+import { formatTable } from '../formatTable';
+import { workerFile } from '../installation';
+import { clearProgress, createEventLogger, type Outcome } from '../output';
+import { resolvePath, type Invocation } from '../readArguments';
+import { usageError } from '../usageError';
+
+/** A `get` command whose bucket has been found. */
+interface Lookup {
+  client: BucketClient;
+  location: BackedUpBucket;
+  selector: EntrySelector;
+  log: ReturnType<typeof createEventLogger>;
+  signal: AbortSignal;
+}
+
+export async function runGet(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+  const { source = '', positionals, flags } = invocation;
+  const [, bucketName = '', name = ''] = positionals;
+  const selector = { name, ...(flags.revision !== undefined && { revision: readRevision(flags.revision) }) };
+  const path = flags.output === undefined || flags.output === '-' ? undefined : resolvePath(flags.output, 'write', '--output');
+  if (flags.history && (flags.output ?? flags.revision) !== undefined)
+    throw usageError('--history cannot be combined with --output or --revision.');
+  if (flags.json && !flags.history && path === undefined)
+    throw usageError('With --json, specify a file for the value with --output.');
+  const client = new BucketClient(workerFile);
+  try {
+    const location = { source, bucket: await findBucketByName(source, bucketName, signal) };
+    const lookup = { client, location, selector, log: createEventLogger(invocation), signal };
+    if (flags.history) return await listHistory(lookup);
+    if (path !== undefined) return await saveValue(lookup, path);
+    await (process.stdout.isTTY && flags.output === undefined ? printText(lookup) : pipeValue(lookup));
+    return { status: 'ok', details: [], summary: '', result: {}, isPrinted: true };
+  } catch (error) {
+    return { ...reportEntryError(error), error: toPlainError(error) };
+  } finally {
+    await client.dispose();
+  }
+}
+
+function readRevision(text: string): bigint {
+  if (!/^[1-9]\d{0,18}$/.test(text)) throw usageError('--revision must be a positive whole number.');
+  return BigInt(text);
+}
+
+async function listHistory({ client, location, selector: { name }, log, signal }: Lookup): Promise<Outcome> {
+  const result = await forwardRunEvents(client.readHistory({ ...location, name }, signal), log);
+  const { revisions } = result;
+  const rows = revisions.map(({ revision, time, state, size }) => [String(revision), time, state, formatBytes(size)]);
+  return {
+    status: rows.length === 0 ? 'failed' : 'ok',
+    details: rows.length === 0 ? [] : formatTable([['REVISION', 'TIME', 'STATE', 'SIZE'], ...rows]),
+    summary: `The backup has ${countOf(rows.length, 'revision')} of ${JSON.stringify(name)}.`,
+    result,
+  };
+}
+
+async function saveValue({ client, location, selector, log, signal }: Lookup, path: string): Promise<Outcome> {
+  const read = await forwardRunEvents(client.save(location, selector, path, signal), log);
+  const { entry, target = entry } = read;
+  const summary = `Saved revision ${entry.revision} of ${JSON.stringify(entry.name)} (${formatBytes(target.size)}) to ${path}`;
+  return { status: 'ok', details: [], summary, result: { bucket: location.bucket, ...read, path } };
+}
+
+async function pipeValue({ client, location, selector, log, signal }: Lookup): Promise<void> {
+  try {
+    await forwardRunEvents(client.pipe(location, selector, process.stdout, signal), log);
+  } catch (error) {
+    // A reader such as `head` may stop early.
+    const { cause } = toBackupError(error);
+    if (!(cause instanceof Error && 'code' in cause && cause.code === 'EPIPE')) throw error;
+  }
+}
+
+/** Prints a value on a terminal, which its control characters must not affect. */
+async function printText({ client, location, selector, log, signal }: Lookup): Promise<void> {
+  const { value } = await forwardRunEvents(client.read(location, selector, signal), log);
+  if (!isUtf8(value)) throw usageError('The value is not text. Redirect standard output, or specify --output.');
+  const text = new TextDecoder().decode(value).replace(/\r?\n$/, '');
+  clearProgress();
+  process.stdout.write(`${text.replaceAll('\r\n', '\n').replace(/[^\n\t]+/g, (run) => escapeInvisible(run))}\n`);
+}
