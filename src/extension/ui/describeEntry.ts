@@ -32,7 +32,7 @@ export function quoteEntryName(name: string): string {
 /** Describes what an entry holds: its size, the target of a link, or why it has no value. */
 export function describeEntryContent({ state, problem, link, size }: BucketEntry): string {
   if (state !== 'present') return absentStateNames[state];
-  if (problem !== undefined) return t('invalid');
+  if (problem !== undefined) return t('damaged');
   if (link === undefined) return formatBytes(size);
   return t('link to {0}', link.name === undefined ? link.bucket : `${link.bucket}/${shortenEntryName(link.name)}`);
 }

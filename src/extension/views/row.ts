@@ -1,6 +1,6 @@
 import type { MarkdownString, TreeItem } from 'vscode';
 import { toBackupError, type BackupError } from '../../engine';
-import type { CommandTarget } from '../ids';
+import type { CommandTarget, EntryListTarget, EntryTarget } from '../ids';
 
 /** Time during which the user may still be reading a tooltip. Rendering the row again would close the tooltip. */
 const tooltipGraceMs = 10_000;
@@ -16,6 +16,8 @@ export abstract class Row implements CommandTarget {
   declare readonly server?: string;
   declare readonly source?: string;
   declare readonly path?: string;
+  declare readonly entries?: readonly EntryTarget[];
+  declare readonly entryList?: EntryListTarget;
   /** Returns the view's selection. Set by the view that renders the row. */
   selectedWith?: () => readonly Row[];
   /** Renders the row again. Set by the view that renders the row. */

@@ -25,7 +25,7 @@ const changes: Readonly<Record<Change, { label: string; icon: ThemeIcon }>> = {
 
 /** The differences between a bucket's backup and the server, grouped by the kind of change. */
 export class ComparisonRow extends Row implements EntryListTarget {
-  readonly entryList: EntryListTarget = this;
+  override readonly entryList: EntryListTarget = this;
   readonly origin: BucketPair;
   readonly filter: string;
 
@@ -79,7 +79,7 @@ export class ComparisonRow extends Row implements EntryListTarget {
 
 /** The entries with one kind of change. Restoring the row restores all of them, so that requires a complete list. */
 class ChangeGroupRow extends Row {
-  readonly entries: readonly EntryTarget[];
+  override readonly entries: readonly EntryTarget[];
   private readonly differences: readonly EntryDifference[];
 
   constructor(

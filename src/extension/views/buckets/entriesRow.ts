@@ -12,7 +12,7 @@ import { ShowMoreRow } from './showMoreRow';
 
 /** The keys or objects of a bucket. A live bucket is listed again only on request, and is marked when it changes. */
 export class EntriesRow extends Row implements EntryListTarget {
-  readonly entryList: EntryListTarget = this;
+  override readonly entryList: EntryListTarget = this;
   private readonly id: string;
 
   /**

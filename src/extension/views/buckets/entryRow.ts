@@ -24,7 +24,7 @@ const clickCommands = { open: 'openEntry', compare: 'compareEntry', history: 'sh
 
 /** A key or object at one revision. */
 export class EntryRow extends Row {
-  readonly entries: readonly [EntryTarget];
+  override readonly entries: readonly [EntryTarget];
 
   constructor(
     parent: Row,
@@ -56,7 +56,7 @@ export class EntryRow extends Row {
     return buildTooltip(
       entry.name,
       lines,
-      entry.problem === undefined ? undefined : { text: entry.problem },
+      entry.problem === undefined ? undefined : { text: t('The object is damaged: {0}.', entry.problem) },
       hasHistory ? { text: t('Click to find earlier revisions in the backups.'), icon: 'info' } : undefined,
     );
   }

@@ -15,7 +15,7 @@ const maxNamedBackups = 3;
 
 /** The revisions of a key or object in the backups, newest first. */
 export class HistoryRow extends Row implements EntryListTarget {
-  readonly entryList: EntryListTarget = this;
+  override readonly entryList: EntryListTarget = this;
   readonly origin: BucketTarget;
 
   constructor(

@@ -9,7 +9,7 @@ export class ShowMoreRow extends Row {
   /** @param total Undefined if the total is not known. */
   constructor(
     parent: Row,
-    readonly entryList: EntryListTarget,
+    override readonly entryList: EntryListTarget,
     private readonly shownCount: number,
     private readonly total: number | undefined,
   ) {

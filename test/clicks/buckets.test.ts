@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { CliBuckets } from '../support/buckets/cliBuckets';
+import { createBackup } from '../support/disk/backupSetFixtures';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
+import { eventually } from '../support/eventually';
+import { startNatsServer } from '../support/servers/natsServer';
+import { natsServerVersions } from '../support/servers/tools';
+import { openWithContexts } from '../support/vscode/openWithContexts';
+
+const themes = { dark: 'Default Dark Modern', light: 'Default Light Modern', contrast: 'Default High Contrast' };
+const [goodFlags, badFlags] = ['{"checkout":true,"limit":100}', '{"checkout":false}'];
+
+describe('Keys and objects in the workbench @full', () => {
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  const report = randomBytes(400_000);
+
+  /** Backs up two buckets, lets `incident` change them, and opens VS Code with two contexts. */
+  async function startScenario(incident: (cli: CliBuckets) => Promise<unknown>, theme = themes.dark) {
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    const cli = await new CliBuckets(url).create();
+    await cli.putKeys({ 'feature.flags': goodFlags, 'db.host': 'db1', 'db.port': '5432' });
+    await cli.putObject('reports/q3.pdf', report);
+    await cli.putObject('**notes** $(bug) [a](b).md', 'text');
+    const backUp = () => createBackup(url, 'shop', temp('workspace', 'jetstream-backups'));
+    await backUp();
+    await incident(cli);
+    const settings = { 'workbench.colorTheme': theme };
+    const vscode = cleanUp(await openWithContexts(temp(), { dev: { url }, shop: { url } }, { settings }), (each) =>
+      each.close(),
+    );
+    await vscode.openContainer('JetStream');
+    await vscode.widenSideBar(480);
+    return { cli, vscode, backUp };
+  }
+
+  it('restores an overwritten key in five steps', async () => {
+    const { cli, vscode, backUp } = await startScenario((nats) => nats.putKeys({ 'feature.flags': badFlags }));
+    // The newest backup already has the wrong value.
+    await backUp();
+
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    await vscode.expandTreeRow('Contexts', /^KV_config/);
+    await vscode.clickRowButton('Contexts', /^feature\.flags/, 'Show History in Backups');
+    await vscode.clickRowButton('History in Backups', /^Revision 1/, 'Restore…');
+    await vscode.waitForDialog(/Restore "feature\.flags" into shop\?/);
+    await vscode.screenshot('bucket-key-plan');
+    await vscode.answerDialog('Overwrite');
+
+    await vscode.waitForNotification(/Restored "feature\.flags" into shop\. The previous values are saved in/);
+    assert.equal(await cli.getKey('feature.flags'), goodFlags);
+    await vscode.treeRow('Contexts', new RegExp(`^feature\\.flags${goodFlags.length} B`));
+    await vscode.screenshot('bucket-key-restored');
+  });
+
+  it('restores a deleted object in five steps', async () => {
+    const { cli, vscode } = await startScenario((nats) =>
+      nats.run('object', 'del', 'files', 'reports/q3.pdf', '--force'),
+    );
+
+    await vscode.expandTreeRow('Backups', /^shop/);
+    await vscode.expandTreeRow('Backups', /^OBJ_files/);
+    await vscode.clickRowButton('Backups', /^reports\/q3\.pdf/, 'Restore…');
+    await vscode.pickQuickPick('shop');
+    await vscode.waitForDialog(/Restore "reports\/q3\.pdf" into shop\?/);
+    await vscode.screenshot('bucket-object-plan');
+    await vscode.answerDialog('Restore');
+
+    await vscode.waitForNotification(/Restored "reports\/q3\.pdf" into shop\./);
+    assert.ok((await cli.getObject('reports/q3.pdf')).equals(report));
+  });
+
+  it('opens an object on a click, and saves it under its last path segment', async () => {
+    const { vscode } = await startScenario(() => Promise.resolve());
+    await vscode.expandTreeRow('Backups', /^shop/);
+    await vscode.expandTreeRow('Backups', /^OBJ_files/);
+    assert.match(
+      await vscode.readRowTooltip('Backups', /notes/, 'bucket-tooltip'),
+      /^\*\*notes\*\* \$\(bug\) \[a\] ?\(b\)\.md/,
+    );
+    const entries = ['Open', 'Compare with Server', 'Show History in Backups', 'Save As…', 'Restore…'];
+    assert.deepEqual(await vscode.readMenuEntries('Backups', /^reports/), entries);
+    await (await vscode.treeRow('Backups', /^reports/)).locator('.label-name').click();
+    await eventually(async () => assert.match(await vscode.editorText(), /The content is binary/));
+    await vscode.screenshot('bucket-binary');
+
+    await vscode.runContextMenuEntry('Backups', /^reports/, 'Save As…');
+    const path = temp('workspace', 'q3.pdf');
+    await eventually(async () => assert.equal(await vscode.quickInput.locator('input.input').inputValue(), path));
+    await vscode.quickInput.getByRole('button', { name: 'OK' }).click();
+    await vscode.waitForNotification(/Saved "reports\/q3\.pdf"/);
+    assert.ok(readFileSync(path).equals(report));
+  });
+
+  for (const [name, theme] of Object.entries(themes)) {
+    it(`compares a bucket and restores from the differences in the ${name} theme`, async () => {
+      const { cli, vscode } = await startScenario(async (nats) => {
+        await nats.putKeys({ 'feature.flags': badFlags, 'db.user': 'app' });
+        await nats.run('kv', 'del', 'config', 'db.host', '--force');
+      }, theme);
+      const view = 'Bucket Comparison';
+      await vscode.expandTreeRow('Backups', /^shop/);
+      await vscode.expandTreeRow('Backups', /^KV_config/);
+      await vscode.clickRowButton('Backups', /^Keys/, 'Compare Bucket with Server…');
+      await (await vscode.treeRow(view, /^feature\.flags/)).locator('.label-name').click();
+      await vscode.page.locator('.monaco-diff-editor .line-insert').first().waitFor();
+      await vscode.screenshot(`bucket-comparison-${name}`);
+
+      await vscode.page.locator('.editor-actions').getByRole('button', { name: 'Restore…' }).click();
+      await vscode.waitForDialog(/Restore "feature\.flags" into shop\?/);
+      await vscode.screenshot(`bucket-plan-${name}`);
+      await vscode.answerDialog('Overwrite');
+      await vscode.waitForTreeRowRemoval(view, /^Changed/);
+      await vscode.clickRowButton(view, /^Deleted/, 'Restore…');
+      await vscode.answerDialog('Restore');
+      await vscode.treeRow(view, /^3 keys unchanged/);
+      const values = await Promise.all(['feature.flags', 'db.host', 'db.user'].map((key) => cli.getKey(key)));
+      assert.deepEqual(values, [goodFlags, 'db1', 'app']);
+
+      await vscode.clickRowButton(view, /^db\.user/, 'Show History in Backups');
+      await vscode.treeRow('History in Backups', /^No value was found/);
+      await vscode.clickRowButton('Backups', /^feature\.flags/, 'Show History in Backups');
+      await vscode.treeRow('History in Backups', /^Revision 1/);
+      await vscode.screenshot(`bucket-history-${name}`);
+      await vscode.clickRowButton('History in Backups', /^feature\.flags/, 'Close');
+      await vscode.view('History in Backups').waitFor({ state: 'hidden' });
+    });
+  }
+});
