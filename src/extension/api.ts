@@ -6,7 +6,6 @@
  * with a {@link BackupError}, whose `code` identifies the problem and whose `option` names the option. Results are
  * plain JSON.
  */
-import type { CancellationToken } from 'vscode';
 import type {
   AcceptResetResult,
   BackupConfigurationResult,
@@ -21,14 +20,11 @@ import type {
   DeleteBackupResult,
   EntryHistory,
   EntryPage,
-  EntryRestoreResult,
   ExportTgzResult,
   ExtractToStoreResult,
   GoneFile,
   JsonObject,
-  PlannedEntry,
   PruneBackupsResult,
-  ReadEntry,
   RecoveryReport,
   RemovePeerResult,
   RemoveResult,
@@ -39,6 +35,17 @@ import type {
   StepDownResult,
   VerifyResult,
 } from '../engine';
+import type {
+  CompareBucketOptions,
+  GetEntryHistoryOptions,
+  GetEntryOptions,
+  GetEntryResult,
+  ListEntriesOptions,
+  RestoreEntriesOptions,
+  RestoreEntriesResult,
+  WithStringRevisions,
+} from './api/bucketTypes';
+import type { Cancellable, Writing } from './api/sharedOptions';
 
 export type {
   AcceptResetResult,
@@ -89,22 +96,8 @@ export type {
   VerifyProblem,
   VerifyResult,
 } from '../engine';
-export type { BackupError };
-
-/** Options shared by all long-running commands. */
-export interface Cancellable {
-  /** Token that cancels the operation. The result reports the work that was done before the cancellation. */
-  token?: CancellationToken;
-}
-
-/** Options shared by all commands that change something on a context's server. */
-export interface Writing {
-  /**
-   * The context's name, repeated as confirmation. Required for a context that is listed in the
-   * `jetstream.protectedContexts` setting. Pass a list if the call writes to several protected contexts.
-   */
-  confirmContext?: string | string[];
-}
+export type * from './api/bucketTypes';
+export type { BackupError, Cancellable, Writing };
 
 /** Options shared by `backupStream` and `backupAccount`. */
 export interface BackupOptions extends Cancellable {
@@ -756,101 +749,6 @@ export interface ScaleReplicasOptions extends Cancellable, Writing {
 export interface OpenBackupFolderOptions {
   /** Absolute path of a backup set, a backup folder written by the NATS CLI, or a folder that contains either. */
   source: string;
-}
-
-/** A result whose revisions are decimal strings, because they can exceed 2^53. */
-export type WithStringRevisions<T> = T extends bigint
-  ? string
-  : T extends object
-    ? { [Key in keyof T]: WithStringRevisions<T[Key]> }
-    : T;
-
-/** Options shared by the commands for entries, which are the keys of a KV bucket or the objects of an object store. */
-export interface BucketOptions extends Cancellable {
-  /** Name of the bucket's stream, such as `KV_config` or `OBJ_files`. */
-  stream: string;
-  /** Name of the context that has the bucket. */
-  context?: string;
-  /** Path of a backup that contains the bucket, absolute or relative to the first workspace folder. */
-  source?: string;
-  /** Whether to read from the server even if a large reply could close a leaf node connection. Default: false. */
-  force?: boolean;
-}
-
-/** Options of `jetstream.listEntries`, which lists keys or objects by name. Specify either `context` or `source`. */
-export interface ListEntriesOptions extends BucketOptions {
-  /**
-   * Text that a name must contain, ignoring case. For keys, a filter with the wildcard token `*` or `>` is a subject
-   * filter instead. Default: all entries.
-   */
-  filter?: string;
-  /** The `next` value of the previous page. Default: the first page. */
-  after?: string;
-  /** Maximum number of entries, from 1 to 10,000. Default: 100. */
-  limit?: number;
-}
-
-/** Options of `jetstream.getEntry`, which reads a value or object. Specify either `context` or `source`. */
-export interface GetEntryOptions extends BucketOptions {
-  /** The key, or the object's name. */
-  name: string;
-  /** Default: the latest revision. */
-  revision?: string;
-  /** File to save the content in, instead of returning it. Required for more than 16 MiB. */
-  target?: string;
-  /** Whether to replace `target` if it exists. Default: false. */
-  overwrite?: boolean;
-}
-
-export interface GetEntryResult extends WithStringRevisions<ReadEntry> {
-  /** The content in Base64. Absent if it was saved to a file. */
-  base64?: string;
-  /** The content as text. Absent if it is binary or was saved to a file. */
-  text?: string;
-}
-
-/**
- * Options of `jetstream.getEntryHistory`, which lists the backed-up revisions of a key or object. It reads all backups
- * of `context`, the backup at `source`, or both, and does not use the server.
- */
-export interface GetEntryHistoryOptions extends Omit<BucketOptions, 'force'> {
-  /** The key, or the object's name. */
-  name: string;
-}
-
-/** Options of `jetstream.compareBucket`, which compares the keys or objects in a backup with those on the server. */
-export interface CompareBucketOptions extends BucketOptions {
-  context: string;
-  source: string;
-  /** Restricts the comparison to matching names, as in {@link ListEntriesOptions}. */
-  filter?: string;
-  /** Maximum number of differences to list, from 1 to 10,000. Default: 10,000. */
-  limit?: number;
-}
-
-/** A key or object to restore. */
-export interface EntryToRestoreOptions {
-  name: string;
-  /** Revision in the backup. Default: the latest. */
-  revision?: string;
-  /** Revision that the server must have, or `"0"` for none. Default: the revision that it has when the call starts. */
-  expectedRevision?: string;
-}
-
-/** Options of `jetstream.restoreEntries`, which writes keys or objects from a backup to the server as new revisions. */
-export interface RestoreEntriesOptions extends BucketOptions, Writing {
-  context: string;
-  source: string;
-  /** The keys or objects to restore. A string is short for `{ name }`. */
-  entries: string | (string | EntryToRestoreOptions)[];
-  /** Whether to return the plan without writing. Default: false. */
-  dryRun?: boolean;
-}
-
-/** The plan and its outcome. After a dry run, `entries` is empty. */
-export interface RestoreEntriesResult extends WithStringRevisions<EntryRestoreResult> {
-  plan: WithStringRevisions<PlannedEntry>[];
-  warnings: string[];
 }
 
 /** The operations that are available to other extensions, key bindings, tasks and tests. */

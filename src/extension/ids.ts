@@ -220,7 +220,8 @@ export interface EntryListTarget {
   readonly filter?: string;
   setFilter?(filter: string): Promise<void>;
   showMore?(): Promise<void>;
-  refresh(): Promise<void>;
+  /** @param force Whether to allow reads that could close a leaf node connection. */
+  refresh(force?: boolean): Promise<void>;
 }
 
 /**

@@ -9,8 +9,8 @@ import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { openWithContexts } from '../support/vscode/openWithContexts';
+import type { VscodeOptions } from '../support/vscode/servedVscode';
 
-const themes = { dark: 'Default Dark Modern', light: 'Default Light Modern', contrast: 'Default High Contrast' };
 const [goodFlags, badFlags] = ['{"checkout":true,"limit":100}', '{"checkout":false}'];
 
 describe('Keys and objects in the workbench @full', () => {
@@ -20,7 +20,10 @@ describe('Keys and objects in the workbench @full', () => {
   const report = randomBytes(400_000);
 
   /** Backs up two buckets, lets `incident` change them, and opens VS Code with two contexts. */
-  async function startScenario(incident: (cli: CliBuckets) => Promise<unknown>, theme = themes.dark) {
+  async function startScenario(
+    incident: (cli: CliBuckets) => Promise<unknown>,
+    theme: VscodeOptions['theme'] = 'dark',
+  ) {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     const cli = await new CliBuckets(url).create();
     await cli.putKeys({ 'feature.flags': goodFlags, 'db.host': 'db1', 'db.port': '5432' });
@@ -29,8 +32,7 @@ describe('Keys and objects in the workbench @full', () => {
     const backUp = () => createBackup(url, 'shop', temp('workspace', 'jetstream-backups'));
     await backUp();
     await incident(cli);
-    const settings = { 'workbench.colorTheme': theme };
-    const vscode = cleanUp(await openWithContexts(temp(), { dev: { url }, shop: { url } }, { settings }), (each) =>
+    const vscode = cleanUp(await openWithContexts(temp(), { dev: { url }, shop: { url } }, { theme }), (each) =>
       each.close(),
     );
     await vscode.openContainer('JetStream');
@@ -96,8 +98,8 @@ describe('Keys and objects in the workbench @full', () => {
     assert.ok(readFileSync(path).equals(report));
   });
 
-  for (const [name, theme] of Object.entries(themes)) {
-    it(`compares a bucket and restores from the differences in the ${name} theme`, async () => {
+  for (const theme of ['dark', 'light', 'highContrast'] as const) {
+    it(`compares a bucket and restores from the differences in the ${theme} theme`, async () => {
       const { cli, vscode } = await startScenario(async (nats) => {
         await nats.putKeys({ 'feature.flags': badFlags, 'db.user': 'app' });
         await nats.run('kv', 'del', 'config', 'db.host', '--force');
@@ -108,11 +110,11 @@ describe('Keys and objects in the workbench @full', () => {
       await vscode.clickRowButton('Backups', /^Keys/, 'Compare Bucket with Server…');
       await (await vscode.treeRow(view, /^feature\.flags/)).locator('.label-name').click();
       await vscode.page.locator('.monaco-diff-editor .line-insert').first().waitFor();
-      await vscode.screenshot(`bucket-comparison-${name}`);
+      await vscode.screenshot(`bucket-comparison-${theme}`);
 
       await vscode.page.locator('.editor-actions').getByRole('button', { name: 'Restore…' }).click();
       await vscode.waitForDialog(/Restore "feature\.flags" into shop\?/);
-      await vscode.screenshot(`bucket-plan-${name}`);
+      await vscode.screenshot(`bucket-plan-${theme}`);
       await vscode.answerDialog('Overwrite');
       await vscode.waitForTreeRowRemoval(view, /^Changed/);
       await vscode.clickRowButton(view, /^Deleted/, 'Restore…');
@@ -125,7 +127,7 @@ describe('Keys and objects in the workbench @full', () => {
       await vscode.treeRow('History in Backups', /^No value was found/);
       await vscode.clickRowButton('Backups', /^feature\.flags/, 'Show History in Backups');
       await vscode.treeRow('History in Backups', /^Revision 1/);
-      await vscode.screenshot(`bucket-history-${name}`);
+      await vscode.screenshot(`bucket-history-${theme}`);
       await vscode.clickRowButton('History in Backups', /^feature\.flags/, 'Close');
       await vscode.view('History in Backups').waitFor({ state: 'hidden' });
     });

@@ -12,6 +12,7 @@ import { createBucketApi, type BucketCommandName } from './bucketApi';
 import { BucketPrompts, promptForFilter } from './bucketPrompts';
 import { EntryActions, type EntryServices } from './entryActions';
 import { EntryRestorePrompts } from './entryRestorePrompts';
+import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 /**
  * Creates the commands for keys and objects. Rows and documents have their own commands, because the titles in the
@@ -86,7 +87,8 @@ export function createBucketCommands(
           if (filter !== undefined) await list.setFilter?.(filter);
         }),
       showMoreEntries: ({ entryList }) => ifChosen(entryList, (list) => list.showMore?.()),
-      refreshEntries: ({ entryList }) => ifChosen(entryList, (list) => list.refresh()),
+      refreshEntries: ({ entryList }) =>
+        ifChosen(entryList, (list) => withLeafNodeConsent(list.origin, ({ force }) => list.refresh(force))),
       closeBucketView: () => Promise.resolve(bucketView.close()),
     },
   };

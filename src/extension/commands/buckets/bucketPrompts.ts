@@ -9,6 +9,7 @@ import { t } from '../../ui/l10n';
 import { pickMany, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { chooseBackup } from '../backup/chooseBackup';
 import type { ContextPrompts } from '../contexts/contextPrompts';
+import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 /** Maximum number of entries in a quick pick. A larger bucket must be filtered first. */
 const maxEntryChoices = 1000;
@@ -80,7 +81,9 @@ export class BucketPrompts {
     const stream = streamNameOf(origin.bucket);
     let filter: string | undefined = '';
     while (filter !== undefined) {
-      const page = await this.buckets.list(origin, { limit: maxEntryChoices, ...(filter !== '' && { filter }) });
+      const query = { limit: maxEntryChoices, ...(filter !== '' && { filter }) };
+      const page = await withLeafNodeConsent(origin, (allowed) => this.buckets.list((origin = allowed), query));
+      if (page === undefined) break;
       // A name can be part of too many longer names, so also accept an exact match.
       if (page.next === undefined || page.entries.some(({ name }) => name === filter)) {
         const entries = page.entries.filter(({ state }) => canBeDeleted || state === 'present');

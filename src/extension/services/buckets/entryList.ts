@@ -19,7 +19,7 @@ export class EntryList {
 
   constructor(
     private readonly buckets: Pick<Buckets, 'list'>,
-    readonly origin: BucketTarget,
+    public origin: BucketTarget,
   ) {}
 
   /** Whether the bucket has changed since it was listed. */

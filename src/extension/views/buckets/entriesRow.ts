@@ -8,6 +8,7 @@ import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { EntryRow, hasContent, type EntryAction } from './entryRow';
+import { ListAnywayRow } from './listAnywayRow';
 import { ShowMoreRow } from './showMoreRow';
 
 /** The keys or objects of a bucket. A live bucket is listed again only on request, and is marked when it changes. */
@@ -68,21 +69,28 @@ export class EntriesRow extends Row implements EntryListTarget {
     await this.reloadChildren();
   }
 
-  async refresh(): Promise<void> {
+  async refresh(force = false): Promise<void> {
+    if (force) this.list.origin = { ...this.origin, force };
     this.list.reset();
     await this.reloadChildren();
+    // Rethrow a failure, so that the command can prompt for `force`.
+    await this.list.read();
   }
 
   protected override async load(): Promise<Row[]> {
-    const { entries, next, total, mayHaveRemoved } = await this.list.read();
+    const { entries, next, total, mayHaveRemoved, subjectsOf } = await this.list.read();
     const rows: Row[] = entries.map((entry) => this.createEntryRow(entry));
     if (next !== undefined) rows.push(new ShowMoreRow(this, this, entries.length, total));
     if (rows.length === 0) return [new InfoRow(this, this.emptyText)];
-    if (!mayHaveRemoved) return rows;
-    return [new InfoRow(this, t('May include entries that limits had removed before the backup')), ...rows];
+    const notes = [
+      ...(subjectsOf === undefined ? [] : [t('Stored under the subjects of bucket {0}', subjectsOf)]),
+      ...(mayHaveRemoved ? [t('May include entries that limits had removed before the backup')] : []),
+    ];
+    return [...notes.map((note) => new InfoRow(this, note)), ...rows];
   }
 
   protected override createFailureRow(error: BackupError): Row {
+    if (error.option === 'force') return new ListAnywayRow(this, this);
     const { source, context, bucket } = this.origin;
     const canRetry = source === undefined && this.parent !== undefined;
     return new ErrorRow(this, error, canRetry ? { context, stream: streamNameOf(bucket) } : {});

@@ -1,0 +1,16 @@
+import type { CancellationToken } from 'vscode';
+
+/** Options shared by all long-running commands. */
+export interface Cancellable {
+  /** Token that cancels the operation. The result reports the work that was done before the cancellation. */
+  token?: CancellationToken;
+}
+
+/** Options shared by all commands that change something on a context's server. */
+export interface Writing {
+  /**
+   * The context's name, repeated as confirmation. Required for a context that is listed in the
+   * `jetstream.protectedContexts` setting. Pass a list if the call writes to several protected contexts.
+   */
+  confirmContext?: string | string[];
+}
