@@ -78,7 +78,7 @@ describe('the restore review screen @full', () => {
     await page.keyboard.press('Backspace');
     await tabTo('Subjects to restore');
     await page.keyboard.type('orders.eu');
-    await review.waitFor(/2 kept, 2 dropped/);
+    await review.waitFor(/2 kept\s2 dropped/);
     await vscode.screenshot('review-filtered');
     await review.button('Restore').waitFor();
     await page.keyboard.press('ControlOrMeta+Enter');

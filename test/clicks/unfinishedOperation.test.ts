@@ -54,6 +54,16 @@ describe('Replace operations whose process was killed', () => {
     await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replacement of ORDERS/);
     assert.deepEqual(await readPayloads(url, 'ORDERS'), ['old', 'new']);
 
+    // The review of a restore reports the operation even though it skips the stream.
+    await vscode.runCommand('JetStream: Restore Streams…');
+    await vscode.pickNewestBackup();
+    await vscode.review.waitFor(/replacement of stream EVENTS in shop.*did not finish/);
+    await vscode.screenshot('unfinished-review');
+    await vscode.review.press('Resolve Unfinished Operation…');
+    await vscode.quickPickRow('Finish…').waitFor();
+    await vscode.page.keyboard.press('Escape');
+    await vscode.review.close();
+
     await vscode.clickRowButton('Recovery', /^Unfinished replacement of EVENTS/, 'Resolve Unfinished Operation…');
     await vscode.screenshot('unfinished-choices');
     await vscode.pickQuickPick('Finish…');

@@ -163,7 +163,7 @@ describe('the prompts of a restore', () => {
     await review.settled();
     review.edit('CACHE', 'until', '3');
     await review.press('Restore');
-    assert.deepEqual(review.row('CACHE').cells[1], { text: '4 messages', detail: '3 kept, 1 dropped' });
+    assert.deepEqual(review.row('CACHE').cells[1], { text: '4 messages', detail: '3 kept\n1 dropped' });
     await prompts.notification(/Restored 2 streams into spare/);
     await command;
     const { messages } = await readStream(origin, 'CACHE');

@@ -95,6 +95,17 @@ describe('the restore review', () => {
     assert.deepEqual(review.rows[0]?.typed, {});
   });
 
+  it('does not apply the subjects and outputs of a copy to a replace', async () => {
+    const { review, calls, settled, edit } = openReview(['A'], { existing: ['A'] });
+    review.apply({ kind: 'action', row: 0, value: 'rename' });
+    edit(0, 'subjects', 'copy.>');
+    edit(0, 'outputs', 'inactive');
+    review.apply({ kind: 'action', row: 0, value: 'replace' });
+    await settled();
+    const { overrides, inactive } = calls.at(-1)?.request ?? {};
+    assert.deepEqual([overrides, inactive], [{ config: {} }, 'copiesInSameAccount']);
+  });
+
   it('plans only the edited stream, once for several keystrokes', async () => {
     const { review, calls, settled, edit, plannedStreams } = openReview(['A', 'B', 'C']);
     await settled();
@@ -199,7 +210,10 @@ describe('the restore review', () => {
     for (const row of review.rows) row.isExpanded = false;
     review.apply({ kind: 'action', row: 'all', value: 'replace' });
     const { rows, notes, status } = await settled();
-    assert.deepEqual([rows.length, notes.map(({ text }) => text)], [51, ['Each stream to restore: Shared.']]);
+    assert.deepEqual(
+      [rows.length, notes.map(({ text }) => text)],
+      [51, ['Each stream to restore: Shared.', 'The warnings or errors of S999 are not on this page.']],
+    );
     assert.match(status.text, /^This deletes S999 on the server, after a safety backup\./);
     review.apply({ kind: 'list', query: '', hasOnlyWarnings: true, page: 7 });
     const listed = (await settled()).rows.map(({ name, notes: own }) => [name, ...own.map(({ text }) => text)]);

@@ -23,15 +23,19 @@ export function buildReviewView(review: RestoreReview): ReviewView {
   const noted = choices.map((choice) => ({ choice, notes: dropRepeats(listNotes(review, choice)) }));
   const shared = findSharedNotes(noted.flatMap(({ choice, notes }) => (isUpload(choice.action) ? [notes] : [])));
   const query = list.query.trim().toLowerCase();
-  const matching = noted
-    .map(({ choice, notes }) => ({ choice, notes: notes.filter(({ text }) => !shared.has(text)) }))
+  const listed = noted.map(({ choice, notes }) => {
+    const own = notes.filter(({ text }) => !shared.has(text));
+    return { choice, notes: own, hasWarnings: own.some(({ severity }) => severity !== 'info') };
+  });
+  const matching = listed
     .filter(({ choice }) => choice.row.stream.toLowerCase().includes(query))
-    .filter(
-      ({ choice, notes }) =>
-        !list.hasOnlyWarnings || choice.row.isExpanded || notes.some(({ severity }) => severity !== 'info'),
-    );
+    // An expanded row stays, because it has no warnings while the user edits it.
+    .filter(({ choice, hasWarnings }) => !list.hasOnlyWarnings || hasWarnings || choice.row.isExpanded);
   const listView = describeList(review, matching.length);
   const displayed = matching.slice(listView.page * pageSize, (listView.page + 1) * pageSize);
+  const unseen = listed.flatMap((each) =>
+    each.hasWarnings && !displayed.includes(each) ? each.choice.row.stream : [],
+  );
   const { server, caution } = review.plannedTarget ?? {};
   return {
     revision: review.revision,
@@ -45,6 +49,14 @@ export function buildReviewView(review: RestoreReview): ReviewView {
       ...[...shared.values()].map(({ severity, text }) => createNote(severity, t('Each stream to restore: {0}', text))),
       ...(caution === undefined ? [] : [createNote('info', caution)]),
       ...explainActions(review),
+      ...(unseen.length === 0
+        ? []
+        : [
+            createNote(
+              'warning',
+              t('The warnings or errors of {0} are not on this page.', formatStreamNameOrCount(unseen)),
+            ),
+          ]),
     ],
     columns: [
       t('Stream'),

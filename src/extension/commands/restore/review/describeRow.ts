@@ -92,7 +92,7 @@ function describeServer(review: RestoreReview, { row }: RowChoice): Cell {
 function describeBackup({ row: { backedUp } }: RowChoice, planned: PlannedStream | undefined): Cell {
   if (planned?.filtered !== undefined) {
     const { kept, dropped } = planned.filtered;
-    const detail = t('{0} kept, {1} dropped', groupDigits(kept), groupDigits(dropped));
+    const detail = [t('{0} kept', groupDigits(kept)), t('{0} dropped', groupDigits(dropped))].join('\n');
     return { text: countOf(kept + dropped, 'message'), detail };
   }
   if (planned?.upload !== undefined) return describeSize(planned.expected);

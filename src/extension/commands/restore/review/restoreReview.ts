@@ -2,7 +2,7 @@ import { toBackupError, type BackupError, type PlannedStream, type RestorePlan }
 import type { ReviewMessage, RowAction, RowId } from '../../../../webview/protocol/restoreReview';
 import { readChoices, type RowChoice } from './readChoices';
 import { ReviewPlanner, type PlanningEngine, type RowPlan } from './reviewPlanner';
-import { isUpload, listActions, type ExistingStream, type ReviewRow } from './reviewRow';
+import { actionOf, isUpload, listActions, type ExistingStream, type ReviewRow } from './reviewRow';
 
 /** What is known about the target apart from the plans. */
 export interface ReviewTarget {
@@ -83,6 +83,7 @@ export class RestoreReview {
       this.actionForAll = message.row === 'all' ? message.value : undefined;
       for (const row of this.rowsOf(message.row)) {
         if (!listActions(row, this.target.streams).includes(message.value)) continue;
+        if (message.value !== actionOf(row, this.target.streams)) forgetCopyOptions(row);
         row.chosenAction = message.value;
         if (message.value === 'rename') row.isExpanded = true;
       }
@@ -172,6 +173,12 @@ export class RestoreReview {
     this.replan(0);
     this.services.onChange();
   }
+}
+
+/** Resets the options that suit a copy, because they would break the original stream if they applied to a replace. */
+function forgetCopyOptions(row: ReviewRow): void {
+  for (const field of ['name', 'subjects', 'outputs'] as const) delete row.typed[field];
+  row.plannedOutputs = undefined;
 }
 
 export function isRestorable(planned: PlannedStream | undefined): boolean {
