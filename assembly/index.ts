@@ -1,5 +1,5 @@
 /**
- * Performance-critical routines that operate on the module's own memory: S2 block decoding, checksums, and parsing of
+ * Performance-critical routines that operate on the module's own memory: S2 compression, checksums, and parsing of
  * records and entries. Written in AssemblyScript; `npm run wasm` compiles it to `src/engine/archive/bytes/wasmCode.ts`.
  */
 import { initCrcTables } from './crc32c';
@@ -9,7 +9,18 @@ export { crc32c } from './crc32c';
 export { addToHash, beginHash, endHash } from './highwayHash';
 export { entry, record } from './messages';
 export { decode } from './s2Block';
-export { broughtAt, broughtBytes, keyAt, plainAt, plainBytes, resultsAt, stateAt, stateBytes } from './layout';
+export { encode } from './s2Encode';
+export {
+  broughtAt,
+  broughtBytes,
+  encodedAt,
+  keyAt,
+  plainAt,
+  plainBytes,
+  resultsAt,
+  stateAt,
+  stateBytes,
+} from './layout';
 
 initCrcTables();
 initByteMasks();

@@ -31,3 +31,10 @@ export const slackBytes: u32 = 65536;
 /** Address of the input buffer for data copied in from JavaScript, such as a compressed block or one record. */
 export const broughtAt: u32 = plainAt + plainBytes + slackBytes;
 export const broughtBytes: u32 = 32 * 1024 * 1024;
+
+/** Address of the compressor's table of earlier positions, which has `2 ** matchTableBits` words. */
+export const matchTableAt: u32 = broughtAt + broughtBytes + slackBytes;
+export const matchTableBits: u32 = 14;
+/** Address of the compressor's output buffer. */
+export const encodedAt: u32 = matchTableAt + (4 << matchTableBits);
+export const encodedBytes: u32 = 3 * 1024 * 1024;

@@ -9,10 +9,12 @@ interface WasmExports {
   addToHash(at: number, size: number): void;
   endHash(at: number, size: number): void;
   decode(source: number, end: number, target: number, length: number): number;
+  encode(source: number, size: number): number;
   record(at: number): number;
   entry(at: number, end: number, longestHeaders: number): number;
   plainAt: { value: number };
   broughtAt: { value: number };
+  encodedAt: { value: number };
   keyAt: { value: number };
   stateAt: { value: number };
   stateBytes: { value: number };

@@ -1,4 +1,5 @@
-import { compress } from 'snappyjs';
+import { maxVarintBytes, writeVarint } from '../bytes/varint';
+import { loadWasm } from '../bytes/wasm';
 import { crc32c, maskCrc } from './crc32c';
 
 const compressedChunk = 0x00;
@@ -14,23 +15,35 @@ export const s2Header: Uint8Array = Uint8Array.of(0xff, 6, 0, 0, ...Buffer.from(
 
 /** Wraps `bytes` (at most 4 MiB) in one uncompressed S2 chunk, which every server can read. */
 export function encodeUncompressedS2Chunk(bytes: Uint8Array): Uint8Array {
-  return encodeChunk(storedChunk, bytes, bytes);
+  return encodeChunk(storedChunk, bytes, [bytes]);
 }
 
-/** Wraps `bytes` in one S2 chunk, compressed if that is smaller. Uses Snappy, whose output is valid S2. */
+/** Wraps `bytes` (at most 4 MiB) in one S2 chunk, compressed if that is smaller. */
 export function encodeSmallestS2Chunk(bytes: Uint8Array): Uint8Array {
-  const compressed = compress(bytes);
-  return compressed.length < bytes.length
-    ? encodeChunk(compressedChunk, bytes, compressed)
-    : encodeUncompressedS2Chunk(bytes);
+  const wasm = loadWasm();
+  const address = wasm.addressOf(bytes, 0, bytes.length);
+  // The checksum uses this view, so that the bytes are copied into WebAssembly memory only once.
+  const plain = wasm.memory.subarray(address, address + bytes.length);
+  const size = wasm.call.encode(address, bytes.length);
+  if (size === 0) return encodeUncompressedS2Chunk(plain);
+  const [length, encodedAt] = [new Uint8Array(maxVarintBytes), wasm.call.encodedAt.value];
+  const body = [
+    length.subarray(0, writeVarint(length, 0, 0, bytes.length)),
+    wasm.memory.subarray(encodedAt, encodedAt + size),
+  ];
+  return encodeChunk(compressedChunk, plain, body);
 }
 
-function encodeChunk(type: number, plain: Uint8Array, body: Uint8Array): Uint8Array {
-  const chunk = new Uint8Array(headerSize + crcSize + body.length);
-  const size = crcSize + body.length;
+function encodeChunk(type: number, plain: Uint8Array, body: readonly Uint8Array[]): Uint8Array {
+  const size = body.reduce((sum, part) => sum + part.length, crcSize);
+  const chunk = new Uint8Array(headerSize + size);
   chunk.set([type, size & 255, (size >>> 8) & 255, size >>> 16]);
   new DataView(chunk.buffer).setUint32(headerSize, maskCrc(crc32c(plain, 0, plain.length)), true);
-  chunk.set(body, headerSize + crcSize);
+  let at = headerSize + crcSize;
+  for (const part of body) {
+    chunk.set(part, at);
+    at += part.length;
+  }
   return chunk;
 }
 
