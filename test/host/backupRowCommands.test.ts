@@ -117,12 +117,15 @@ describe('commands on the rows of the Backups view', () => {
     assert.deepEqual(readdirSync(temp('files')).sort(), ['other', ...files]);
   });
 
-  it('reject the export of a version 2 archive before prompting for a folder', async function () {
+  it('export a stream from a version 2 archive', async function () {
     if (!hasArchiveV2(newestVersion)) this.skip();
     const { set } = await backUpSampleServer();
+    mkdirSync(temp('converted'));
     const command = prompts.run('exportTgz', streamRow(set, 'ORDERS'));
-    await prompts.notification(/in a format that servers cannot load from a data directory/);
+    await prompts.chooseFolder(temp('converted'));
+    await prompts.notification(/ORDERS was exported to .*converted/);
     await command;
+    assert.deepEqual(readdirSync(temp('converted')), ['stream_ORDERS.tgz']);
   });
 
   it('extract a stream into a data directory after the user confirms that its server is stopped', async () => {

@@ -39,8 +39,14 @@ function matchesError(code: ErrorCode, text: RegExp) {
   return (error: unknown) => isBackupError(error) && error.code === code && text.test(error.message);
 }
 
-for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) {
-  describe(`the data directory of a stopped nats-server ${version}`, () => {
+/** Pairs of the server version that is backed up and the version that loads the files. A V2 backup suits them all. */
+const versionPairs = natsServerVersions.flatMap((origin) =>
+  (hasArchiveV2(origin) ? natsServerVersions : [origin]).map((version) => ({ origin, version })),
+);
+
+for (const { origin, version } of versionPairs) {
+  const variant = hasArchiveV2(origin) ? `, with a backup from ${origin} @full` : '';
+  describe(`the data directory of a stopped nats-server ${version}${variant}`, () => {
     const temp = useSuiteTempDir();
     const original = new Map<string, RestorableStreamState>();
     let source = '';
@@ -54,7 +60,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
     }
 
     before(async () => {
-      await withNatsServer({ version, storeDirectory: temp('first') }, async ({ url }) => {
+      await withNatsServer({ version: origin, storeDirectory: temp('first') }, async ({ url }) => {
         await createSampleStreams(url);
         // Messages removed by a limit are recorded only in the index.
         await withClient(url, async (nc, jsm) => {

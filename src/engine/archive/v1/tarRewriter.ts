@@ -33,6 +33,8 @@ export interface StreamChanges {
    */
   config: StreamConfig;
   added: readonly AddedConsumer[];
+  /** Configurations that replace those of archived consumers, by consumer name. */
+  replaced?: ReadonlyMap<string, ConsumerConfig>;
 }
 
 /** A buffered file and its tar header blocks. */
@@ -118,7 +120,7 @@ export class TarRewriter {
     if (consumer !== undefined) {
       const key = hashKeys.consumer(this.name, consumer);
       return createBufferingSink(size, limits.metadata, (bytes) =>
-        this.writeMeta({ headers, bytes: this.rewriteConsumerMeta(bytes) }, key),
+        this.writeMeta({ headers, bytes: this.rewriteConsumerMeta(this.replaceConsumerMeta(consumer, bytes)) }, key),
       );
     }
     if (path.endsWith('meta.sum')) {
@@ -134,6 +136,13 @@ export class TarRewriter {
     if (meta['Created'] !== undefined) this.creationTimeField = { Created: meta['Created'] };
     const replacementMeta = this.changes && { ...this.creationTimeField, ...this.changes.config };
     return { ...(replacementMeta ?? meta), name: this.name };
+  }
+
+  private replaceConsumerMeta(name: string, bytes: Uint8Array): Uint8Array {
+    const config = this.changes?.replaced?.get(name);
+    if (config === undefined) return bytes;
+    const { Created, Name } = parseObject(bytes, 'the file', ['Name']);
+    return Buffer.from(stringifyJson({ Created, Name, ...config }));
   }
 
   private rewriteConsumerMeta(bytes: Uint8Array): Uint8Array {

@@ -13,11 +13,17 @@ import type { RunProgress } from '../../progress';
 import type { ExtractedStream } from '../../results/runResults';
 import type { StoreOwner } from '../../serverStore/findStore';
 import type { ExtractTask } from '../../transfer/threads/transferTasks';
-import { withWorkers, WorkerPool } from '../../transfer/threads/workerPool';
+import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/inParallel';
 import { assertFieldSpelling } from '../configuration/plan/overrides';
 import { chooseStreams } from '../restore/plan/restorePlan';
-import { verifySources, type SourceVerification } from '../restore/plan/verifySources';
+import {
+  verifySources,
+  type Rewriting,
+  type SourceVerification,
+  type VerifiedSource,
+} from '../restore/plan/verifySources';
+import { RewrittenArchives } from '../restore/rewrite/rewrittenArchives';
 import { RunMeter } from '../run/runMeter';
 import type { ExtractRequest } from './extractRequest';
 import { buildStoredForm } from './storedForm';
@@ -55,6 +61,7 @@ interface Extraction {
 /**
  * Fully verifies streams of a backup and extracts each one: writes its files next to the destination, flushes them,
  * then renames them into place. A failure of one stream does not affect the others. Existing files are never replaced.
+ * A V2 archive is first converted to a temporary V1 archive, which contains the files that a server loads.
  *
  * @throws BackupError if the source is not a backup
  */
@@ -64,12 +71,28 @@ export async function extractStreams(
   emit: (event: ExtractEvent) => void,
   signal: AbortSignal,
 ): Promise<ExtractedStream[]> {
-  return await withReadLock(request.source, () => verifyAndExtract(request, destination, emit, signal), signal);
+  const extractWithWorkers = async (pool: WorkerPool) => {
+    const archives = new RewrittenArchives(pool, signal);
+    try {
+      return await verifyAndExtract(request, destination, { pool, archives }, emit, signal);
+    } finally {
+      await archives.close([]);
+    }
+  };
+  return await withReadLock(
+    request.source,
+    () => withWorkers(request.workerFile, 'verify', extractWithWorkers),
+    signal,
+  );
 }
+
+const findConversion: Rewriting['findChanges'] = ({ manifestEntry }, format = manifestEntry?.format) =>
+  format === 'v2' ? { format: 'v1' } : undefined;
 
 async function verifyAndExtract(
   request: ExtractRequest,
   destination: ExtractionTarget,
+  { pool, archives }: { pool: WorkerPool; archives: RewrittenArchives },
   emit: (event: ExtractEvent) => void,
   signal: AbortSignal,
 ): Promise<ExtractedStream[]> {
@@ -82,9 +105,8 @@ async function verifyAndExtract(
   const overrides = request.config === undefined ? {} : { config: request.config };
   let verified: SourceVerification[];
   try {
-    verified = await withWorkers(request.workerFile, 'verify', (pool) =>
-      verifySources(chosen, { ...request, overrides }, pool, forwardProgress, signal),
-    );
+    const rewriting = { archives, findChanges: findConversion };
+    verified = await verifySources(chosen, { ...request, overrides }, pool, forwardProgress, signal, rewriting);
   } catch (error) {
     if (!isCancelled(error)) throw error;
     return [...chosen.map(({ name }) => toFailedResult(name, toPlainError(error))), ...results];
@@ -99,7 +121,7 @@ async function verifyAndExtract(
       results.push(toFailedResult(name, toPlainError(error)));
     }
   }
-  results.push(...(await new Extractor(extractions, request, destination, emit, signal).run()));
+  results.push(...(await new Extractor(pool, extractions, request, destination, emit, signal).run()));
   for (const { name, path, warnings: notes, error } of results) {
     if (error === undefined) emit({ kind: 'message', level: 'info', text: `Stream ${name} was extracted to ${path}` });
     else emit({ kind: 'message', level: 'error', text: error.message });
@@ -110,13 +132,14 @@ async function verifyAndExtract(
 }
 
 async function prepareExtraction(
-  { source, found }: Extract<SourceVerification, { found: unknown }>,
+  verified: VerifiedSource,
   request: ExtractRequest,
   destination: ExtractionTarget,
   sourceWarnings: string[],
 ): Promise<Extraction> {
+  const { source, found, rewritten } = verified;
   const { summary, sha256, identity } = found;
-  const { form, warnings, indexVersion } = buildStoredForm(source, summary, request);
+  const { form, warnings, indexVersion } = buildStoredForm(verified, request);
   const { index, ahead } = summary;
   const { config } = form;
   const path = await destination.pathOf(config, summary);
@@ -124,7 +147,7 @@ async function prepareExtraction(
   const task: ExtractTask = {
     ...{
       kind: 'extract',
-      archivePath: source.archivePath,
+      archivePath: rewritten?.path ?? source.archivePath,
       stream: config.name,
       streamChanges: form,
       sha256,
@@ -140,17 +163,16 @@ async function prepareExtraction(
 }
 
 class Extractor {
-  private readonly pool: WorkerPool;
   private readonly meter: RunMeter;
 
   constructor(
+    private readonly pool: WorkerPool,
     private readonly extractions: readonly Extraction[],
     private readonly request: ExtractRequest,
     private readonly destination: ExtractionTarget,
     private readonly emit: (event: ExtractEvent) => void,
     private readonly signal: AbortSignal,
   ) {
-    this.pool = new WorkerPool(request.workerFile);
     this.meter = new RunMeter(
       'extract',
       extractions.map(({ name, task }) => [name, task.identity.size]),
@@ -158,11 +180,7 @@ class Extractor {
   }
 
   async run(): Promise<ExtractedStream[]> {
-    try {
-      return await inParallel(this.extractions, this.request.parallel, (each) => this.extract(each));
-    } finally {
-      await this.pool.dispose();
-    }
+    return await inParallel(this.extractions, this.request.parallel, (each) => this.extract(each));
   }
 
   private async extract({ name, warnings, task }: Extraction): Promise<ExtractedStream> {

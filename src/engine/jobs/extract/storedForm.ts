@@ -1,15 +1,15 @@
-import { dropUnsupportedFields, omitPaths } from '../../config/fields/serverFields';
+import { dropUnsupportedFields, omitPaths, splitUnknownFields } from '../../config/fields/serverFields';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { newestServerDefaults } from '../../config/verdict/formatToMatch';
 import { BackupError } from '../../errors';
 import type { AddedConsumer, StreamChanges } from '../../archive/v1/tarRewriter';
-import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../model';
+import type { ArchiveSummary, ConsumerConfig, ConsumerSnapshot, StreamConfig } from '../../model';
 import { minServerVersionForIndex, serverRules } from '../../nats/api/serverRules';
 import { withOverrides } from '../configuration/plan/overrides';
 import { checkArchive, buildReappearingMessageWarnings } from '../restore/checks/archiveChecks';
 import { describeLimitRemovals } from '../restore/checks/limitRemovals';
 import { resumeAfterSequence } from '../restore/upload/recreateConsumers';
-import type { ReadableSource } from '../restore/plan/restorePlan';
+import type { VerifiedSource } from '../restore/plan/verifySources';
 import { describeMalformedMessages } from '../verify/compareArchive';
 import type { ExtractRequest } from './extractRequest';
 import { countOf } from '../../util/countOf';
@@ -32,16 +32,16 @@ export interface StoredForm {
  * Validates a stream and adapts it for a standalone server's data directory. The checks must happen here because a
  * server returns no error for an unsuitable stream at startup: it skips the stream, or loads it and loses part of it.
  *
+ * @param verified A V1 archive, or the V1 copy of a V2 archive.
  * @throws BackupError `notSupported`
  */
 export function buildStoredForm(
-  source: ReadableSource,
-  summary: ArchiveSummary,
+  verified: VerifiedSource,
   { config: changes, serverVersion }: Pick<ExtractRequest, 'config' | 'serverVersion'>,
 ): StoredForm {
+  const [{ source }, { summary }] = [verified, verified.found];
   const savedConfig = summary.config ?? source.config;
   const notSupportedError = (text: string) => new BackupError('notSupported', `Stream ${savedConfig.name}: ${text}`);
-  if (summary.format === 'v2') throw notSupportedError(v2NotExtractableReason);
   if (/[/\\]/.test(savedConfig.name))
     throw notSupportedError(
       'a server cannot load a stream from disk if its name contains a slash. Restore it instead.',
@@ -49,7 +49,7 @@ export function buildStoredForm(
   const rules = serverRules(serverVersion ?? newestServerDefaults.version);
   const requested = withOverrides(savedConfig, changes === undefined ? {} : { config: changes });
   checkArchive(requested, summary, rules);
-  const warnings: string[] = [];
+  const warnings = describeStorageChanges(verified);
   const { replicas, config: singleReplica } = withOneReplica(requested);
   if (replicas > 1)
     warnings.push(`it had ${countOf(replicas, 'replica')} and now has one, as a standalone server requires.`);
@@ -68,7 +68,19 @@ export function buildStoredForm(
       `load it with nats-server ${minServerVersion} or later. Older versions cannot determine which messages were removed.`,
     );
   }
-  const added = source.missingConsumers.map((consumer) => toAddedConsumer(consumer, summary.lastSeq));
+  const replaced = new Map<string, ConsumerConfig>();
+  for (const { name, config: consumer } of [...summary.consumers, ...source.missingConsumers]) {
+    const { config: known, unknown } = splitUnknownFields('consumer', withoutServerMetadata(consumer), rules.version);
+    if (unknown.length === 0) continue;
+    const fields = unknown.map(({ field }) => field);
+    replaced.set(name, omitPaths(known, fields));
+    warnings.push(
+      `settings of consumer ${name} that nats-server ${rules.version} does not support were removed: ${fields.join(', ')}.`,
+    );
+  }
+  const added = source.missingConsumers.map((consumer) =>
+    toAddedConsumer({ ...consumer, config: replaced.get(consumer.name) ?? consumer.config }, summary.lastSeq),
+  );
   if (added.length > 0) {
     const names = added.map(({ name, after }) => `${name} from sequence ${after.stream + 1n}`).join(', ');
     warnings.push(`consumers that are missing from the archive are recreated with file storage: ${names}.`);
@@ -76,7 +88,22 @@ export function buildStoredForm(
   if (summary.oddMessages !== undefined) warnings.push(`the archive ${describeMalformedMessages(summary.oddMessages)}`);
   warnings.push(...buildReappearingMessageWarnings(config, summary, rules));
   warnings.push(...describeLimitRemovals({ summary, sent: config, now: Date.now(), rules }));
-  return { form: { config, added }, indexVersion: rules.streamIndexVersion, warnings };
+  return { form: { config, added, replaced }, indexVersion: rules.streamIndexVersion, warnings };
+}
+
+/** Returns warnings about the memory storage in a V2 archive, which its V1 copy replaces with file storage. */
+function describeStorageChanges({ source, rewritten }: VerifiedSource): string[] {
+  if (rewritten === undefined) return [];
+  const consumers = rewritten.original.consumers.filter(({ config }) => config.mem_storage === true);
+  const reason = 'because a server loads only files';
+  return [
+    ...(source.config.storage === 'memory' ? [`it had memory storage and now has file storage, ${reason}.`] : []),
+    ...(consumers.length > 0
+      ? [
+          `consumers with memory storage now have file storage, ${reason}: ${consumers.map(({ name }) => name).join(', ')}.`,
+        ]
+      : []),
+  ];
 }
 
 /**

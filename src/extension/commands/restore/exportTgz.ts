@@ -8,7 +8,7 @@ import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 import { resolveWorkspacePath } from '../options/pathOptions';
-import { chooseExtractSources } from './chooseSources';
+import { chooseRestoreSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
 import { extractSequentially } from './extractSequentially';
 
@@ -31,7 +31,7 @@ export function createExportTgzCommand(
       return await extractions.exportTgz(request, readToken(options));
     },
     prompt: async (selection) => {
-      const sources = await chooseExtractSources(selection, sets, 'export');
+      const sources = await chooseRestoreSources(selection, sets, 'export');
       if (sources === undefined) return;
       const target = await chooseFolder(t('Select the destination folder'), t('Export Here'));
       if (target === undefined) return;

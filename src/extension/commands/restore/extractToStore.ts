@@ -13,7 +13,7 @@ import { readOptionalString, asRawOptions, rejectUnknownOptions, readRequiredStr
 import { resolveWorkspacePath } from '../options/pathOptions';
 import { readConfigOption } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
-import { chooseExtractSources } from './chooseSources';
+import { chooseRestoreSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
 import { extractSequentially } from './extractSequentially';
 
@@ -55,7 +55,7 @@ async function promptAndExtract(
   sets: BackupSets,
   notifier: Notifier,
 ): Promise<void> {
-  const sources = await chooseExtractSources(selection, sets, 'extract');
+  const sources = await chooseRestoreSources(selection, sets, 'extract');
   if (sources === undefined) return;
   const storeDirectory = await chooseFolder(
     t('Select the data directory (store_dir) of the stopped server'),

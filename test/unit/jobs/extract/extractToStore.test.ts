@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, existsSync, mkdirSync, openSync, readdirSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { isBackupError, type ErrorCode } from '../../../../src/engine/errors';
-import { exportTgz } from '../../../../src/engine/jobs/extract/exportTgz';
 import { extractToStore } from '../../../../src/engine/jobs/extract/extractToStore';
 import type { ExtractToStoreRequest } from '../../../../src/engine/jobs/extract/extractRequest';
 import type { ExtractedStream } from '../../../../src/engine/results/runResults';
@@ -51,15 +51,21 @@ describe('extractToStore', () => {
     assert.deepEqual(readdirSync(temp('store', 'jetstream')), []);
   }
 
-  it('rejects a V2 archive and explains how to restore it instead', async () => {
-    await createBackup({ format: 'v2' });
-    const advice =
-      /a format that servers cannot load from a data directory\. Start nats-server 2\.15 or later and restore/;
-    await assertRejected('notSupported', advice);
-    const target = temp('files');
-    const { result } = await finishRun(exportTgz({ source: temp('S'), target, ...commonOptions }, neverAborted));
-    assert.match(result.streams[0]?.error?.message ?? '', advice);
-    assert.deepEqual([result.files, readdirSync(target)], [[], []]);
+  it('converts a V2 archive, and reports the settings that the server cannot load', async () => {
+    const config = { name: 'S', subjects: ['s'], storage: 'memory', allow_msg_ttl: true };
+    const consumer = { durable_name: 'C', mem_storage: true, filter_subjects: ['s'] };
+    await createBackup({ format: 'v2', config, consumers: [{ name: 'C', config: consumer }] });
+    const [stream] = await extract({ serverVersion: '2.9.10' });
+    assert.deepEqual(stream?.warnings, [
+      'it had memory storage and now has file storage, because a server loads only files.',
+      'consumers with memory storage now have file storage, because a server loads only files: C.',
+      'settings that nats-server 2.9.10 does not support were removed: allow_msg_ttl.',
+      'settings of consumer C that nats-server 2.9.10 does not support were removed: filter_subjects.',
+    ]);
+    const readFieldNames = (...path: string[]) =>
+      Object.keys(JSON.parse(readFileSync(join(streams(), 'S', ...path, 'meta.inf'), 'utf8')) as object);
+    assert.deepEqual(readFieldNames(), ['Created', 'name', 'subjects', 'storage']);
+    assert.deepEqual(readFieldNames('obs', 'C'), ['Created', 'Name', 'durable_name']);
   });
 
   it('writes nothing from an archive with paths that escape the target folder', async () => {
