@@ -228,9 +228,10 @@ export class MessageBlockScanner {
    */
   private checkGap(high: number, low: number): void {
     const isFirst = this.lastSeqHigh === 0 && this.lastSeqLow === 0;
-    if (isFirst || (high === this.lastSeqHigh && low === this.lastSeqLow + 1)) return;
+    const missingCount = (high - this.lastSeqHigh) * 0x1_0000_0000 + low - this.lastSeqLow - 1;
+    if (isFirst || missingCount === 0) return;
     this.hasNonConsecutiveRecords = true;
-    this.countMissing((high - this.lastSeqHigh) * 0x1_0000_0000 + low - this.lastSeqLow - 1);
+    this.countMissing(missingCount);
     if (this.blockIndex === undefined) return;
     const [last, seq] = [uint64FromHalves(this.lastSeqHigh, this.lastSeqLow), uint64FromHalves(high, low)];
     if (this.blockIndex.isRangeDeleted(last + 1n, seq - 1n)) return;
