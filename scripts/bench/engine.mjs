@@ -6,7 +6,7 @@ import { root } from '../launch.mjs';
 
 /**
  * @typedef {{ what: 'backup', url: string, folder: string, parallel: number }
- *   | { what: 'restore', url: string, source: string, parallel: number }
+ *   | { what: 'restore', url: string, source: string, parallel: number, until?: number }
  *   | { what: 'verify', source: string, parallel: number }
  *   | { what: 'prepare', kind: 'backup' | 'restore' }} Task
  * @typedef {{ error?: string, directory?: string }} Answer
@@ -64,6 +64,7 @@ async function executeTask(task) {
     existing: /** @type {const} */ ('fail'),
     overrides: {},
     cleanUp: [],
+    ...(task.until !== undefined && { filter: { until: { seq: BigInt(task.until) } } }),
   };
   const plan = await awaitRunResult(engine.planRestore(request, neverAbortedSignal));
   return findStreamFailure(

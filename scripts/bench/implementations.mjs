@@ -22,6 +22,7 @@ import { readCpuSeconds } from './processor.mjs';
  * @property {(url: string, folder: string) => Promise<Cost>} backup Backs up all streams into an empty folder.
  * @property {((folder: string) => Promise<Cost>) | undefined} verify
  * @property {(url: string, folder: string) => Promise<Cost>} restore Restores all streams onto a server that has none.
+ * @property {(url: string, until: number) => Promise<Cost>} [restoreUntil] Restores the messages up to a sequence.
  * @property {() => void} stop
  */
 
@@ -74,6 +75,7 @@ export function createEngineImplementation(parallel, shouldRestartProcess) {
     backup: (url, folder) => run({ what: 'backup', url, folder, parallel }),
     verify: () => run({ what: 'verify', source: directory, parallel }),
     restore: (url) => run({ what: 'restore', url, source: directory, parallel }),
+    restoreUntil: (url, until) => run({ what: 'restore', url, source: directory, parallel, until }),
     stop: () => void engine?.kill(),
   };
 }

@@ -63,8 +63,9 @@ async function benchWorkload(workload, version, { runs, parallel }) {
   const canCliVerify = !usesTool && workload.streams === 1 && Number(version.split('.')[1]) >= 15;
   const implementations = [
     usesTool ? createToolImplementation(parallel) : createEngineImplementation(parallel, workload.streams === 1),
-    createNatsCliImplementation(cli, canCliVerify, usesTool),
+    ...(workload.filters ? [] : [createNatsCliImplementation(cli, canCliVerify, usesTool)]),
   ];
+  const until = workload.filters ? Math.round(0.9 * workload.messages) : undefined;
   try {
     const bytes = await runTimed(topic, `creating ${workload.title}`, () => createStreams(nc, workload));
     for (let run = 1; run <= runs; run++) {
@@ -78,6 +79,7 @@ async function benchWorkload(workload, version, { runs, parallel }) {
           relay.url,
           runFolder,
           target.pids,
+          until,
         )) {
           const { title } = workload;
           measurements.push({ workload: title, server: version, operation, who: implementation.name, ...cost, bytes });
@@ -99,8 +101,10 @@ async function benchWorkload(workload, version, { runs, parallel }) {
  * @param {string} url
  * @param {string} folder
  * @param {readonly (number | undefined)[]} servers Process IDs of the servers.
+ * @param {number | undefined} until Last sequence of an additional, filtered restore.
  */
-async function measureImplementation(nc, { name, start, backup, verify, restore }, url, folder, servers) {
+async function measureImplementation(nc, implementation, url, folder, servers, until) {
+  const { name, start, backup, verify, restore, restoreUntil } = implementation;
   const originalCounts = await countMessages(nc);
   mkdirSync(folder);
   const measureCost = async (/** @type {() => Promise<import('./implementations.mjs').Cost>} */ work) => {
@@ -115,6 +119,11 @@ async function measureImplementation(nc, { name, start, backup, verify, restore 
   costs.set('backup', await measureCost(() => backup(url, folder)));
   if (verify !== undefined) costs.set('verify', await measureCost(() => verify(folder)));
   await removeStreams(nc);
+  if (restoreUntil !== undefined && until !== undefined) {
+    costs.set('filtered', await measureCost(() => restoreUntil(url, until)));
+    if (!(await countMessages(nc)).endsWith(` ${until}`)) throw new Error(`${name} did not restore ${until} messages`);
+    await removeStreams(nc);
+  }
   costs.set('restore', await measureCost(() => restore(url, folder)));
   if ((await countMessages(nc)) !== originalCounts) throw new Error(`${name} did not restore every message`);
   rmSync(folder, { recursive: true });

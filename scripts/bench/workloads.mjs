@@ -11,6 +11,7 @@
  * @property {boolean} inQuick Whether `--quick` includes the workload.
  * @property {boolean} [onlyByName] Whether the workload runs only if `--only` names it.
  * @property {boolean} [usesTool] Whether to time the command-line tool as a whole process instead of the engine.
+ * @property {boolean} [filters] Whether to also time a restore that drops the last tenth of the messages.
  */
 
 /** @type {Workload[]} */
@@ -39,6 +40,18 @@ export const workloads = [
     id: 'big',
     title: 'one stream of 1.1 GB, loopback',
     ...{ streams: 1, messages: 1_000_000, messageSize: 1024, roundTripMs: 0, cluster: false, inQuick: false },
+  },
+  {
+    id: 'filtered',
+    title: 'one stream of 1.1 GB, restored with and without a filter, loopback',
+    ...{ streams: 1, messages: 1_000_000, messageSize: 1024, roundTripMs: 0, cluster: false, inQuick: false },
+    ...{ filters: true, onlyByName: true },
+  },
+  {
+    id: 'filtered-small',
+    title: 'one stream of 1 GB in 128-byte messages, restored with and without a filter, loopback',
+    ...{ streams: 1, messages: 6_000_000, messageSize: 128, roundTripMs: 0, cluster: false, inQuick: false },
+    ...{ filters: true, onlyByName: true },
   },
   {
     id: 'huge',

@@ -12,6 +12,8 @@ export interface StreamBackupStates {
   /** Whether clients used the stream during the backup. */
   inUse: boolean;
   result: StreamBackupResult;
+  /** Whether the states lack the messages that a restore filter drops. Their consumers still count those messages. */
+  isFiltered?: boolean;
 }
 
 /** Returns whether the stream was unchanged during the backup, in which case the backup must match it exactly. */
@@ -65,7 +67,8 @@ function compareMessages({ before, after }: StreamBackupStates, restored: Observ
   return differences;
 }
 
-function compareConsumers({ before, after, inUse, result }: StreamBackupStates, restored: ObservedStream): string[] {
+function compareConsumers(backedUp: StreamBackupStates, restored: ObservedStream): string[] {
+  const { before, after, inUse, result, isFiltered = false } = backedUp;
   const names = new Set([...before.consumers.keys(), ...restored.consumers.keys()]);
   // Messages can expire between two requests, which changes the pending counts of consumers.
   const mayHaveExpiredMessages = [...before.messages.values()].some((message) => mayHaveExpired(message, restored));
@@ -76,13 +79,27 @@ function compareConsumers({ before, after, inUse, result }: StreamBackupStates, 
     if (afterBackup === undefined || !isDeepStrictEqual(original, afterBackup)) return [];
     if (result.missingConsumers.includes(name)) return checkRecreatedPosition(original, actual, restored);
     if (wasResetToFirstMessage(original, actual, restored)) return [];
-    const changed = describeConsumerChanges(
-      normalizePositions(original, restored),
-      normalizePositions(actual, restored),
-      mayHaveExpiredMessages,
-    );
+    const [saved, found] = [normalizePositions(original, restored), normalizePositions(actual, restored)];
+    const expected = isFiltered ? allowFilterEffects(saved, found) : saved;
+    const changed = describeConsumerChanges(expected, found, mayHaveExpiredMessages);
     return changed === '' ? [] : [`consumer ${name}: ${changed}`];
   });
+}
+
+/**
+ * Returns the expected state of a consumer after a filtered restore. Dropped messages can lower its counts and raise
+ * its ack floor, but the opposite is a fault, and so is any change to the last delivered message.
+ */
+function allowFilterEffects(saved: ObservedConsumer, actual: ObservedConsumer): ObservedConsumer {
+  const pickLower = (field: 'num_ack_pending' | 'num_redelivered' | 'num_pending') =>
+    Math.min(saved[field], actual[field]);
+  return {
+    ...saved,
+    ack_floor: actual.ack_floor.stream_seq > saved.ack_floor.stream_seq ? actual.ack_floor : saved.ack_floor,
+    num_ack_pending: pickLower('num_ack_pending'),
+    num_redelivered: pickLower('num_redelivered'),
+    num_pending: pickLower('num_pending'),
+  };
 }
 
 /**

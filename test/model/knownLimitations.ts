@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { PlannedStream } from '../../src/engine/jobs/restore/plan/restorePlan';
 import type { StreamRestoreResult } from '../../src/engine/results/runResults';
 import type { NatsServer } from '../support/servers/natsServer';
@@ -30,12 +31,18 @@ const limitations: readonly Limitation[] = [
       !hasArchiveV2(origin.version),
   },
   {
-    name: 'reading V2 archives requires 2.15',
-    matches: (difference, { origin, target }) =>
-      /^refused: .* cannot read the archive, which was created by version 2\.15 or later/.test(difference) &&
-      hasArchiveV2(origin.version) &&
-      target !== undefined &&
-      !hasArchiveV2(target.version),
+    name: 'restoring to memory storage requires 2.15',
+    matches: (difference, context) =>
+      /^refused: .* to memory storage would produce an empty stream/.test(difference) && isConvertedToV1(context),
+  },
+  {
+    name: 'a consumer with memory storage keeps its position in a V1 archive only if it gets file storage',
+    matches: (difference, context) => {
+      const [, name = ''] = /^consumer (\S+): config is [^;]*$/.exec(difference) ?? [];
+      const { mem_storage: hadMemoryStorage, ...saved } = context.backedUp.before.consumers.get(name)?.config ?? {};
+      const restored = context.restored?.consumers.get(name)?.config;
+      return hadMemoryStorage === true && isConvertedToV1(context) && isDeepStrictEqual(saved, restored);
+    },
   },
   {
     name: 'reading tombstones requires 2.10',
@@ -107,6 +114,10 @@ const limitations: readonly Limitation[] = [
     },
   },
 ];
+
+function isConvertedToV1({ origin, target }: DifferenceContext): boolean {
+  return hasArchiveV2(origin.version) && target !== undefined && !hasArchiveV2(target.version);
+}
 
 function isServer29({ version }: NatsServer): boolean {
   return version.startsWith('2.9.');

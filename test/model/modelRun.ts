@@ -15,6 +15,7 @@ import { applyRandomOperation, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
 import { Random } from './random';
 import { randomStreamConfig } from './randomConfigs';
+import { applyModelFilter, randomFilter, type ModelFilter } from './randomFilter';
 import { readObservedStream, type ObservedStream } from './observedStream';
 import { minorVersionOf } from '../../src/engine/util/serverVersion';
 
@@ -51,7 +52,7 @@ interface ModelStream extends OperationTarget {
 
 /**
  * Creates random streams, applies random operations, backs the streams up at a random moment, then restores and
- * compares them.
+ * compares them, once completely and once with a random filter.
  */
 export async function runModel({ seed, origin, targets, quiet }: ModelRunOptions): Promise<ModelReport> {
   const random = new Random(seed);
@@ -62,7 +63,10 @@ export async function runModel({ seed, origin, targets, quiet }: ModelRunOptions
     const streams = await createStreams(client, random, `M${seed}`, minorVersionOf(origin.version));
     for (const stream of streams) await applyRandomOperations(stream, random.between(5, 40), report);
     const { backedUp, directory } = await backUp(origin, streams, folder, !quiet && random.chancePercent(40), report);
-    for (const target of targets) await restoreAndCompare(target, origin, directory, backedUp, streams, report);
+    for (const target of targets) {
+      for (const filter of [undefined, randomFilter(random, [...backedUp.values()])])
+        await restoreAndCompare({ target, origin, directory, filter }, backedUp, streams, report);
+    }
     for (const { stream } of streams) await client.sendRequest(`STREAM.DELETE.${stream}`);
     return report;
   } finally {
@@ -142,24 +146,34 @@ async function backUp(
   return { backedUp, directory: result.directory };
 }
 
+interface ModelRestore {
+  target: NatsServer;
+  origin: NatsServer;
+  directory: string | undefined;
+  filter: ModelFilter | undefined;
+}
+
 async function restoreAndCompare(
-  target: NatsServer,
-  origin: NatsServer,
-  directory: string | undefined,
+  { target, origin, directory, filter }: ModelRestore,
   backedUp: ReadonlyMap<string, StreamBackupStates>,
   streams: readonly ModelStream[],
   report: ModelReport,
 ): Promise<void> {
   if (directory === undefined || backedUp.size === 0) return;
-  const request = restoreRequest(plainSettings(target.url), directory, { streams: [...backedUp.keys()], parallel: 1 });
+  const request = restoreRequest(plainSettings(target.url), directory, {
+    streams: [...backedUp.keys()],
+    parallel: 1,
+    ...(filter && { filter: filter.filter }),
+  });
   const { plan, result } = await runRestore(request, createAbortSignal());
   const client = await PlainClient.connect(target.url);
   try {
     for (const reported of result.streams) {
       const planned = plan.streams.find(({ name }) => name === reported.name);
-      const observation = backedUp.get(reported.name);
+      const complete = backedUp.get(reported.name);
+      const observation = complete && filter ? applyModelFilter(complete, filter) : complete;
       const history = streams.find(({ stream }) => stream === reported.name)?.history ?? [];
-      const where = `${reported.name} from ${origin.version} to ${target.version}`;
+      const where = `${reported.name} from ${origin.version} to ${target.version} ${filter?.description ?? 'completely'}`;
       if (planned === undefined || observation === undefined) throw new Error(`${where}: not in the plan`);
       const restored: ObservedStream | undefined = await readObservedStream(client, reported.name);
       const context = {

@@ -31,7 +31,9 @@ async function createEdgeCases(nc: NatsConnection, jsm: JetStreamManager): Promi
 
 async function readStream(url: string, stream: string): Promise<ObservedStream> {
   const client = await PlainClient.connect(url);
-  return (await readObservedStream(client, stream).finally(() => client.close())) ?? assert.fail(`${stream} is missing`);
+  return (
+    (await readObservedStream(client, stream).finally(() => client.close())) ?? assert.fail(`${stream} is missing`)
+  );
 }
 
 /** Reads a stream through a new consumer, which stops at a gap that the server cannot read past. */
@@ -125,6 +127,13 @@ for (const origin of natsServerVersions) {
         it(`restores every message to nats-server ${version} @full`, () => assertRestores(undefined, () => true));
       }
 
+      it(`restores the messages of selected subjects to nats-server ${version} @full`, async () => {
+        await assertRestores({ subjects }, matchesSubjects);
+      });
+
+      // The remaining cases depend on the server that loads the copy, and hardly on the one that wrote the original.
+      if (origin !== natsServerVersions.at(-1)) continue;
+
       it(`restores the messages up to a sequence to nats-server ${version} @full`, async () => {
         await assertRestores({ until: { seq: 30n } }, ({ seq }) => seq <= 30);
       });
@@ -133,10 +142,6 @@ for (const origin of natsServerVersions) {
         const time = original.get('EVENTS')?.messages.get(20)?.time ?? '';
         const last = parseTimeToNanoseconds(time);
         await assertRestores({ until: { time } }, (message) => parseTimeToNanoseconds(message.time) <= last);
-      });
-
-      it(`restores the messages of selected subjects to nats-server ${version} @full`, async () => {
-        await assertRestores({ subjects }, matchesSubjects);
       });
 
       it(`keeps the last sequence on nats-server ${version} if every message is dropped @full`, async () => {
