@@ -103,7 +103,8 @@ function checkPaths(command: CommandName, paths: readonly string[]): void {
     const expected = joinNames(spec.arguments.map((name) => `one ${name.slice(1, -1)}`));
     throw usageError(`The ${command} command ${requiredCount > 0 ? 'needs' : 'accepts only'} ${expected}.`);
   }
-  if (paths.includes('')) throw usageError(`The ${command === 'get' ? 'arguments' : 'paths'} of the ${command} command must not be empty.`);
+  if (paths.includes(''))
+    throw usageError(`The ${command === 'get' ? 'arguments' : 'paths'} of the ${command} command must not be empty.`);
 }
 
 /** Expands `~`, which a shell leaves alone in `--directory=~/backups` and in quotes. */

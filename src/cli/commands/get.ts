@@ -29,7 +29,8 @@ export async function runGet(invocation: Invocation, signal: AbortSignal): Promi
   const { source = '', positionals, flags } = invocation;
   const [, bucketName = '', name = ''] = positionals;
   const selector = { name, ...(flags.revision !== undefined && { revision: readRevision(flags.revision) }) };
-  const path = flags.output === undefined || flags.output === '-' ? undefined : resolvePath(flags.output, 'write', '--output');
+  const path =
+    flags.output === undefined || flags.output === '-' ? undefined : resolvePath(flags.output, 'write', '--output');
   if (flags.history && (flags.output ?? flags.revision) !== undefined)
     throw usageError('--history cannot be combined with --output or --revision.');
   if (flags.json && !flags.history && path === undefined)

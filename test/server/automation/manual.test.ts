@@ -8,7 +8,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { createOperatorSetup } from '../../support/servers/operator';
 import { natsServerVersions, repositoryRoot } from '../../support/servers/tools';
-import { createSampleStreams, readStream } from '../../support/streams/sampleStreams';
+import { createSampleStreams, readStream, withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
 describe('the manual of the command-line tool @full', () => {
@@ -30,6 +30,11 @@ describe('the manual of the command-line tool @full', () => {
   it('restores an account to a new server if its command lines are run in order', async () => {
     const [prod, target] = [await startServer(), await startServer()];
     await createSampleStreams(prod.url);
+    await withClient(prod.url, async (nc) => {
+      const { views } = nc.jetstream();
+      await (await views.kv('CONFIG')).put('db.url', 'postgres://db');
+      await (await views.os('FILES')).putBlob({ name: 'logo.png' }, Buffer.from('logo'));
+    });
     writeContextFiles(folder(), { prod: { url: prod.url }, 'new-cluster': { url: target.url } });
     writeFileSync(folder('backup.creds'), createOperatorSetup().createUser('backup').creds);
     mkdirSync(folder('bin'));

@@ -12,7 +12,10 @@ describe('replicated buckets @full', () => {
 });
 
 function defineTests(url: () => string, replicas: number): void {
-  const { client, signal, folder, nats, create, backUp, live, list, read, getKey, plan, restore } = useBuckets(url, replicas);
+  const { client, signal, folder, nats, create, backUp, live, list, read, getKey, plan, restore } = useBuckets(
+    url,
+    replicas,
+  );
 
   async function createBucket(values: Record<string, string>, history = 5) {
     const bucket = await create('kv', `--history=${history}`);
@@ -34,15 +37,27 @@ function defineTests(url: () => string, replicas: number): void {
   });
 
   it('gives each selected key its own result @full', async () => {
-    const { bucket, put, remove } = await createBucket({ same: '1', deleted: '2', purged: '3', erased: '4', raced: '5', gone: '6' });
+    const { bucket, put, remove } = await createBucket({
+      same: '1',
+      deleted: '2',
+      purged: '3',
+      erased: '4',
+      raced: '5',
+      gone: '6',
+    });
     await remove('del', 'gone');
     const source = await backUp(bucket);
     await remove('del', 'deleted');
     await remove('purge', 'purged');
-    await withClient(url(), (_, jsm) => jsm.streams.purge(`KV_${bucket.name}`, { filter: `$KV.${bucket.name}.erased` }));
+    await withClient(url(), (_, jsm) =>
+      jsm.streams.purge(`KV_${bucket.name}`, { filter: `$KV.${bucket.name}.erased` }),
+    );
     await put('raced', 'seen');
     const planned = await plan(source, bucket, ['same', 'deleted', 'purged', 'erased', 'raced', 'gone', 'never']);
-    assert.deepEqual(planned.entries.map(({ action }) => action), ['none', 'create', 'create', 'create', 'overwrite', 'reject', 'reject']);
+    assert.deepEqual(
+      planned.entries.map(({ action }) => action),
+      ['none', 'create', 'create', 'create', 'overwrite', 'reject', 'reject'],
+    );
     await put('raced', 'unseen');
     const { entries, savedIn } = await restore(planned);
     assert.deepEqual(
@@ -53,7 +68,11 @@ function defineTests(url: () => string, replicas: number): void {
     assert.equal(savedIn, undefined);
     for (const [key, value] of Object.entries({ deleted: '2', purged: '3', erased: '4', raced: 'unseen' }))
       assert.equal(await getKey(bucket, key), value);
-    assert.deepEqual((await nats('kv', 'history', bucket.name, 'deleted')).match(/PUT|DELETE/g), ['PUT', 'DELETE', 'PUT']);
+    assert.deepEqual((await nats('kv', 'history', bucket.name, 'deleted')).match(/PUT|DELETE/g), [
+      'PUT',
+      'DELETE',
+      'PUT',
+    ]);
     assert.deepEqual((await nats('kv', 'history', bucket.name, 'same')).match(/PUT/g), ['PUT']);
   });
 
@@ -69,7 +88,12 @@ function defineTests(url: () => string, replicas: number): void {
   });
 
   it('lists and reads the same keys live and in a backup, with read-only requests @full', async () => {
-    const { bucket, put, remove } = await createBucket({ 'u.2.mail': 'two', 'u.1.mail': 'one', 'u.1.Name': 'x', z: 'y' });
+    const { bucket, put, remove } = await createBucket({
+      'u.2.mail': 'two',
+      'u.1.mail': 'one',
+      'u.1.Name': 'x',
+      z: 'y',
+    });
     await put('u.1.mail', 'uno');
     await remove('del', 'u.1.Name');
     await remove('purge', 'z');
@@ -82,7 +106,9 @@ function defineTests(url: () => string, replicas: number): void {
         const second = await list(location, { limit: 3, after: first.next ?? '' });
         assert.deepEqual([first.total, first.entries.length, second.next], [4, 3, undefined]);
         assert.deepEqual(
-          [...first.entries, ...second.entries].map(({ name, revision, state, size }) => `${name} ${revision} ${state} ${size}`),
+          [...first.entries, ...second.entries].map(
+            ({ name, revision, state, size }) => `${name} ${revision} ${state} ${size}`,
+          ),
           ['u.1.Name 6 deleted 0', 'u.1.mail 5 present 3', 'u.2.mail 1 present 3', 'z 7 purged 0'],
         );
         const namesOf = async (filter: string) => (await list(location, { filter })).entries.map(({ name }) => name);
@@ -95,24 +121,42 @@ function defineTests(url: () => string, replicas: number): void {
       }
       assert.deepEqual((await list(readOnly)).entries, (await list(backup)).entries);
       await requests.connection.flush();
-      assert.deepEqual(requests.subjects.filter((subject) => subject.includes('CONSUMER')), []);
+      assert.deepEqual(
+        requests.subjects.filter((subject) => subject.includes('CONSUMER')),
+        [],
+      );
     } finally {
       await requests.connection.close();
     }
   });
 
   it('lists added, changed and deleted keys by value @full', async () => {
-    const { bucket, put, remove } = await createBucket({ same: '1', rewritten: '2', changed: '3', deleted: '4', revived: '5' });
+    const { bucket, put, remove } = await createBucket({
+      same: '1',
+      rewritten: '2',
+      changed: '3',
+      deleted: '4',
+      revived: '5',
+    });
     await remove('del', 'revived');
     const source = await backUp(bucket);
-    for (const [key, value] of Object.entries({ rewritten: '2', changed: '9', revived: '5', added: '6', brief: '7' })) await put(key, value);
+    for (const [key, value] of Object.entries({ rewritten: '2', changed: '9', revived: '5', added: '6', brief: '7' }))
+      await put(key, value);
     await remove('del', 'deleted');
     await remove('del', 'brief');
-    const compare = async (options = {}) => (await finishRun(client.compare({ ...live(bucket), source, ...options }, signal))).result;
+    const compare = async (options = {}) =>
+      (await finishRun(client.compare({ ...live(bucket), source, ...options }, signal))).result;
     const { differences, ...counts } = await compare();
-    assert.deepEqual(differences.map(({ name, change }) => `${name} ${change}`), ['added added', 'changed changed', 'deleted deleted', 'revived added']);
+    assert.deepEqual(
+      differences.map(({ name, change }) => `${name} ${change}`),
+      ['added added', 'changed changed', 'deleted deleted', 'revived added'],
+    );
     assert.deepEqual(counts, { bucket, added: 2, changed: 1, deleted: 1, unchanged: 2, isTruncated: false });
-    assert.deepEqual(await compare({ limit: 1 }), { ...counts, differences: differences.slice(0, 1), isTruncated: true });
+    assert.deepEqual(await compare({ limit: 1 }), {
+      ...counts,
+      differences: differences.slice(0, 1),
+      isTruncated: true,
+    });
     assert.deepEqual((await compare({ filter: 'CHANG' })).differences, differences.slice(1, 2));
   });
 
@@ -128,7 +172,12 @@ function defineTests(url: () => string, replicas: number): void {
     const { result } = await finishRun(client.readHistory({ bucket, name: 'a', source: older, catalog }, signal));
     assert.deepEqual(
       result.revisions.map(({ revision, sources }) => [revision, ...sources]),
-      [[4n, savedIn], [3n, newer], [2n, newer, older], [1n, older]],
+      [
+        [4n, savedIn],
+        [3n, newer],
+        [2n, newer, older],
+        [1n, older],
+      ],
     );
     assert.deepEqual([result.backups, result.unreadable], [3, []]);
   });

@@ -15,7 +15,8 @@ describe('replicated buckets @full', () => {
 
 function defineTests(url: () => string, replicas: number): void {
   const buckets = useBuckets(url, replicas);
-  const { client, signal, folder, nats, create, backUp, live, list, read, putObject, getObject, plan, restore } = buckets;
+  const { client, signal, folder, nats, create, backUp, live, list, read, putObject, getObject, plan, restore } =
+    buckets;
 
   const countChunks = ({ name }: Bucket) =>
     withClient(url(), async (_, jsm) => {
@@ -38,14 +39,28 @@ function defineTests(url: () => string, replicas: number): void {
 
   it('restores deleted objects with any name, size and metadata @full', async () => {
     const bucket = await create('object');
-    const objects = Object.entries({ 'a/b c.*>?ü😀~~~': randomBytes(200_000), empty: Buffer.alloc(0), z: Buffer.from('z') });
-    for (const [name, content] of objects) await putObject(bucket, name, content, '--description=Kept', '--header=Owner:ops');
-    const readInfo = async (name: string) => (await nats('object', 'info', bucket.name, name)).replace(/Modification Time.*/, '');
+    const objects = Object.entries({
+      'a/b c.*>?ü😀~~~': randomBytes(200_000),
+      empty: Buffer.alloc(0),
+      z: Buffer.from('z'),
+    });
+    for (const [name, content] of objects)
+      await putObject(bucket, name, content, '--description=Kept', '--header=Owner:ops');
+    const readInfo = async (name: string) =>
+      (await nats('object', 'info', bucket.name, name)).replace(/Modification Time.*/, '');
     const [names, infos] = [objects.map(([name]) => name), await Promise.all(objects.map(([name]) => readInfo(name)))];
     const source = await backUp(bucket);
     for (const location of [live(bucket), { source, bucket }]) {
-      assert.deepEqual((await list(location)).entries.map(({ name }) => name), names);
-      assert.deepEqual((await list(location, { after: (await list(location, { limit: 1 })).next ?? '' })).entries.map(({ name }) => name), names.slice(1));
+      assert.deepEqual(
+        (await list(location)).entries.map(({ name }) => name),
+        names,
+      );
+      assert.deepEqual(
+        (await list(location, { after: (await list(location, { limit: 1 })).next ?? '' })).entries.map(
+          ({ name }) => name,
+        ),
+        names.slice(1),
+      );
       for (const [name, content] of objects) assert.ok(content.equals(await read(location, name)));
     }
     for (const name of names) await nats('object', 'del', bucket.name, name, '--force');
@@ -53,11 +68,17 @@ function defineTests(url: () => string, replicas: number): void {
     const compare = async () => (await finishRun(client.compare({ ...live(bucket), source }, signal))).result;
     assert.equal((await compare()).deleted, 3);
     const { entries } = await restore(await plan(source, bucket, names));
-    assert.deepEqual(entries.map(({ outcome }) => outcome), ['restored', 'restored', 'restored']);
+    assert.deepEqual(
+      entries.map(({ outcome }) => outcome),
+      ['restored', 'restored', 'restored'],
+    );
     for (const [name, content] of objects) assert.ok(content.equals(await getObject(bucket, name)));
     assert.deepEqual(await Promise.all(names.map(readInfo)), infos);
     assert.equal((await compare()).unchanged, 3);
-    assert.deepEqual((await plan(source, bucket, names)).entries.map(({ action }) => action), ['none', 'none', 'none']);
+    assert.deepEqual(
+      (await plan(source, bucket, names)).entries.map(({ action }) => action),
+      ['none', 'none', 'none'],
+    );
   });
 
   it('follows and restores links @full', async () => {
@@ -65,17 +86,26 @@ function defineTests(url: () => string, replicas: number): void {
     await putObject(bucket, 'near', 'here');
     await putObject(other, 'far', 'there');
     await withClient(url(), async (nc) => {
-      const [store, otherStore] = [await nc.jetstream().views.os(bucket.name), await nc.jetstream().views.os(other.name)];
+      const [store, otherStore] = [
+        await nc.jetstream().views.os(bucket.name),
+        await nc.jetstream().views.os(other.name),
+      ];
       await store.link('toNear', (await store.info('near'))!);
       await store.link('toFar', (await otherStore.info('far'))!);
       await store.linkStore('toStore', otherStore);
     });
     const source = await backUp(bucket, other);
     for (const location of [live(bucket), { source, bucket }]) {
-      assert.deepEqual([String(await read(location, 'toNear')), String(await read(location, 'toFar'))], ['here', 'there']);
+      assert.deepEqual(
+        [String(await read(location, 'toNear')), String(await read(location, 'toFar'))],
+        ['here', 'there'],
+      );
       await assert.rejects(read(location, 'toStore'), { code: 'notSupported' });
     }
-    await assert.rejects(read({ source: await backUp(bucket), bucket }, 'toFar'), /is a link to "far" .* no data of bucket/);
+    await assert.rejects(
+      read({ source: await backUp(bucket), bucket }, 'toFar'),
+      /is a link to "far" .* no data of bucket/,
+    );
     await putObject(bucket, 'toFar', 'no link');
     await restore(await plan(source, bucket, ['toFar']));
     assert.equal(String(await getObject(bucket, 'toFar')), 'there');
@@ -90,7 +120,8 @@ function defineTests(url: () => string, replicas: number): void {
     const damaged = await backUp(bucket);
     writeFileSync(folder('upload'), 'kept');
     const files = readdirSync(folder());
-    const save = (source: string) => finishRun(client.save({ source, bucket }, { name: 'a' }, folder('upload'), signal));
+    const save = (source: string) =>
+      finishRun(client.save({ source, bucket }, { name: 'a' }, folder('upload'), signal));
     await assert.rejects(save(damaged), { code: 'objectDamaged', message: /2 of 3 chunks/ });
     assert.deepEqual([readFileSync(folder('upload'), 'utf8'), readdirSync(folder())], ['kept', files]);
     assert.equal((await plan(damaged, bucket, ['a'])).entries[0]?.error?.code, 'objectDamaged');
@@ -107,10 +138,13 @@ function defineTests(url: () => string, replicas: number): void {
     const contents = names.map(() => randomBytes(40_000));
     await withClient(url(), async (nc) => {
       const store = await nc.jetstream().views.os(bucket.name);
-      await Promise.all(names.map((name, at) => store.putBlob({ name, options: { max_chunk_size: 1000 } }, contents[at]!)));
+      await Promise.all(
+        names.map((name, at) => store.putBlob({ name, options: { max_chunk_size: 1000 } }, contents[at]!)),
+      );
     });
     const { savedIn = '' } = await restore(await plan(source, bucket, names));
-    for (const [at, name] of names.entries()) assert.ok(contents[at]?.equals(await read({ source: savedIn, bucket }, name)));
+    for (const [at, name] of names.entries())
+      assert.ok(contents[at]?.equals(await read({ source: savedIn, bucket }, name)));
   });
 
   it('keeps the current object and purges its own chunks if the bucket is full @full', async () => {

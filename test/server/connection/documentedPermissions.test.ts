@@ -22,6 +22,7 @@ import {
   workerFile,
 } from '../../support/engine/engineRun';
 import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
+import { useBuckets } from '../../support/engine/useBuckets';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { repositoryRoot } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -74,6 +75,7 @@ eachServerTiered(
   'a user with only the documented permissions',
   (server) => {
     const tempDir = useTempDir();
+    const buckets = useBuckets(() => server().url);
     const stream = 'ORDERS';
     const asAdmin = (action: (jsm: JetStreamManager) => Promise<unknown>) =>
       withClient(server().url, (_, jsm) => action(jsm));
@@ -124,6 +126,22 @@ eachServerTiered(
         ['same', 'same'],
       );
     });
+
+    for (const [operation, kind] of [
+      ['Restore keys', 'kv'],
+      ['Restore objects', 'object'],
+    ] as const) {
+      itPermitsOperation(operation, async (settings) => {
+        const bucket = await buckets.create(kind);
+        const put = (value: string) =>
+          kind === 'kv' ? buckets.nats('kv', 'put', bucket.name, 'a', value) : buckets.putObject(bucket, 'a', value);
+        await put('good');
+        const source = await buckets.backUp(bucket);
+        await put('bad');
+        const { entries } = await buckets.restore(await buckets.plan(source, bucket, ['a'], { settings }));
+        assert.equal(entries[0]?.outcome, 'restored');
+      });
+    }
 
     itPermitsOperation('Browse and assess', async (settings) => {
       const connection = await connectServer(settings, { purpose: 'shared' });

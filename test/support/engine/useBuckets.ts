@@ -28,9 +28,16 @@ export function useBuckets(url: () => string, replicas = 1) {
   afterEach(() => client.dispose());
   const settings = () => plainSettings(url());
   const nats = (...args: string[]) => runNatsCliOrThrow(['--server', url(), ...args]);
-  const plan = async (source: string, bucket: Bucket, entries: (string | EntryToRestore)[], extra: Partial<EntryRestoreRequest> = {}) => {
+  const plan = async (
+    source: string,
+    bucket: Bucket,
+    entries: (string | EntryToRestore)[],
+    extra: Partial<EntryRestoreRequest> = {},
+  ) => {
     const selected = entries.map((entry) => (typeof entry === 'string' ? { name: entry } : entry));
-    return (await finishRun(client.planRestore({ settings: settings(), source, bucket, entries: selected, ...extra }, signal))).result;
+    return (
+      await finishRun(client.planRestore({ settings: settings(), source, bucket, entries: selected, ...extra }, signal))
+    ).result;
   };
   const restore = async (planned: EntryRestorePlan, safetyFolder = folder('backups')) =>
     (await finishRun(client.restore(planned, { safetyFolder }, signal))).result;

@@ -50,9 +50,9 @@ export class BucketClient {
 
   /** Lists one page of keys or objects. */
   list(location: BucketLocation, query: EntryQuery, signal: AbortSignal): Run<EntryPage> {
-    return this.start(signal, async ({ runTask }) => {
-      const from = await resolveLocation(location, signal);
-      return await runTask({ kind: 'listEntries', ...taskBaseOf(location.bucket), from, query });
+    return this.start(signal, async (run) => {
+      const from = await resolveLocation(location, run);
+      return await run.runTask({ kind: 'listEntries', ...taskBaseOf(location.bucket), from, query });
     });
   }
 
@@ -98,9 +98,9 @@ export class BucketClient {
   /** Compares a bucket's backup with the server. */
   compare(request: CompareBucketRequest, signal: AbortSignal): Run<BucketComparison> {
     const { bucket, filter = '', limit = defaultMaxDifferences } = request;
-    return this.start(signal, async ({ runTask }) => {
-      const sides = { from: await findBucketArchive(request, signal), server: serverOf(request) };
-      return await runTask({ kind: 'compareBucket', ...taskBaseOf(bucket), ...sides, filter, limit });
+    return this.start(signal, async (run) => {
+      const sides = { from: await findBucketArchive(request, run), server: serverOf(request) };
+      return await run.runTask({ kind: 'compareBucket', ...taskBaseOf(bucket), ...sides, filter, limit });
     });
   }
 

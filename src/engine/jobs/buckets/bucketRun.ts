@@ -27,7 +27,7 @@ export function serverOf({ settings, force = false }: LiveBucket): BucketServer 
 /** Converts a location to the form that a worker reads. */
 export async function resolveLocation(
   location: BucketLocation,
-  signal: AbortSignal,
+  run: BucketRun,
 ): Promise<BucketServer | BucketArchive<VerifyTask>> {
-  return 'source' in location ? await findBucketArchive(location, signal) : serverOf(location);
+  return 'source' in location ? await findBucketArchive(location, run) : serverOf(location);
 }

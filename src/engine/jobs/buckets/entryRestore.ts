@@ -16,7 +16,7 @@ import { overwrittenFolderOf } from './readEntryHistory';
 export async function planEntryRestore(request: EntryRestoreRequest, run: BucketRun): Promise<EntryRestorePlan> {
   const { bucket, entries } = request;
   assertDistinctNames(entries.map(({ name }) => name));
-  const from = await findBucketArchive(request, run.signal);
+  const from = await findBucketArchive(request, run);
   const server = await identifyBucketServer(request, run.signal);
   const task = { ...taskBaseOf(bucket), from, server: serverOf(request), entries };
   return { request, server, ...(await run.runTask({ kind: 'planEntries', ...task })) };
@@ -31,7 +31,7 @@ export async function runEntryRestore(
   const startTime = performance.now();
   const { bucket, settings } = request;
   assertWritable(settings);
-  const from = await findBucketArchive(request, signal);
+  const from = await findBucketArchive(request, { emit, signal });
   // The worker has its own connection, on which it checks the stream's creation time again.
   await withApi({ settings, server }, signal, () => Promise.resolve());
   const base = taskBaseOf(bucket);
@@ -43,9 +43,12 @@ export async function runEntryRestore(
     if (!isProcessFailure(error.code) && !(error.cause instanceof WorkerAbandonedError)) throw error;
     return { entries: entries.map((planned) => toUnknownResult(planned, error, overwrittenFolder)) };
   });
-  const problems = new Set(result.entries.flatMap(({ error }) => (error?.code === 'cancelled' ? [] : (error?.message ?? []))));
+  const problems = new Set(
+    result.entries.flatMap(({ error }) => (error?.code === 'cancelled' ? [] : (error?.message ?? []))),
+  );
   for (const text of problems) emit({ kind: 'message', level: 'error', text });
-  for (const text of result.entries.flatMap(({ warnings = [] }) => warnings)) emit({ kind: 'message', level: 'warning', text });
+  for (const text of result.entries.flatMap(({ warnings = [] }) => warnings))
+    emit({ kind: 'message', level: 'warning', text });
   return { bucket, ...result, seconds: (performance.now() - startTime) / 1000 };
 }
 

@@ -1,3 +1,4 @@
+import { isPartial } from '../../backupSet/manifest/isPartial';
 import { inspectSource } from '../../backupSet/read/inspectSource';
 import { BackupError } from '../../errors';
 import type { Bucket } from '../../model';
@@ -5,20 +6,25 @@ import type { BucketArchive } from '../../transfer/threads/bucketTasks';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { bucketOf, streamNameOf } from '../../util/bucketNames';
 import { joinNames } from '../../util/joinNames';
+import type { InterimRunEvent } from '../run/forwardRunEvents';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import type { BackedUpBucket } from './bucketRequests';
 
 /**
- * Finds the archive of a bucket in a backup.
+ * Finds the archive of a bucket in a backup, and warns if the backup is known to be incomplete.
  *
  * @throws BackupError `streamNotFound`, the stream's problem, or as `inspectSource`
  */
 export async function findBucketArchive(
   { source, bucket }: BackedUpBucket,
-  signal: AbortSignal,
+  { emit, signal }: { emit: (event: InterimRunEvent) => void; signal: AbortSignal },
 ): Promise<BucketArchive<VerifyTask>> {
   const stream = streamNameOf(bucket);
   const found = (await inspectSource(source, signal)).streams.find(({ name }) => name === stream);
+  if (found?.manifestEntry !== undefined && isPartial(found.manifestEntry)) {
+    const text = `The backup of bucket ${bucket.name} in ${source} is incomplete, so entries may be missing from it.`;
+    emit({ kind: 'message', level: 'warning', text });
+  }
   if (found !== undefined) return { source, archive: buildVerifyTask(found) };
   const text = `${source} contains no data of bucket ${bucket.name} (stream ${stream}). Choose another backup.`;
   throw new BackupError('streamNotFound', text);

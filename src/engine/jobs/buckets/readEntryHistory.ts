@@ -38,7 +38,7 @@ export async function readEntryHistory(request: EntryHistoryRequest, run: Bucket
   const unreadable: EntryHistory['unreadable'] = [];
   for (const source of sources) {
     try {
-      const from = await findBucketArchive({ source, bucket }, run.signal);
+      const from = await findBucketArchive({ source, bucket }, run);
       for (const entry of await run.runTask({ kind: 'listRevisions', ...taskBaseOf(bucket), from, name })) {
         // A recreated bucket reuses revision numbers, but a restored one keeps the times.
         const key = `${entry.time} ${entry.revision}`;
@@ -64,8 +64,11 @@ async function findSources(
 ): Promise<string[]> {
   const { input } = await new CatalogReader().read(locations, context, { signal });
   const points = input.sets.flatMap((set) => set.points.filter((point) => point.stream === stream));
-  const sources: DatedSource[] = points.filter(isDataRestorePoint).map(({ set, time }) => ({ source: set.directory, time }));
-  for (const location of locations) sources.push(...(await findOverwritten(overwrittenFolderOf(location, context), stream)));
+  const sources: DatedSource[] = points
+    .filter(isDataRestorePoint)
+    .map(({ set, time }) => ({ source: set.directory, time }));
+  for (const location of locations)
+    sources.push(...(await findOverwritten(overwrittenFolderOf(location, context), stream)));
   return sources.sort((a, b) => b.time - a.time).map(({ source }) => source);
 }
 

@@ -19,12 +19,12 @@ export async function readFollowingLinks(
   location: BucketLocation,
   selector: EntrySelector,
   destination: Destination,
-  { runTask, signal }: BucketRun,
+  run: BucketRun,
 ): Promise<ReadEntry> {
   const { write, ...options } = { write: undefined, ...destination };
   const read = async (at: BucketLocation, entry: EntrySelector) => {
-    const from = await resolveLocation(at, signal);
-    return await runTask({ kind: 'readEntry', ...taskBaseOf(at.bucket), from, entry, ...options }, write);
+    const from = await resolveLocation(at, run);
+    return await run.runTask({ kind: 'readEntry', ...taskBaseOf(at.bucket), from, entry, ...options }, write);
   };
   const entry = await read(location, selector);
   const description = `Object ${JSON.stringify(entry.name)}`;
@@ -37,11 +37,13 @@ export async function readFollowingLinks(
     }
     if (links > maxLinks)
       throw new BackupError('objectDamaged', `${description} is a link that leads only to other links.`);
-    target = await read({ ...location, bucket: { kind: 'object', name: bucket } }, { name }).catch((thrown: unknown) => {
-      const error = toBackupError(thrown);
-      const text = `${description} is a link to ${JSON.stringify(name)} in bucket ${bucket}. ${error.message}`;
-      throw new BackupError(error.code, text, error);
-    });
+    target = await read({ ...location, bucket: { kind: 'object', name: bucket } }, { name }).catch(
+      (thrown: unknown) => {
+        const error = toBackupError(thrown);
+        const text = `${description} is a link to ${JSON.stringify(name)} in bucket ${bucket}. ${error.message}`;
+        throw new BackupError(error.code, text, error);
+      },
+    );
   }
   return target === entry ? { entry } : { entry, target };
 }

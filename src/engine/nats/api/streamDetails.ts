@@ -76,7 +76,12 @@ interface SubjectPage {
 }
 
 /** Reads the subjects of a stream from an offset in their sorted list. */
-export async function readSubjectPage(api: JetStreamApi, stream: string, offset: number, filter = '>'): Promise<SubjectPage> {
+export async function readSubjectPage(
+  api: JetStreamApi,
+  stream: string,
+  offset: number,
+  filter = '>',
+): Promise<SubjectPage> {
   const body = { subjects_filter: filter, ...(offset === 0 ? {} : { offset }) };
   const operation = `Counting the messages per subject of stream ${stream}`;
   const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], operation, body, 30_000);

@@ -182,7 +182,12 @@ export class ServerConnection {
    *
    * @throws any error of the NATS client
    */
-  async request(subject: Subject, data: Uint8Array | string = '', timeoutMs = 5000, headers: readonly (readonly [name: string, value: string])[] = []): Promise<Uint8Array> {
+  async request(
+    subject: Subject,
+    data: Uint8Array | string = '',
+    timeoutMs = 5000,
+    headers: readonly (readonly [name: string, value: string])[] = [],
+  ): Promise<Uint8Array> {
     const block = new MsgHdrsImpl();
     for (const [name, value] of headers) block.append(name, value);
     const options = { timeout: timeoutMs, ...(headers.length > 0 && { headers: block }) };

@@ -50,7 +50,10 @@ export class ArchivedBucket implements BucketSource {
       subjectsBySequence.set(seq, [...(subjectsBySequence.get(seq) ?? []), this.subjects.subjectOf(id)]);
     }
     const sections = findSectionsWithSequences(this.archive.index, BigUint64Array.from(subjectsBySequence.keys()));
-    yield* this.readMatches(sections, (record) => subjectsBySequence.get(record.seq)?.includes(subjectOf(record)) === true);
+    yield* this.readMatches(
+      sections,
+      (record) => subjectsBySequence.get(record.seq)?.includes(subjectOf(record)) === true,
+    );
   }
 
   readSubject(subject: string): AsyncGenerator<RawMessage, void> {

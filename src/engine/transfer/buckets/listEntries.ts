@@ -30,7 +30,8 @@ async function findFollowingIds(
 ): Promise<{ following: string[]; total?: number }> {
   const { subjects } = source;
   const { pattern, acceptsId } = createEntryFilter(subjects, filter);
-  const compareIds = (a: string, b: string) => compareNames(subjects.nameOf(a), subjects.nameOf(b)) || compareNames(a, b);
+  const compareIds = (a: string, b: string) =>
+    compareNames(subjects.nameOf(a), subjects.nameOf(b)) || compareNames(a, b);
   const isFollowing = (id: string) => after === undefined || compareIds(id, after) > 0;
   let matches: string[] = [];
   for await (const { ids, isLast } of source.listIds(pattern)) {

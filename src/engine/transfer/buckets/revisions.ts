@@ -41,7 +41,8 @@ export function toRevision({ bucket, subjects }: BucketSource, message: RawMessa
   const revision = { id, entry, headers, bodySha256: sha256Of(message.body) };
   if (state !== 'present') return revision;
   if (bucket.kind === 'kv') return { ...revision, entry: { ...entry, size: message.body.length } };
-  const object = subjects.idOfName(name) === id ? parseObjectMetadata(message.body) : 'its subject is not an encoded name';
+  const object =
+    subjects.idOfName(name) === id ? parseObjectMetadata(message.body) : 'its subject is not an encoded name';
   if (typeof object === 'string') return { ...revision, entry: { ...entry, problem: object } };
   if (object.isDeleted) return { ...revision, object, entry: { ...entry, state: 'deleted' } };
   const { size, digest } = object;

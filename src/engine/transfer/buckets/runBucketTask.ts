@@ -29,7 +29,8 @@ export async function runBucketTask(task: Task, context: TaskContext): Promise<T
   const backup = await openBackup(bucket, task.from, context);
   if (task.kind === 'listRevisions') return await listRevisions(backup, task.name);
   return await withServer<TransferResult<Task>>(task, task.server, context, async (server) => {
-    if (task.kind === 'compareBucket') return await compareBucket(backup, await server.withStoredSubjects(), task, context);
+    if (task.kind === 'compareBucket')
+      return await compareBucket(backup, await server.withStoredSubjects(), task, context);
     const target = await WritableBucket.open(server, task.server.force);
     return await (task.kind === 'planEntries'
       ? planEntries(backup, target, task.entries, context)

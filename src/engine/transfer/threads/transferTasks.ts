@@ -221,7 +221,16 @@ export interface HashTask {
 export type HashTaskResult = { path: string; error: PlainError }[];
 
 export type TransferTask =
-  HashTask | BackupTask | TailTask | VerifyTask | RestoreTask | RewriteTask | ExtractTask | CopyTask | MessagesTask | BucketTask<VerifyTask>;
+  | HashTask
+  | BackupTask
+  | TailTask
+  | VerifyTask
+  | RestoreTask
+  | RewriteTask
+  | ExtractTask
+  | CopyTask
+  | MessagesTask
+  | BucketTask<VerifyTask>;
 
 interface ResultsByKind extends BucketResultsByKind {
   backup: BackupTaskResult;

@@ -36,7 +36,14 @@ export const maxVerificationsPerWorker = 8;
 /** Consumes a part of a task's output. The task continues when the promise resolves, and fails if it rejects. */
 export type WriteOutput = (bytes: Uint8Array) => Promise<void>;
 
-const indexedReadKinds: readonly TransferTask['kind'][] = ['messages', 'listEntries', 'readEntry', 'listRevisions', 'compareBucket', 'planEntries'];
+const indexedReadKinds: readonly TransferTask['kind'][] = [
+  'messages',
+  'listEntries',
+  'readEntry',
+  'listRevisions',
+  'compareBucket',
+  'planEntries',
+];
 
 /** The error of a task whose worker was terminated after an abort, so that the task's effects are unknown. */
 export class WorkerAbandonedError extends BackupError {}

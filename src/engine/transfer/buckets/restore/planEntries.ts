@@ -22,8 +22,14 @@ export async function planEntries(
 ): Promise<BucketResultsByKind['planEntries']> {
   const { server } = target;
   const idOf = (name: string) => backup.subjects.idOfName(name);
-  const savedById = await readRevisions(backup, requested.map(({ name, revision }) => ({ id: idOf(name), seq: revision })));
-  const liveById = await readRevisions(server, requested.map(({ name }) => ({ id: idOf(name) })));
+  const savedById = await readRevisions(
+    backup,
+    requested.map(({ name, revision }) => ({ id: idOf(name), seq: revision })),
+  );
+  const liveById = await readRevisions(
+    server,
+    requested.map(({ name }) => ({ id: idOf(name) })),
+  );
   const advance = trackProgress(context, server.info.config.name, 'verify', 0);
 
   async function planEntry(request: RequestedEntry): Promise<PlannedEntry> {
@@ -55,7 +61,13 @@ export async function planEntries(
   const entries: PlannedEntry[] = [];
   for (const request of requested) entries.push(await planEntry(request));
   const written = entries.filter(({ action }) => action === 'create' || action === 'overwrite');
-  return { entries, warnings: listWarnings(server, written.flatMap(({ name }) => savedById.get(idOf(name)) ?? [])) };
+  return {
+    entries,
+    warnings: listWarnings(
+      server,
+      written.flatMap(({ name }) => savedById.get(idOf(name)) ?? []),
+    ),
+  };
 }
 
 function listWarnings({ bucket, info: { config } }: ServerBucket, written: readonly Revision[]): string[] {
@@ -65,13 +77,17 @@ function listWarnings({ bucket, info: { config } }: ServerBucket, written: reado
   const withTtl = written.filter(({ headers }) => headers.some(([name]) => name === ttlHeader)).length;
   const isLimited = Number(config.max_bytes ?? -1) > 0 || Number(config.max_msgs ?? -1) > 0;
   if (isLimited && config.discard !== 'new')
-    warnings.push(`Bucket ${bucket.name} discards its oldest data if it is full, so the restore may remove other entries.`);
+    warnings.push(
+      `Bucket ${bucket.name} discards its oldest data if it is full, so the restore may remove other entries.`,
+    );
   if (Number(config.max_age ?? 0) > 0)
     warnings.push(`Bucket ${bucket.name} has a TTL. The restored entries expire again, counting from the restore.`);
   if (withTtl > 0) {
-    const effect = config['allow_msg_ttl'] === true ? 'starts again' : 'is dropped, because the bucket does not allow it';
+    const effect =
+      config['allow_msg_ttl'] === true ? 'starts again' : 'is dropped, because the bucket does not allow it';
     warnings.push(`The TTL of ${countOf(withTtl, 'key')} ${effect}.`);
   }
-  if (links > 0) warnings.push(`The selection includes ${countOf(links, 'link')}. Restoring a link does not restore its target.`);
+  if (links > 0)
+    warnings.push(`The selection includes ${countOf(links, 'link')}. Restoring a link does not restore its target.`);
   return warnings;
 }

@@ -18,9 +18,13 @@ export async function* readInSequenceOrder(
   server: ServerBucket,
   revisions: readonly Revision[],
 ): AsyncGenerator<RawMessage, void> {
-  const requests = revisions.map(({ id, entry }) => ({ id, seq: entry.revision })).sort((a, b) => Number(a.seq - b.seq));
+  const requests = revisions
+    .map(({ id, entry }) => ({ id, seq: entry.revision }))
+    .sort((a, b) => Number(a.seq - b.seq));
   const cursors: Cursor[] = [{ seq: 0n, messages: server.readEntries(requests) }];
-  for (const nuid of new Set(revisions.flatMap(({ object }) => (object !== undefined && object.size > 0 ? object.nuid : [])))) {
+  for (const nuid of new Set(
+    revisions.flatMap(({ object }) => (object !== undefined && object.size > 0 ? object.nuid : [])),
+  )) {
     const subject = server.subjects.chunkSubjectOf(nuid);
     const first = await server.readNext(subject, 1n);
     if (first !== undefined) cursors.push({ seq: first.seq, messages: server.readSubject(subject) });

@@ -64,7 +64,10 @@ class EntryRestore {
   /** Finishes the entries that changed since the plan, and those that need no write. */
   async checkServer(): Promise<void> {
     const { server } = this.target;
-    this.live = await readRevisions(server, [...this.pending.keys()].map((id) => ({ id })));
+    this.live = await readRevisions(
+      server,
+      [...this.pending.keys()].map((id) => ({ id })),
+    );
     for (const [id, planned] of this.pending) {
       if (!isSameRevision(this.live.get(id)?.entry, planned.server)) this.finishAsChanged(id, planned);
       else if (planned.action === 'none') this.finish(id, { name: planned.name, outcome: 'unchanged' });
@@ -72,13 +75,17 @@ class EntryRestore {
   }
 
   async saveOverwritten(parent: string): Promise<void> {
-    const overwritten = [...this.live.values()].filter(({ id, entry }) => this.pending.has(id) && entry.state === 'present');
+    const overwritten = [...this.live.values()].filter(
+      ({ id, entry }) => this.pending.has(id) && entry.state === 'present',
+    );
     if (overwritten.length === 0) return;
-    const saved = await saveOverwritten(this.target.server, overwritten, parent, this.context).catch((thrown: unknown) => {
-      const error = toBackupError(thrown);
-      const text = `Nothing was written, because the current values could not be saved first. ${error.message}`;
-      throw new BackupError(error.code, text, { cause: error });
-    });
+    const saved = await saveOverwritten(this.target.server, overwritten, parent, this.context).catch(
+      (thrown: unknown) => {
+        const error = toBackupError(thrown);
+        const text = `Nothing was written, because the current values could not be saved first. ${error.message}`;
+        throw new BackupError(error.code, text, { cause: error });
+      },
+    );
     this.savedIn = saved.folder;
     for (const { id, entry } of overwritten) if (!saved.sequences.has(entry.revision)) this.finishAsChanged(id, entry);
   }

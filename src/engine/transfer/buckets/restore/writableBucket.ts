@@ -6,6 +6,7 @@ import { mayCrossLeafNode } from '../../../nats/api/leafNodeRoute';
 import { measureMessage, publishToStream, type Headers } from '../../../nats/api/publishToStream';
 import { parseSubject, type Subject } from '../../../nats/connection/subject';
 import { bucketSubjectsOf } from '../../../util/bucketNames';
+import { createSubjectMatcher } from '../../../util/subjectFilter';
 import { describeEntry } from '../bucketSource';
 import type { ServerBucket } from '../serverBucket';
 
@@ -114,12 +115,17 @@ export function entryChangedError(server: ServerBucket, name: string): BackupErr
 }
 
 function findConfigurationProblem({ bucket }: ServerBucket, config: StreamConfig): string | undefined {
-  if (config.sealed === true) return 'it is sealed. Restore the whole bucket under a new name, or save the value to a file.';
+  if (config.sealed === true)
+    return 'it is sealed. Restore the whole bucket under a new name, or save the value to a file.';
   if (config.mirror !== undefined) return 'it is a mirror. Restore the entry in the bucket that it mirrors.';
-  const missing = bucketSubjectsOf(bucket).find((subject) => config.subjects?.includes(subject) !== true);
+  const missing = bucketSubjectsOf(bucket).find(
+    (subject) => !config.subjects?.some((filter) => createSubjectMatcher(filter)(subject)),
+  );
   if (missing !== undefined) return `its stream does not listen on ${missing}. Add that subject to the stream.`;
   const field = ['subject_transform', 'no_ack'].find((name) => Boolean(config[name]));
-  return field && `its stream has the setting ${field}, so a write cannot be confirmed. Save the value to a file instead.`;
+  return (
+    field && `its stream has the setting ${field}, so a write cannot be confirmed. Save the value to a file instead.`
+  );
 }
 
 /**

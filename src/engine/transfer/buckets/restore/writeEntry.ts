@@ -102,7 +102,9 @@ async function uploadObject(
     await target.publishChunk(name, nuid, chunk);
   });
   const sha256 = hash.digest();
-  const problem = await findObjectProblem(server, { ...object, nuid, chunks, sha256: sha256.toString('hex') }, () => advance(0));
+  const problem = await findObjectProblem(server, { ...object, nuid, chunks, sha256: sha256.toString('hex') }, () =>
+    advance(0),
+  );
   if (problem !== undefined) {
     const text = `The ${describeEntry(server, name)} was not restored, because its uploaded copy is incomplete: ${problem}. Check the bucket's limits.`;
     throw new BackupError('restoredDiffers', text);
