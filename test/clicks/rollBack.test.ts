@@ -28,7 +28,7 @@ describe('Roll Back Stream by clicks @full', () => {
     await vscode.screenshot('roll-back-point');
     await vscode.typeInput(lastGoodTime);
     await vscode.waitForDialog(/Keeps 9 messages and drops 5 messages/);
-    await vscode.screenshotInBothThemes('roll-back-plan');
+    await vscode.screenshot('roll-back-plan');
     await vscode.answerDialog('Roll Back');
     await vscode.waitForInputPrompt(/ORDERS will lose 5 messages/);
     await vscode.typeInput('ORDERS');
