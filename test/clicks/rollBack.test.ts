@@ -27,7 +27,7 @@ describe('Roll Back Stream by clicks @full', () => {
     await vscode.waitForInputPrompt(/Keep messages up to which time or sequence/);
     await vscode.screenshot('roll-back-point');
     await vscode.typeInput(lastGoodTime);
-    await vscode.waitForDialog(/Keeps 9 messages and drops 5 messages/);
+    await vscode.waitForDialog(/Keeps 9 messages and drops 5 messages, starting at sequence 11/);
     await vscode.screenshot('roll-back-plan');
     await vscode.answerDialog('Roll Back');
     await vscode.waitForInputPrompt(/ORDERS will lose 5 messages/);

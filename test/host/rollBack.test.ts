@@ -75,9 +75,15 @@ describe('Roll Back Stream', () => {
     await eventually(() => assert.equal(window.activeTextEditor?.document.getText().match(/^\d+/m)?.[0], '10'));
   });
 
-  it('explains why a bucket cannot be rolled back @full', async () => {
+  it('offers to restore keys instead of rolling back a bucket @full', async () => {
     await withClient(server.url, (nc) => nc.jetstream().views.kv('settings'));
+    await run('backupStream', { context, streams: 'KV_settings' });
     await prompts.run('rollBackStream', { context, stream: 'KV_settings' });
-    await prompts.notification(/KV_settings cannot be rolled back, because it is a KV bucket/);
+    await prompts.notification(
+      /KV_settings cannot be rolled back, because it is a KV bucket/,
+      'Restore Keys or Objects…',
+    );
+    assert.ok((await prompts.readQuickPickItems(/Compare KV_settings with which backup/)).length > 0);
+    prompts.escape();
   });
 });

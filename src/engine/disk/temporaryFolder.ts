@@ -6,7 +6,7 @@ import { withFileErrors } from './fileError';
 import { claimFolder, isAbandoned } from './owner';
 
 const purposes = ['unpacked', 'rewritten'] as const;
-/** The contents of a temporary folder: an unpacked tar file, or rewritten archives. */
+/** The contents of a temporary folder: an unpacked tar file, or rewritten archives and their originals. */
 export type TemporaryFolderPurpose = (typeof purposes)[number];
 
 const removeOptions = { recursive: true, force: true };

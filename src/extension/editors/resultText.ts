@@ -70,10 +70,17 @@ function renderComparison(result: StreamRestoreResult): string[] {
     t('backup {0}, server {1}: {2}', expected, actual, because),
   ]);
   return [
+    ...describeFilter(result),
     ...describeComparison(result),
     ...(result.nextSteps ?? []).flatMap((step) => ['', step]),
     ...(explained.length === 0 ? [] : ['', t('Expected differences:'), '', ...alignLabels(explained)]),
   ];
+}
+
+function describeFilter({ filtered }: StreamRestoreResult): string[] {
+  if (filtered === undefined) return [];
+  const [kept, dropped] = [countOf(filtered.kept, 'message'), countOf(filtered.dropped, 'message')];
+  return [t('The filter kept {0} and dropped {1}. The comparison applies to the kept messages.', kept, dropped)];
 }
 
 function describeComparison({

@@ -1,4 +1,4 @@
-import { removeSet } from '../../backupSet/write/removeSet';
+import { createTemporaryFolder } from '../../disk/temporaryFolder';
 import { BackupError } from '../../errors';
 import type { MessageFilter, StreamConfig } from '../../model';
 import type { RunEvent } from '../../progress';
@@ -24,6 +24,7 @@ export interface PointInTimePlan {
   server: KnownServer;
   kept: number;
   dropped: number;
+  firstDroppedSeq: bigint;
   warnings: string[];
 }
 
@@ -49,13 +50,15 @@ export function planPointInTime(
 ): AsyncGenerator<RunEvent<PointInTimePlan>, void> {
   return runEvents(async (emit) => {
     const server = await checkLiveStream(request, signal);
-    const source = await createSafetyBackup({ ...request, server }, request.stream, 'copy', emit, signal);
+    const folder = await createTemporaryFolder('rewritten', `write a temporary backup of stream ${request.stream}`);
     try {
+      const temporary = { ...request, server, safetyFolder: folder.path };
+      const source = await createSafetyBackup(temporary, request.stream, 'copy', emit, signal);
       const { plan, summary } = await planCut(request, source, emit, signal);
       await discardRestorePlan(plan);
-      return { ...summary, server };
+      return summary;
     } finally {
-      await removeSet(source).catch(() => undefined);
+      await folder.remove();
     }
   });
 }
@@ -100,7 +103,8 @@ export async function planCut(
         `Stream ${stream} was deleted or stopped responding after it was read.`,
       );
     assertCanRollBack(upload.source.config);
-    if (filtered.dropped === 0) {
+    const firstDroppedSeq = upload.rewritten?.firstDroppedSeq;
+    if (firstDroppedSeq === undefined) {
       const text = `There is nothing to roll back: stream ${stream} has only messages ${describeMessageFilter(filter)}.`;
       throw new BackupError('invalidOption', `${text} Choose an earlier sequence or time.`, { option: 'until' });
     }
@@ -108,7 +112,7 @@ export async function planCut(
       ...planned.warnings.filter((warning) => warning !== replaces.description),
       ...(planned.expected.consumers > 0 ? [redeliveryWarning] : []),
     ];
-    return { request, plan, planned, summary: { server: plan.server, ...filtered, warnings } };
+    return { request, plan, planned, summary: { server: plan.server, ...filtered, firstDroppedSeq, warnings } };
   } catch (error) {
     await discardRestorePlan(plan);
     throw error;

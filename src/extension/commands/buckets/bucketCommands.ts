@@ -98,8 +98,9 @@ async function ifChosen<T>(value: T | undefined, action: (value: T) => Promise<v
   if (value !== undefined) await action(value);
 }
 
-function findSelectedBucket({ entryList, sources: [backup] }: Selection): BucketTarget | undefined {
+function findSelectedBucket({ entryList, sources: [backup], contexts: [live] }: Selection): BucketTarget | undefined {
   if (entryList !== undefined) return entryList.origin;
-  const bucket = bucketOf(backup?.streams?.[0]?.name ?? '');
-  return backup && bucket && { source: backup.source, bucket };
+  const bucket = bucketOf((backup === undefined ? live?.streams?.[0] : backup.streams?.[0]?.name) ?? '');
+  if (bucket === undefined) return undefined;
+  return backup === undefined ? live && { context: live.context, bucket } : { source: backup.source, bucket };
 }

@@ -7,8 +7,8 @@ import {
   type RestoreResult,
   type StreamInfo,
 } from '../../../engine';
-import { escapeInvisible } from '../../../engine/helpers';
-import { commandId, type CommandTarget } from '../../ids';
+import { bucketOf, escapeInvisible } from '../../../engine/helpers';
+import { commandId, type ApiCommandName, type CommandTarget } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import type { RollbackPoint, Rollbacks } from '../../services/runs/rollbacks';
@@ -100,11 +100,19 @@ export class RollbackPrompts {
     try {
       assertCanRollBack(config);
     } catch (error) {
-      const restore = {
-        title: t('Restore a Backup…'),
-        run: () => commands.executeCommand(commandId('restoreStream'), new StreamTarget(context, config.name)),
-      };
-      this.services.notifier.error('rollBackStream', error, restore);
+      const target = new StreamTarget(context, config.name);
+      const createAction = (title: string, command: ApiCommandName) => ({
+        title,
+        run: () => commands.executeCommand(commandId(command), target),
+      });
+      const entryActions =
+        bucketOf(config.name) === undefined ? [] : [createAction(t('Restore Keys or Objects…'), 'compareBucket')];
+      this.services.notifier.error(
+        'rollBackStream',
+        error,
+        ...entryActions,
+        createAction(t('Restore a Backup…'), 'restoreStream'),
+      );
       return false;
     }
     if (state.messages > 0) return true;
@@ -160,12 +168,20 @@ function buildQuestion(context: string, { stream, until }: RollbackPoint): strin
     : t('Roll back {0} in {1} to {2}?', escapeInvisible(stream), context, describeTimestamp(until.time));
 }
 
-function describePlan({ kept, dropped, warnings, server }: PointInTimePlan, hasGrown: boolean): string {
+function describePlan(
+  { kept, dropped, firstDroppedSeq, warnings, server }: PointInTimePlan,
+  hasGrown: boolean,
+): string {
   return [
     ...(hasGrown
       ? [t('The stream has received more messages, so nothing was changed. Stop its publishers before you continue.')]
       : []),
-    t('Keeps {0} and drops {1}.', countOf(kept, 'message'), countOf(dropped, 'message')),
+    t(
+      'Keeps {0} and drops {1}, starting at sequence {2}.',
+      countOf(kept, 'message'),
+      countOf(dropped, 'message'),
+      String(firstDroppedSeq),
+    ),
     t('The stream is backed up, deleted, and restored from that backup. The backup keeps the dropped messages.'),
     warnings.map((warning) => `• ${escapeInvisible(warning)}`).join('\n'),
     t('Target: {0}.', escapeInvisible(describeKnownServer(server))),
