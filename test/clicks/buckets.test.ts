@@ -57,6 +57,8 @@ describe('Keys and objects in the workbench @full', () => {
     assert.equal(await cli.getKey('feature.flags'), goodFlags);
     await vscode.treeRow('Contexts', new RegExp(`^feature\\.flags${goodFlags.length} B`));
     await vscode.screenshot('bucket-key-restored');
+    const menu = await vscode.readMenuEntries('Backups', /^Overwritten values/);
+    assert.deepEqual(menu, ['Reveal in Explorer View', 'Copy Path'], 'the saved values are not a backup of the bucket');
   });
 
   it('restores a deleted object in five steps', async () => {

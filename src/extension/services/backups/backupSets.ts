@@ -19,6 +19,7 @@ import type { OpenedFolders } from './openedFolders';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
 import { BackupConditions, streamLocationOf } from './conditions';
+import { hasOverwrittenValues } from './hasOverwrittenValues';
 import { mayAffectPath } from '../isWithin';
 import { SetChecks } from './setChecks';
 import { SetOutlines } from './setOutlines';
@@ -45,6 +46,8 @@ export type ListedBackup = FoundBackup & {
   added?: number;
   /** For a `streamFolder`, the stream that its files describe. */
   stream?: SourceStream;
+  /** Set for a `streamFolder` that has only the values that a restore of keys or objects overwrote. */
+  isOverwrittenValues?: true;
 };
 
 /** A backup whose contents have been inspected. */
@@ -165,10 +168,10 @@ export class BackupSets implements Disposable {
     return opened;
   }
 
-  /** Lists the backups in all {@link folders}. */
+  /** Lists the backups in all {@link folders}, without saved overwritten values. */
   async listAll(): Promise<ListedBackup[]> {
     const lists = await Promise.all(this.folders().map(({ path }) => this.list(path)));
-    return lists.flat();
+    return lists.flat().filter(({ isOverwrittenValues }) => !isOverwrittenValues);
   }
 
   /** Reads the catalog of a context from all {@link folders}, as they are on disk now. @throws BackupError `cancelled` */
@@ -292,7 +295,8 @@ export class BackupSets implements Disposable {
     const stream = source.streams[0];
     const condition =
       (stream && conditions.get(streamLocationOf(stream))) ?? (await this.conditions.readOverallCondition(found));
-    return { ...found, time, condition, ...(stream === undefined ? {} : { stream }) };
+    const overwritten = hasOverwrittenValues(path) && ({ isOverwrittenValues: true } as const);
+    return { ...found, time, condition, ...(stream === undefined ? {} : { stream }), ...overwritten };
   }
 
   private async readOverallCondition(found: FoundBackup): Promise<Condition> {

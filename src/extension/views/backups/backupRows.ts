@@ -3,6 +3,7 @@ import type { MarkdownString, TreeItem } from 'vscode';
 import type { BackupError } from '../../../engine';
 import { formatBytes, groupDigits } from '../../../engine/helpers';
 import type { BackupFolder, BackupSets, ListedBackup } from '../../services/backups/backupSets';
+import { nameOfContextFolder } from '../../ui/describeAccount';
 import { countOf, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip, type TooltipLine } from '../buildTooltip';
@@ -33,6 +34,7 @@ export async function buildBackupRows(sets: BackupSets, folder: BackupFolder, pa
       return new ConfigurationFolderRow(parent, backup, undo, opened);
     }
     const age = ages.get(backup) ?? '';
+    if (backup.isOverwrittenValues) return new OverwrittenValuesRow(parent, sets, backup, age, opened);
     return backup.kind === 'set'
       ? new SetRow(parent, sets, backup, age, opened)
       : new NonSetBackupRow(parent, sets, backup, age, opened);
@@ -63,8 +65,8 @@ abstract class BackupRow<Backup extends CompleteBackup> extends Row {
   protected abstract tooltipLines(): readonly TooltipLine[];
 
   override item(): TreeItem {
-    const { kind, path } = this.backup;
-    const contextValue = `backup ${kind}${this.opened ? ' opened' : ''}`;
+    const { kind, path, isOverwrittenValues } = this.backup;
+    const contextValue = `${isOverwrittenValues ? 'overwritten' : 'backup'} ${kind}${this.opened ? ' opened' : ''}`;
     return createTreeItem(this, { ...this.labels(), id: `backup:${path}`, contextValue, open: 'collapsed' });
   }
 
@@ -130,6 +132,23 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
       [t('Contents'), describeSet(this.backup.summary)],
       [t('Partially backed up'), partial > 0 ? countOf(partial, 'stream') : ''],
       [t('Not backed up'), notBackedUpCount > 0 ? countOf(notBackedUpCount, 'stream') : ''],
+    ];
+  }
+}
+
+/** The values that a restore of keys or objects overwrote. */
+class OverwrittenValuesRow extends BackupRow<CompleteBackup> {
+  protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
+    const { path, stream, condition } = this.backup;
+    const description = joinWithDots(this.age, nameOfContextFolder(dirname(dirname(path))), stream?.name);
+    const damage = condition.state === 'damaged' && { icon: icons.damaged, state: stateNames.damaged };
+    return { label: t('Overwritten values'), description, icon: icons.saved, ...damage };
+  }
+
+  protected tooltipLines(): readonly TooltipLine[] {
+    return [
+      [t('Contents'), t('Only the values that a restore of keys or objects overwrote')],
+      [t('Saved'), describeTime(this.backup.time)],
     ];
   }
 }

@@ -16,6 +16,7 @@ import { bucketOf, formatBytes, mapYielding, stringifyJson } from '../../../engi
 import type { ListedBackup } from '../../services/backups/backupSets';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { streamLocationOf } from '../../services/backups/conditions';
+import { hasOverwrittenValues } from '../../services/backups/hasOverwrittenValues';
 import type { Condition } from '../../services/backups/verifications';
 import type { EntryLists } from '../../services/buckets/entryLists';
 import { joinWithDots } from '../../ui/format';
@@ -76,6 +77,7 @@ export class StreamWithDataRow extends Row {
 
   override item(): TreeItem {
     const { name, manifestEntry } = this.content;
+    const bucketFlag = bucketOf(name) === undefined ? '' : ' bucket';
     const isIncomplete = manifestEntry?.error !== undefined && this.state !== 'damaged';
     const item = {
       id: `stream:${streamLocationOf(this.content)}`,
@@ -83,7 +85,7 @@ export class StreamWithDataRow extends Row {
       description: describeStreamCounts(this.content),
       icon: isIncomplete ? icons.incomplete : icons[this.state],
       state: stateNames[this.state],
-      contextValue: `stream ${this.state}${bucketOf(name) === undefined ? '' : ' bucket'}`,
+      contextValue: hasOverwrittenValues(this.backup.path) ? 'overwritten' : `stream ${this.state}${bucketFlag}`,
       open: 'collapsed' as const,
     };
     return createTreeItem(this, item);
