@@ -2,6 +2,7 @@ import { compareNames } from '../../nats/api/jetstreamApi';
 import type { BucketComparison, EntryDifference } from '../../results/bucketResults';
 import type { ArchivedBucket } from './archivedBucket';
 import { createEntryFilter } from './entryFilter';
+import { findUntouchedKeys } from './findUntouchedKeys';
 import { haveSameContent, readRevisions, toRevision, type Revision } from './revisions';
 import type { ServerBucket } from './serverBucket';
 import { trackProgress, type TaskContext } from './taskContext';
@@ -9,29 +10,36 @@ import { trackProgress, type TaskContext } from './taskContext';
 /** Number of entries that are compared together. */
 const batchSize = 2048;
 
-/**
- * Compares the latest revision of each entry in a backup with the server. Every entry is requested, because equal
- * sequences do not prove equal values once a bucket has been recreated or restored.
- */
+/** Compares the latest revision of each entry in a backup with the server. */
 export async function compareBucket(
   backup: ArchivedBucket,
   server: ServerBucket,
-  { filter, limit }: { filter?: string; limit: number },
+  { filter = '', limit }: { filter?: string; limit: number },
   context: TaskContext,
 ): Promise<BucketComparison> {
   const { pattern, acceptsId } = createEntryFilter(backup.subjects, filter);
+  const { table } = backup;
   const addedIds = new Set<string>();
+  const isListed = new Uint8Array(table.ids.length);
   for await (const { ids } of server.listIds(pattern)) {
-    for (const id of ids) if (acceptsId(id) && backup.table.findLatestSequence(id) === undefined) addedIds.add(id);
+    for (const id of ids.filter(acceptsId)) {
+      const index = table.indexOf(id);
+      if (index === -1) addedIds.add(id);
+      else isListed[index] = 1;
+    }
   }
+  const seemsUntouched = filter === '' ? await findUntouchedKeys(backup, server) : undefined;
+  // Do not rely on the server's list of deleted sequences alone to show that a key still exists.
+  const isUntouched = (id: string) => seemsUntouched?.(id) === true && isListed[table.indexOf(id)] === 1;
   const tally = new DifferenceTally(limit);
   const advance = trackProgress(context, server.info.config.name, 'compare', backup.archive.size);
-  const bytesPerEntry = backup.archive.size / (backup.table.ids.filter(acceptsId).length + addedIds.size);
+  const bytesPerEntry = backup.archive.size / (table.ids.filter(acceptsId).length + addedIds.size);
   const batch: { id: string; saved?: Revision }[] = [];
   const compareBatch = async () => {
-    const live = await readRevisions(server, batch);
+    const requests = batch.filter(({ id }) => !isUntouched(id));
+    const live = await readRevisions(server, requests);
     for (const { id, saved } of batch.splice(0)) {
-      tally.add(saved, live.get(id));
+      tally.add(saved, live.get(id) ?? (isUntouched(id) ? saved : undefined));
       advance(bytesPerEntry);
     }
   };

@@ -42,13 +42,18 @@ export class EntryTable {
   }
 
   findLatestSequence(id: string): bigint | undefined {
+    return this.sequences[this.indexOf(id)];
+  }
+
+  /** Returns the position of an ID in {@link ids}, or -1. */
+  indexOf(id: string): number {
     let [begin, end] = [0, this.ids.length];
     while (begin < end) {
       const middle = (begin + end) >>> 1;
       if (this.ids[middle]! < id) begin = middle + 1;
       else end = middle;
     }
-    return this.ids[begin] === id ? this.sequences[begin] : undefined;
+    return this.ids[begin] === id ? begin : -1;
   }
 }
 
