@@ -36,7 +36,7 @@ describe('a packed backup in the Explorer @full', () => {
     await vscode.waitForNotification(/orders\.tgz is intact: 1 stream/);
     await runOnFile('unchecked.tgz', 'Restore Streams…');
     await vscode.review.waitFor(
-      /Restore ORDERS into local.*workspace.unchecked\.tgz.*could not be checked against its manifest\./,
+      /Restore ORDERS into local.*workspace.unchecked\.tgz.*could not be checked against its manifest\./s,
     );
     await vscode.screenshot('packed-plan');
     await vscode.review.press('Restore');

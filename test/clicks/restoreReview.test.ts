@@ -107,7 +107,7 @@ describe('the restore review screen @full', () => {
     await review.row('A\\u202eB').waitFor();
     assert.equal(await review.frame.locator('img, b').count(), 0);
     await assert.rejects(
-      review.frame.locator('main').evaluate((main) => Object.assign(main, { innerHTML: '<b>' })),
+      review.frame.locator('main').evaluate((main: object) => Object.assign(main, { innerHTML: '<b>' })),
       /TrustedHTML/,
     );
     await vscode.screenshot('review-names');

@@ -71,7 +71,7 @@ function readValue(review: RestoreReview, { row, name: restoredName }: RowChoice
   if (typed !== undefined && (typed !== '' || name !== 'replicas')) return typed;
   if (name === 'outputs') return row.plannedOutputs;
   const { num_replicas: replicas, placement } = configOf(row);
-  const defaults: Partial<Record<FieldName, unknown>> = {
+  const defaults: Partial<Record<FieldName, string | number | string[] | undefined>> = {
     name: restoredName,
     subjects: name === 'subjects' ? defaultSubjectsOf(row, review.target.streams) : [],
     replicas: replicas || 1,
