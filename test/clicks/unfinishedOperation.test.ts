@@ -56,7 +56,8 @@ describe('Replace operations whose process was killed', () => {
 
     // The review of a restore reports the operation even though it skips the stream.
     await vscode.runCommand('JetStream: Restore Streams…');
-    await vscode.pickNewestBackup();
+    const safetyBackups = vscode.quickInput.locator('.monaco-list-row').filter({ hasText: 'before a replacement' });
+    await vscode.pickQuickPick(await safetyBackups.first().locator('.label-name').first().innerText());
     await vscode.review.waitFor(/replacement of stream EVENTS in shop.*did not finish/);
     await vscode.screenshot('unfinished-review');
     await vscode.review.press('Resolve Unfinished Operation…');
