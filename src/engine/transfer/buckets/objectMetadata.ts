@@ -2,6 +2,7 @@ import type { JsonObject } from '../../model';
 import { objectOf, textOf } from '../../nats/api/replies';
 import type { ObjectLink } from '../../results/bucketResults';
 import { isObject } from '../../util/isObject';
+// eslint-disable-next-line no-restricted-syntax -- clients accept repeated properties, so they are not damage
 import { parseReplyJson } from '../../util/json/losslessJson';
 import { findTokenProblem } from '../../util/token';
 
