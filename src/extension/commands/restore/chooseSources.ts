@@ -1,4 +1,4 @@
-import { BackupError, inspectSource, v2NotExtractableReason, type SourceStream } from '../../../engine';
+import { BackupError, inspectSource, type SourceStream } from '../../../engine';
 import { formatBytes } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { pickMany } from '../../ui/questions/ask';
@@ -80,31 +80,6 @@ async function chooseSources(
   if (first === undefined) assertContainsStreams(selected ?? [], streams, name);
   const chosen = selected ?? (await chooseStreams(name, streams, purpose));
   return chosen && [{ source, name, streams: chosen }];
-}
-
-/**
- * Returns the streams to extract as server data files, like {@link chooseRestoreSources}. Reports an unsupported
- * archive format from the manifest before the user is prompted for a folder.
- *
- * @throws BackupError The errors of {@link chooseRestoreSources}, or `notSupported` if none of the streams can be
- * extracted.
- */
-export async function chooseExtractSources(
-  selection: Selection,
-  sets: BackupSets,
-  purpose: SourcePurpose,
-): Promise<RestoreSource[] | undefined> {
-  const chosen = await chooseRestoreSources(selection, sets, purpose);
-  if (chosen === undefined) return undefined;
-  const requested = await Promise.all(
-    chosen.map(async ({ source, streams }) =>
-      (await inspectSource(source)).streams.filter(({ name }) => streams.includes(name)),
-    ),
-  );
-  const [first, ...others] = requested.flat();
-  if (first === undefined || [first, ...others].some(({ manifestEntry }) => manifestEntry?.format !== 'v2'))
-    return chosen;
-  throw new BackupError('notSupported', t('Stream {0}: {1}', first.name, v2NotExtractableReason));
 }
 
 /** Throws if the backup lacks a requested stream, so that a different stream is never restored in its place. */
