@@ -81,6 +81,9 @@ function compareConsumers(backedUp: StreamBackupStates, restored: ObservedStream
     if (wasResetToFirstMessage(original, actual, restored)) return [];
     const [saved, found] = [normalizePositions(original, restored), normalizePositions(actual, restored)];
     const expected = isFiltered ? allowFilterEffects(saved, found) : saved;
+    // The original server's count can include removed messages, so the true count is always acceptable.
+    const undelivered = findMatchingMessages(found, restored).filter(({ seq }) => seq > found.delivered.stream_seq);
+    if (found.num_pending === undelivered.length) expected.num_pending = undelivered.length;
     const changed = describeConsumerChanges(expected, found, mayHaveExpiredMessages);
     return changed === '' ? [] : [`consumer ${name}: ${changed}`];
   });
@@ -128,17 +131,21 @@ function checkRecreatedPosition(
  * Normalizes a consumer's positions. All positions before the same next matching message are equivalent, and servers
  * may report any of them. Normalization never advances a position past the end of the stream.
  */
-function normalizePositions(consumer: ObservedConsumer, { messages, lastSeq }: ObservedStream): ObservedConsumer {
-  const { filter_subject: singleFilter = '', filter_subjects: multipleFilters = [] } = consumer.config;
-  const filters = [singleFilter, ...(multipleFilters as unknown[])].filter((filter) => filter !== '');
-  const matching = [...messages.values()].filter(({ subject }) => filters.length === 0 || filters.includes(subject));
+function normalizePositions(consumer: ObservedConsumer, stream: ObservedStream): ObservedConsumer {
+  const matching = findMatchingMessages(consumer, stream);
   const normalize = (pair: ObservedConsumer['delivered']) => {
-    const next = matching.find(({ seq }) => seq > pair.stream_seq)?.seq ?? lastSeq + 1;
+    const next = matching.find(({ seq }) => seq > pair.stream_seq)?.seq ?? stream.lastSeq + 1;
     return { ...pair, stream_seq: Math.max(pair.stream_seq, next - 1) };
   };
   // The ack floor's consumer sequence is internal to the server. 2.9.10 saves a different value than it reports.
   const ack_floor = { ...normalize(consumer.ack_floor), consumer_seq: 0 };
   return { ...consumer, delivered: normalize(consumer.delivered), ack_floor };
+}
+
+function findMatchingMessages({ config }: ObservedConsumer, { messages }: ObservedStream): ObservedMessage[] {
+  const { filter_subject: singleFilter = '', filter_subjects: multipleFilters = [] } = config;
+  const filters = [singleFilter, ...(multipleFilters as unknown[])].filter((filter) => filter !== '');
+  return [...messages.values()].filter(({ subject }) => filters.length === 0 || filters.includes(subject));
 }
 
 /**

@@ -31,9 +31,9 @@ const limitations: readonly Limitation[] = [
       !hasArchiveV2(origin.version),
   },
   {
-    name: 'restoring to memory storage requires 2.15',
-    matches: (difference, context) =>
-      /^refused: .* to memory storage would produce an empty stream/.test(difference) && isConvertedToV1(context),
+    name: '2.9 has no filter_subjects, and rejects a last_per_subject consumer without a filter',
+    matches: (difference, { target }) =>
+      /^refused: .* "last_per_subject" requires filter_subject/.test(difference) && target?.version === '2.9.10',
   },
   {
     name: 'a consumer with memory storage keeps its position in a V1 archive only if it gets file storage',
@@ -42,6 +42,16 @@ const limitations: readonly Limitation[] = [
       const { mem_storage: hadMemoryStorage, ...saved } = context.backedUp.before.consumers.get(name)?.config ?? {};
       const restored = context.restored?.consumers.get(name)?.config;
       return hadMemoryStorage === true && isConvertedToV1(context) && isDeepStrictEqual(saved, restored);
+    },
+  },
+  {
+    name: '2.9 counts the missing sequences between two blocks as pending for a consumer without a filter',
+    matches: (difference, context) => {
+      const [, name = '', actual, expected] = /^consumer (\S+): num_pending is (\d+), was (\d+)$/.exec(difference) ?? [];
+      const { target, backedUp, restored } = context;
+      const isRewritten = backedUp.isFiltered === true || isConvertedToV1(context);
+      const hasFilter = restored?.consumers.get(name)?.config['filter_subject'] !== undefined;
+      return target?.version === '2.9.10' && isRewritten && !hasFilter && Number(actual) > Number(expected);
     },
   },
   {

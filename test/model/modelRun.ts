@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../support/engine/engineRun';
 import type { NatsServer } from '../support/servers/natsServer';
+import { hasArchiveV2 } from '../support/servers/tools';
 import {
   findRestoreDifferences,
   wasIdleDuringBackup,
@@ -163,6 +164,8 @@ async function restoreAndCompare(
   const request = restoreRequest(plainSettings(target.url), directory, {
     streams: [...backedUp.keys()],
     parallel: 1,
+    // A server before 2.15 cannot restore to memory storage.
+    ...(!hasArchiveV2(target.version) && { overrides: { config: { storage: 'file' } } }),
     ...(filter && { filter: filter.filter }),
   });
   const { plan, result } = await runRestore(request, createAbortSignal());

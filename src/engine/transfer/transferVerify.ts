@@ -42,10 +42,7 @@ export async function transferVerify(
   { observer, workerFile }: VerifyOptions = {},
 ): Promise<VerifyTaskResult> {
   const identity = await readFileIdentity(task.archivePath);
-  const shouldUseThread =
-    workerFile !== undefined && identity.size >= minThreadedHashBytes && availableParallelism() > 1;
-  // Fall back to inline hashing, because a thread that fails to start must not fail the verification.
-  const hash = shouldUseThread ? await createThreadedHash(workerFile).catch(createInlineHash) : createInlineHash();
+  const hash = await createArchiveHash(identity.size, workerFile);
   try {
     const summary = await verifyAndHashArchive(task, { identity, hash, observer }, emit, signal);
     const sha256 = await hash.digest();
@@ -55,6 +52,13 @@ export async function transferVerify(
   } finally {
     hash.dispose();
   }
+}
+
+/** Creates the hash for an archive of about `size` bytes, on a separate thread if that is faster. */
+export async function createArchiveHash(size: number, workerFile: string | undefined): Promise<Sha256> {
+  const shouldUseThread = workerFile !== undefined && size >= minThreadedHashBytes && availableParallelism() > 1;
+  // Fall back to inline hashing, because a thread that fails to start must not fail the operation.
+  return shouldUseThread ? await createThreadedHash(workerFile).catch(createInlineHash) : createInlineHash();
 }
 
 async function verifyAndHashArchive(

@@ -3,7 +3,7 @@ import { S2Decoder } from '../s2/s2Stream';
 import { natsArchiveMagic } from '../v2/natsArchive';
 import { BatchCollector } from './batchCollector';
 import type { MessageRecord } from './messageRecord';
-import { createRecordReader } from './messageRecords';
+import { createRecordReader } from './recordReader';
 
 /**
  * Decodes a verified V2 archive without an index, one compressed chunk at a time. `state.json` and the consumers are

@@ -5,7 +5,7 @@ import { s2Header } from '../s2/writeS2';
 import { BatchCollector } from './batchCollector';
 import type { MessageIndex, Section, SeekPoint } from './messageIndex';
 import type { MessageRecord } from './messageRecord';
-import { createRecordReader, type RecordExtent } from './messageRecords';
+import { createRecordReader, type RecordExtent } from './recordReader';
 
 /** Range access to the S2 stream of an archive. */
 export interface ArchiveBytes {

@@ -27,6 +27,10 @@ export interface OriginalArchive {
 class ContentIndexer extends MessageIndexer {
   readonly consumers: ArchivedConsumer[] = [];
 
+  override subject(): void {
+    // A rewrite reads every section, so it needs no Bloom filters to skip some.
+  }
+
   consumer(consumer: ArchivedConsumer): void {
     this.consumers.push(consumer);
   }

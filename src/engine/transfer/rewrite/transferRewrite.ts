@@ -1,3 +1,4 @@
+import { highestSequence } from '../../archive/bytes/limits';
 import { BucketRenamer } from '../../archive/change/bucketRenamer';
 import { createMessageFilter } from '../../archive/change/messageFilter';
 import type { MessageBatches } from '../../archive/messages/messageSource';
@@ -6,9 +7,11 @@ import { writeArchiveV1 } from '../../archive/write/writeArchiveV1';
 import { writeArchiveV2 } from '../../archive/write/writeArchiveV2';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
+import { bigintOf, textOf } from '../../nats/api/replies';
 import type { TransferProgress } from '../../progress';
 import { isServerTime, parseTimeToNanoseconds } from '../../util/serverTime';
 import type { RewriteTask, RewriteTaskResult } from '../threads/rewriteTask';
+import { createArchiveHash } from '../transferVerify';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import { writeVerifiedCopy } from './writeVerifiedCopy';
 
@@ -51,8 +54,10 @@ export async function transferRewrite(
     })),
   };
   const writeArchive = format === 'v1' ? writeArchiveV1 : writeArchiveV2;
-  const { copy, state } = await writeVerifiedCopy(task, (write) => writeArchive(content, write));
-  assertNothingLost(task, summary, copy.summary, dropped);
+  const hash = await createArchiveHash(summary.archiveBytes, workerFile);
+  const written = writeVerifiedCopy(task, hash, (write) => writeArchive(content, write));
+  const { copy, state } = await written.finally(() => hash.dispose());
+  assertNothingLost(task, { ...summary, lastSeq: content.last.seq }, copy.summary, dropped);
   // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
   copy.summary.exact ||= summary.exact;
   return { original: summary, copy, state, dropped, ...(firstDroppedSeq !== undefined && { firstDroppedSeq }) };
@@ -65,15 +70,19 @@ function chooseConfig({ stream, config, sent }: RewriteTask, summary: ArchiveSum
 }
 
 /**
- * Returns the last sequence and its time. If that message was removed and no state has its time, uses the time of the
- * last remaining message.
+ * Returns the last sequence and its time. The announced sequence counts if it is higher than the archive's, because
+ * server 2.9 does not save the sequences of messages without consumer interest. If no state has the time, uses that of
+ * the last remaining message.
  */
 async function findLastMessage({ state }: RewriteTask, original: OriginalArchive): Promise<LastMessage> {
-  const { lastSeq: seq, declared = state } = original.summary;
-  const { last_seq: declaredSeq, last_ts: time } = declared ?? {};
-  const isCurrent = (typeof declaredSeq === 'number' || typeof declaredSeq === 'bigint') && BigInt(declaredSeq) === seq;
-  const nanoseconds = isCurrent && typeof time === 'string' && isServerTime(time) ? parseTimeToNanoseconds(time) : 0n;
-  return { seq, nanoseconds: nanoseconds > 0n ? nanoseconds : await original.readLastTimestamp() };
+  const { lastSeq, declared = state ?? {} } = original.summary;
+  const [announcedSeq, time] = [bigintOf(declared['last_seq']), textOf(declared['last_ts'])];
+  const isCurrent = announcedSeq >= lastSeq && announcedSeq <= highestSequence;
+  const nanoseconds = isCurrent && isServerTime(time) ? parseTimeToNanoseconds(time) : 0n;
+  return {
+    seq: isCurrent ? announcedSeq : lastSeq,
+    nanoseconds: nanoseconds > 0n ? nanoseconds : await original.readLastTimestamp(),
+  };
 }
 
 function assertNothingLost(task: RewriteTask, original: ArchiveSummary, copy: ArchiveSummary, dropped: number): void {

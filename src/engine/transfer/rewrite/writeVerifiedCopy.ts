@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { closeSync, openSync } from 'node:fs';
 import { createArchiveVerifier } from '../../archive/open';
 import type { WriteBytes } from '../../archive/write/streamContent';
@@ -7,22 +6,23 @@ import { fileError } from '../../disk/fileError';
 import { exclusiveCreateFlags, privateFileMode, writeAllSync } from '../../disk/privateFile';
 import { BackupError, isProcessFailure, toBackupError } from '../../errors';
 import type { JsonObject } from '../../model';
+import type { Sha256 } from '../threads/hashThread';
 import type { RewriteTask, RewriteTaskResult } from '../threads/rewriteTask';
 import { removeNullFields } from '../transferVerify';
 
 /**
  * Creates the file `task.path`, and verifies and hashes the archive that `produce` writes to it. The file is temporary
- * and therefore not flushed; whoever reads it compares the hash.
+ * and therefore not flushed; the upload or extraction that reads it compares the hash.
  *
  * @param produce Writes the archive, and returns its stream state.
  * @throws BackupError `diskFull`, `fileAccess`; `internal` if the archive fails verification; any error from `produce`
  */
 export async function writeVerifiedCopy(
   { path, stream, sent }: RewriteTask,
+  hash: Sha256,
   produce: (write: WriteBytes) => Promise<JsonObject>,
 ): Promise<Pick<RewriteTaskResult, 'copy' | 'state'>> {
   const verifier = createArchiveVerifier(sent === undefined ? {} : { sent });
-  const hash = createHash('sha256');
   const file = withWriteErrors(path, () => openSync(path, exclusiveCreateFlags, privateFileMode));
   let state: JsonObject;
   try {
@@ -35,7 +35,7 @@ export async function writeVerifiedCopy(
     withWriteErrors(path, () => closeSync(file));
   }
   const summary = removeNullFields(withVerificationErrors(stream, () => verifier.end()));
-  return { copy: { summary, sha256: hash.digest('hex'), identity: await readFileIdentity(path) }, state };
+  return { copy: { summary, sha256: await hash.digest(), identity: await readFileIdentity(path) }, state };
 }
 
 function withWriteErrors<T>(path: string, work: () => T): T {

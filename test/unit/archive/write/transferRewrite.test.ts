@@ -146,6 +146,12 @@ describe('transferRewrite', () => {
     assert.equal((await transferRewrite(task, ignoreProgress, neverAborted, workerFile)).copy.summary.exact, true);
   });
 
+  it('continues after the announced last sequence if a V1 archive ends before it', async () => {
+    writeFileSync(temp('original'), encodeS2(buildTar(await buildStreamMetaFiles('S'))));
+    const task = { ...createTask('original', 'copy', {}), state: { last_seq: 122 } };
+    assert.equal((await transferRewrite(task, ignoreProgress, neverAborted, workerFile)).copy.summary.lastSeq, 122n);
+  });
+
   it('copies a 64 MiB message to V2, and explains why V1 cannot hold it @full', async () => {
     const messages = [createMessage(1n), createMessage(2n, 64 * 1024 * 1024), createMessage(3n)];
     await writeOriginal(messages);

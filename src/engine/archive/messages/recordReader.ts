@@ -7,8 +7,6 @@ import { readUint32 } from '../bytes/uint64';
 import { VarintReader } from '../bytes/varint';
 import { MessageRecord } from './messageRecord';
 
-export type { MessageRecord };
-
 /** How much of each record a reader delivers: the subject, headers and start of the body, or everything. */
 export type RecordExtent = 'preview' | 'complete';
 
@@ -101,7 +99,3 @@ const parseEntry: RecordParser = (bytes, start, end) => {
   record.headersAt = record.subjectAt + record.subjectSize;
   return record;
 };
-
-export const subjectBytesOf = (record: MessageRecord): Buffer => record.subject;
-export const headersOf = (record: MessageRecord): Buffer => record.headers;
-export const bodyOf = (record: MessageRecord): Buffer => record.body;
