@@ -47,7 +47,8 @@ const limitations: readonly Limitation[] = [
   {
     name: '2.9 counts the missing sequences between two blocks as pending for a consumer without a filter',
     matches: (difference, context) => {
-      const [, name = '', actual, expected] = /^consumer (\S+): num_pending is (\d+), was (\d+)$/.exec(difference) ?? [];
+      const [, name = '', actual, expected] =
+        /^consumer (\S+): num_pending is (\d+), was (\d+)$/.exec(difference) ?? [];
       const { target, backedUp, restored } = context;
       const isRewritten = backedUp.isFiltered === true || isConvertedToV1(context);
       const hasFilter = restored?.consumers.get(name)?.config['filter_subject'] !== undefined;

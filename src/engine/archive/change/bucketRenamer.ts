@@ -1,6 +1,7 @@
 import type { Bucket, ConsumerConfig, JsonValue } from '../../model';
 import { subjectPrefixOf } from '../../util/bucketNames';
 import { isObject } from '../../util/isObject';
+// eslint-disable-next-line no-restricted-syntax -- an object's headers may have names that differ only in case
 import { parseReplyJson, stringifyJson } from '../../util/json/losslessJson';
 import type { MessageRecord } from '../messages/messageRecord';
 

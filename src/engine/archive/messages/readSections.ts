@@ -59,9 +59,13 @@ export async function* readMessages(
   const collect = (record: MessageRecord) => collector.add(record);
   const createReader = (section: Section) => createSectionReader(index, section, 'complete', collect);
   const chunks = decodeSections(index, archive, sections, createReader, (plain) => collector.copyChunk(plain));
-  for await (const _ of chunks) {
-    const batch = collector.takeBatch();
-    if (batch.length > 0) yield batch;
+  try {
+    while ((await chunks.next()).done !== true) {
+      const batch = collector.takeBatch();
+      if (batch.length > 0) yield batch;
+    }
+  } finally {
+    await chunks.return();
   }
 }
 
