@@ -6,6 +6,7 @@ import { createBackup } from '../support/disk/backupSetFixtures';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
+import { acrossLeafNode } from '../support/servers/acrossLeafNode';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { openWithContexts } from '../support/vscode/openWithContexts';
@@ -48,7 +49,7 @@ describe('Keys and objects in the workbench @full', () => {
     await vscode.expandTreeRow('Contexts', /^shop/);
     await vscode.expandTreeRow('Contexts', /^KV_config/);
     await vscode.clickRowButton('Contexts', /^feature\.flags/, 'Show History in Backups');
-    await vscode.clickRowButton('History in Backups', /^Revision 1/, 'Restore…');
+    await vscode.clickRowButton('Revision History', /^Revision 1/, 'Restore…');
     await vscode.waitForDialog(/Restore "feature\.flags" into shop\?/);
     await vscode.screenshot('bucket-key-plan');
     await vscode.answerDialog('Overwrite');
@@ -100,6 +101,19 @@ describe('Keys and objects in the workbench @full', () => {
     assert.ok(readFileSync(path).equals(report));
   });
 
+  it('asks before it lists a large bucket behind a leaf node', () =>
+    acrossLeafNode({ version: natsServerVersions.at(-1) ?? '', streamsOn: 'hub' }, async ({ settings, farUrl }) => {
+      await (await new CliBuckets(farUrl).create()).putObject('photo', randomBytes(900_000));
+      const edge = { url: `nats://${settings.servers[0]}`, jetstream_domain: 'hub' };
+      const vscode = cleanUp(await openWithContexts(temp(), { edge }), (each) => each.close());
+      await vscode.openContainer('JetStream');
+      await vscode.expandTreeRow('Contexts', /^edge/);
+      await vscode.expandTreeRow('Contexts', /^OBJ_files/);
+      await (await vscode.treeRow('Contexts', /^List Anyway/)).locator('.label-name').click();
+      await vscode.answerDialog('Read Anyway');
+      await vscode.treeRow('Contexts', /^photo/);
+    }));
+
   for (const theme of ['dark', 'light', 'highContrast'] as const) {
     it(`compares a bucket and restores from the differences in the ${theme} theme`, async () => {
       const { cli, vscode } = await startScenario(async (nats) => {
@@ -126,12 +140,12 @@ describe('Keys and objects in the workbench @full', () => {
       assert.deepEqual(values, [goodFlags, 'db1', 'app']);
 
       await vscode.clickRowButton(view, /^db\.user/, 'Show History in Backups');
-      await vscode.treeRow('History in Backups', /^No value was found/);
+      await vscode.treeRow('Revision History', /^No value was found/);
       await vscode.clickRowButton('Backups', /^feature\.flags/, 'Show History in Backups');
-      await vscode.treeRow('History in Backups', /^Revision 1/);
+      await vscode.treeRow('Revision History', /^Revision 1/);
       await vscode.screenshot(`bucket-history-${theme}`);
-      await vscode.clickRowButton('History in Backups', /^feature\.flags/, 'Close');
-      await vscode.view('History in Backups').waitFor({ state: 'hidden' });
+      await vscode.clickRowButton('Revision History', /^feature\.flags/, 'Close');
+      await vscode.view('Revision History').waitFor({ state: 'hidden' });
     });
   }
 });

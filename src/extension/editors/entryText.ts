@@ -16,20 +16,20 @@ export function renderEntry(content: EntryContent): string {
       return formatNote(content.reason);
     case 'large':
       return formatNote(
-        t('The content is too large to show. Use Save As… to write it to a file.'),
+        t('The content is too large to show.'),
+        t('Use Save As… to write it to a file.'),
         describeSize(content.size),
         content.digest,
       );
     case 'binary': {
       const { size, digest, firstBytes } = content;
-      const extent =
-        firstBytes.length === size
-          ? t('The content is binary and is shown in hexadecimal.')
-          : t(
-              'The content is binary. Only the first {0} are shown. Use Save As… for all of it.',
-              formatBytes(firstBytes.length),
-            );
-      return `${formatNote(extent, describeSize(size), digest)}\n${formatHexDump(firstBytes).join('\n')}\n`;
+      const note = formatNote(
+        t('The content is binary. Use Save As… to write it to a file.'),
+        firstBytes.length < size ? t('Only the first {0} are shown.', formatBytes(firstBytes.length)) : undefined,
+        describeSize(size),
+        digest,
+      );
+      return `${note}\n${formatHexDump(firstBytes).join('\n')}\n`;
     }
   }
 }

@@ -146,7 +146,7 @@ export class BackupSets implements Disposable {
 
   /**
    * Lists the backups in one of the {@link folders}: partial backups first, then configuration folders, then the rest
-   * from newest to oldest.
+   * from newest to oldest, then saved overwritten values.
    */
   async list(folder: string): Promise<ListedBackup[]> {
     this.watch.watch(this.folders().map(({ path }) => path));
@@ -332,8 +332,9 @@ export class BackupSets implements Disposable {
   }
 }
 
-/** Returns a sort rank that puts entries without a backup time above the others. */
-function sortRankOf({ kind }: FoundBackup): number {
+/** Returns a sort rank that puts entries without a backup time above the others, and overwritten values last. */
+function sortRankOf({ kind, isOverwrittenValues }: ListedBackup): number {
+  if (isOverwrittenValues) return 4;
   return { partial: 0, configurationFolder: 1, undoFolder: 2 }[kind as string] ?? 3;
 }
 

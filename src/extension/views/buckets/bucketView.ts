@@ -15,7 +15,7 @@ import { HistoryRow } from './historyRow';
 
 const titles: Readonly<Record<ShownBucket['kind'], string>> = {
   comparison: t('Bucket Comparison'),
-  history: t('History in Backups'),
+  history: t('Revision History'),
   list: t('Bucket'),
 };
 

@@ -100,6 +100,7 @@ class ChangeGroupRow extends Row {
     const item = new TreeItem(changes[this.change].label, TreeItemCollapsibleState.Expanded);
     item.id = `${this.parent.id}\0${this.change}`;
     item.description = isComplete ? count : t('{0} of {1} shown', this.differences.length, count);
+    item.iconPath = new ThemeIcon('list-unordered');
     item.contextValue = this.entries.length > 0 ? 'entryGroup restore' : 'entryGroup';
     return item;
   }
