@@ -77,7 +77,6 @@ export class StreamWithDataRow extends Row {
 
   override item(): TreeItem {
     const { name, manifestEntry } = this.content;
-    const bucketFlag = bucketOf(name) === undefined ? '' : ' bucket';
     const isIncomplete = manifestEntry?.error !== undefined && this.state !== 'damaged';
     const item = {
       id: `stream:${streamLocationOf(this.content)}`,
@@ -85,7 +84,9 @@ export class StreamWithDataRow extends Row {
       description: describeStreamCounts(this.content),
       icon: isIncomplete ? icons.incomplete : icons[this.state],
       state: stateNames[this.state],
-      contextValue: hasOverwrittenValues(this.backup.path) ? 'overwritten' : `stream ${this.state}${bucketFlag}`,
+      contextValue: hasOverwrittenValues(this.backup.path)
+        ? 'overwritten'
+        : `stream ${this.state}${bucketOf(name) ? ' bucket' : ''}`,
       open: 'collapsed' as const,
     };
     return createTreeItem(this, item);
