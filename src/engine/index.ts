@@ -111,7 +111,6 @@ export { removeFromStreams, type Removal, type RemoveRequest } from './jobs/dele
 export { exportTgz } from './jobs/extract/exportTgz';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
 export { extractToStore } from './jobs/extract/extractToStore';
-export { v2NotExtractableReason } from './jobs/extract/storedForm';
 export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
 export { readLiveMessages } from './jobs/messages/liveMessages';
 export { dismissOperation } from './jobs/operations/dismissOperation';

@@ -74,8 +74,9 @@ describe('the prompts of a restore', () => {
     await eventually(() => assert.ok(!review.read().isLocked));
     assert.equal((await streamInfo(origin, 'CACHE')).state.messages, 5);
 
+    await withClient(origin, (nc) => nc.jetstream().publish(subject.replace(/[*>]/, 'later')));
     await review.press('Delete and Replace');
-    await prompts.type(confirmation, 'CACHE');
+    await prompts.type(/More messages will be lost than the review shows.* CACHE will be deleted/, 'CACHE');
     await prompts.notification(/The original stream CACHE was backed up/);
     await command;
     assert.deepEqual(await readStream(origin, 'CACHE'), backedUp);

@@ -256,7 +256,7 @@ export function createCommands(services: CommandServices): {
     ...createRecoveryRowCommands(recoveries, systemContexts),
     planChange: createPlanChangeCommand(drafts, {
       change: createStreamChangePlanner(configurationPrompts),
-      restore: createEditedRestorePlanner((...restore) => restorePrompts.restoreFrom(...restore)),
+      restore: createEditedRestorePlanner((...restore) => restorePrompts.restoreInto(...restore)),
     }),
     allowProgram: createAllowProgramCommand(connection, retry),
     connectContext: createConnectContextCommand(connection, retry),

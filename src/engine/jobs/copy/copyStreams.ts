@@ -4,7 +4,7 @@ import type { RestoreResult } from '../../results/runResults';
 import { backup } from '../backup/backup';
 import type { ReplaceRequest } from '../replace/replaceStream';
 import { planRestore } from '../restore/plan/planRestore';
-import type { RestorePlan } from '../restore/plan/restorePlan';
+import { discardRestorePlan, type RestorePlan } from '../restore/plan/restorePlan';
 import { restore } from '../restore/restore';
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { runEvents } from '../run/runEvents';
@@ -45,7 +45,12 @@ export function copyStreams(
       if (directory !== undefined && toRestore.length > 0) {
         const restoreRequest = { ...request, source: directory, streams: toRestore };
         const plan = await forwardRunEvents(planRestore(restoreRequest, signal), emit);
-        checkPlan?.(plan);
+        try {
+          checkPlan?.(plan);
+        } catch (error) {
+          await discardRestorePlan(plan);
+          throw error;
+        }
         results.unshift(...(await forwardRunEvents(restore(restoreRequest, plan, signal), emit)).streams);
       }
       return { streams: results, seconds: (performance.now() - startTime) / 1000 };

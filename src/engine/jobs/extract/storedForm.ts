@@ -14,11 +14,6 @@ import { describeMalformedMessages } from '../verify/compareArchive';
 import type { ExtractRequest } from './extractRequest';
 import { countOf } from '../../util/countOf';
 
-/** Explanation of why a V2 archive cannot be extracted into a server's data directory. */
-export const v2NotExtractableReason =
-  'its archive was created by nats-server 2.15 or later, in a format that servers cannot load from a data directory. ' +
-  'Start nats-server 2.15 or later and restore the backup to it.';
-
 /** A stream in the form in which a standalone server loads it from disk. */
 export interface StoredForm {
   form: StreamChanges;

@@ -36,6 +36,9 @@ export interface PlannedCut {
   summary: PointInTimePlan;
 }
 
+/** The stream exists and is unchanged, but the cut would drop no messages, or more than the user confirmed. */
+export class DeclinedCutError extends BackupError {}
+
 type Emit = (event: RunEvent<never>) => void;
 
 /**
@@ -98,17 +101,15 @@ export async function planCut(
     if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
     const { upload, filtered, replaces } = planned ?? {};
     if (planned === undefined || upload === undefined || filtered === undefined || replaces === undefined)
-      throw new BackupError(
-        'changedMeanwhile',
-        `Stream ${stream} was deleted or stopped responding after it was read.`,
-      );
+      throw new BackupError('streamNotFound', `Stream ${stream} was deleted or stopped responding after it was read.`);
     assertCanRollBack(upload.source.config);
     const firstDroppedSeq = upload.rewritten?.firstDroppedSeq;
     if (firstDroppedSeq === undefined) {
       const text = `There is nothing to roll back: stream ${stream} has only messages ${describeMessageFilter(filter)}.`;
-      throw new BackupError('invalidOption', `${text} Choose an earlier sequence or time.`, { option: 'until' });
+      throw new DeclinedCutError('invalidOption', `${text} Choose an earlier sequence or time.`, { option: 'until' });
     }
     const warnings = [
+      ...describeDeletionGuards(upload.config),
       ...planned.warnings.filter((warning) => warning !== replaces.description),
       ...(planned.expected.consumers > 0 ? [redeliveryWarning] : []),
     ];
@@ -117,6 +118,15 @@ export async function planCut(
     await discardRestorePlan(plan);
     throw error;
   }
+}
+
+/** Warns if the configuration forbids removing messages, because replacing the stream bypasses that. */
+function describeDeletionGuards(config: StreamConfig): string[] {
+  const guards = ['sealed', 'deny_delete', 'deny_purge'].filter((field) => config[field] === true);
+  if (guards.length === 0) return [];
+  return [
+    `${config.name} forbids removing messages (${guards.join(', ')}). A rollback removes them anyway, and keeps that setting.`,
+  ];
 }
 
 const redeliveryWarning = 'Messages that are acknowledged after the safety backup are delivered again.';
@@ -134,7 +144,7 @@ export function assertCanRollBack(config: StreamConfig): void {
 
 function findRejectionReason({ name, mirror, sources = [] }: StreamConfig): string | undefined {
   const advice = 'Roll back its origin instead, or restore an earlier backup.';
-  if (mirror !== undefined) return `it is a mirror and would fetch the dropped messages again. ${advice}`;
+  if (mirror !== undefined) return `it is a mirror and must hold the same messages as its origin. ${advice}`;
   if (sources.length > 0) return `it has sources and would fetch the dropped messages again. ${advice}`;
   const bucket = bucketOf(name);
   if (bucket === undefined) return undefined;

@@ -13,10 +13,11 @@ import {
   restoreDeletedStream,
 } from '../replace/replaceStream';
 import { probePlacement } from '../restore/plan/probePlacement';
-import { createRejectedStream, discardRestorePlan } from '../restore/plan/restorePlan';
+import { createNotRestoredResult, createRejectedStream, discardRestorePlan } from '../restore/plan/restorePlan';
 import { runEvents } from '../run/runEvents';
 import {
   checkLiveStream,
+  DeclinedCutError,
   planCut,
   type PlannedCut,
   type PointInTimePlan,
@@ -71,8 +72,12 @@ export function rollBackToPoint(
       await deletion.backUpAndDelete();
     } catch (thrown) {
       await discardCut();
-      await removeUnusedSafetyBackup(deletion);
-      const failed = reportFailedDeletion(deletion, createRejectedStream(stream, toBackupError(thrown)), thrown, emit);
+      const error = toBackupError(thrown);
+      if (error.code === 'streamNotFound' && deletion.report.savedIn !== undefined)
+        return toResult(reportGoneStream(stream, deletion, error, emit));
+      // After any other failure, the server may have lost the stream, so its backup is kept.
+      if (thrown instanceof DeclinedCutError) await removeSafetyBackup(deletion);
+      const failed = reportFailedDeletion(deletion, createRejectedStream(stream, error), thrown, emit);
       const summary = cuts.at(-1)?.summary;
       const hasGrown = summary !== undefined && summary.dropped > maxDropped;
       return { ...toResult(failed), ...(hasGrown && { newPlan: { ...summary, server: target.server } }) };
@@ -86,14 +91,28 @@ export function rollBackToPoint(
   });
 }
 
-/** Removes the safety backup if the deletion never started, so that repeated attempts do not fill the disk. */
-async function removeUnusedSafetyBackup({ steps, report }: SafeDeletion): Promise<void> {
-  if (report.savedIn === undefined || steps.at(-1)?.step !== 'backUp') return;
+/** Removes the safety backup of a stream that is unchanged, so that repeated attempts do not fill the disk. */
+async function removeSafetyBackup({ report }: SafeDeletion): Promise<void> {
+  if (report.savedIn === undefined) return;
   await removeSet(report.savedIn).catch(() => undefined);
   delete report.savedIn;
 }
 
+/** Returns the result for a stream that disappeared after its safety backup, which may now be its only copy. */
+function reportGoneStream(
+  stream: string,
+  { steps, report }: SafeDeletion,
+  error: BackupError,
+  emit: (event: RunEvent<never>) => void,
+): StreamRestoreResult {
+  emit({ kind: 'message', level: 'error', text: `${error.message} Its safety backup is ${report.savedIn}` });
+  return {
+    ...createNotRestoredResult(createRejectedStream(stream, error)),
+    replaced: { steps, now: 'unknown', ...report },
+  };
+}
+
 function moreMessagesError(stream: string, count: number): BackupError {
   const text = `Rolling back stream ${stream} would now drop ${countOf(count, 'more message')} than were confirmed.`;
-  return new BackupError('changedMeanwhile', `${text} Stop the clients that publish to it, then try again.`);
+  return new DeclinedCutError('changedMeanwhile', `${text} Stop the clients that publish to it, then try again.`);
 }

@@ -1,6 +1,7 @@
 import { workspace, type Disposable } from 'vscode';
 import {
   describeOperation,
+  discardRestorePlan,
   resolutionsOf,
   type Resolution,
   type ResolutionPlan,
@@ -84,10 +85,18 @@ export class OperationPrompts {
   }
 
   private async resolve(operation: UnfinishedOperation, resolution: Resolution): Promise<void> {
-    const { context, stream } = operation;
-    const title = t('Resolve Unfinished Operation');
-    this.writes.assertWritable(context);
+    this.writes.assertWritable(operation.context);
     const plan = await this.operations.plan(operation, resolution);
+    try {
+      await this.confirmAndResolve(plan, resolution);
+    } finally {
+      if (plan.restore?.plan !== undefined) await discardRestorePlan(plan.restore.plan);
+    }
+  }
+
+  private async confirmAndResolve(plan: ResolutionPlan, resolution: Resolution): Promise<void> {
+    const { context, stream } = plan.operation;
+    const title = t('Resolve Unfinished Operation');
     const { question, detail, button } = buildResolutionDialog(plan, resolution);
     if (!(await confirm(question, detail, button))) return;
     const permit = await this.writes.requestPermit(context, title);

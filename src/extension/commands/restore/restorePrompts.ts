@@ -11,7 +11,7 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { ResultPages } from '../../services/documents/resultPages';
 import type { Transfers } from '../../services/runs/transfers';
-import { countOf, joinNames, joinWithAnd } from '../../ui/format';
+import { countOf, formatStreamNameOrCount, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { runPromptSteps } from '../../ui/questions/ask';
@@ -26,7 +26,7 @@ import { confirmAssumedLost } from './confirmAssumedLost';
 import type { RestoreSource } from './restoreSource';
 import type { RestorePreset } from './review/reviewRow';
 import type { ReviewScreen } from './review/reviewScreen';
-import { summarizeRestore } from './summarizeRestore';
+import { needsAttention, summarizeRestore } from './summarizeRestore';
 
 /** Prompts the user before a restore, shows the review screen, and reports the result. */
 export class RestorePrompts {
@@ -105,16 +105,25 @@ export class RestorePrompts {
     return await this.restoreInto(context, [source], { as: renameTo, config: overrides.config ?? {} });
   }
 
-  /** Opens the review for a stored draft. See `createEditedRestorePlanner`. */
-  async restoreFrom(...args: Parameters<RestorePrompts['restoreInto']>): Promise<RestoreResult | undefined> {
-    return await this.restoreInto(...args);
-  }
-
   /** Prompts for everything that a plan needs confirmed. Returns undefined if the user declines. */
   private async confirm(context: string, { streams }: RestorePlan): Promise<WritePermit | undefined> {
     if (!(await confirmAssumedLost(context, listAssumedLostStreams(streams)))) return undefined;
     const permit = await this.writes.requestPermit(context, t('Restore streams'));
-    return permit !== undefined && (await confirmStreamReplacement(context, streams)) ? permit : undefined;
+    if (permit === undefined) return undefined;
+    return (await confirmStreamReplacement(context, streams, await this.findChangedStreams(context, streams)))
+      ? permit
+      : undefined;
+  }
+
+  /** Returns the streams to be replaced whose last sequence has changed, because the review can stay open for hours. */
+  private async findChangedStreams(context: string, streams: readonly PlannedStream[]): Promise<string[]> {
+    const plannedSeqs = new Map(
+      streams.flatMap(({ name, replaces }) => (replaces ? [[name, replaces.state.lastSeq] as const] : [])),
+    );
+    if (plannedSeqs.size === 0) return [];
+    return (await this.contexts.listStreams(context))
+      .filter(({ config, state }) => (plannedSeqs.get(config.name) ?? state.lastSeq) !== state.lastSeq)
+      .map(({ config }) => config.name);
   }
 
   private async run(permit: WritePermit, plan: RestorePlan, sources: readonly RestoreSource[]): Promise<RestoreResult> {
@@ -129,16 +138,11 @@ export class RestorePrompts {
 
   private async reportResult(context: string, from: string, result: RestoreResult): Promise<void> {
     const restored = result.streams.filter((stream) => stream.outcome === 'restored');
-    const problemStreams = [
-      ...result.streams.filter((stream) => stream.error !== undefined || stream.differences.length > 0),
-      ...restored.filter((stream) => stream.compared === 'notCompared' || stream.replaced?.warnings !== undefined),
-      ...restored.filter((stream) => stream.nextSteps !== undefined),
-    ];
     const page = restored.length === 0 ? undefined : this.pages.open(context, from, result);
     const showResultActions =
       page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
     const summary = summarizeRestore(context, result, (path) => workspace.asRelativePath(path));
-    if (problemStreams.length === 0) this.notifier.info(summary, ...showResultActions, this.notifier.showLogAction());
+    if (!needsAttention(result)) this.notifier.info(summary, ...showResultActions, this.notifier.showLogAction());
     else this.notifier.warn(summary, ...showResultActions, this.notifier.showLogAction());
     // The outcome of the restore has already been reported, even if the result document fails to open.
     await page?.catch((error: unknown) => this.notifier.error(t('showing the result of a restore'), error));
@@ -159,19 +163,36 @@ function listAssumedLostStreams(streams: readonly PlannedStream[]): string[] {
 /**
  * Prompts the user to type the names of the streams that will be replaced, or their count.
  *
+ * @param changed The streams that have received messages since they were planned.
  * @returns Whether the user confirmed.
  */
-async function confirmStreamReplacement(context: string, streams: readonly PlannedStream[]): Promise<boolean> {
+async function confirmStreamReplacement(
+  context: string,
+  streams: readonly PlannedStream[],
+  changed: readonly string[],
+): Promise<boolean> {
   const replaced = listReplacedStreams(streams);
   const lacksSafetyBackup = (name: string) => streams.some((each) => each.name === name && each.unanswered === true);
   const formatPrompt = (name: string) =>
     lacksSafetyBackup(name)
       ? t('{0} will be deleted without a backup and replaced. Type its name to confirm.', escapeInvisible(name))
       : t('{0} will be deleted and replaced. Type its name to confirm.', escapeInvisible(name));
+  const withChangeNote = (names: readonly string[], text: string) =>
+    names.length === 0
+      ? text
+      : t(
+          'More messages will be lost than the review shows, because new ones arrived in {0}. {1}',
+          escapeInvisible(formatStreamNameOrCount(names)),
+          text,
+        );
   const steps = createTypedConfirmationSteps(
     replaced,
-    formatPrompt,
-    t('{0} will be deleted and replaced.', countOf(replaced.length, 'stream')),
+    (name) =>
+      withChangeNote(
+        changed.filter((each) => each === name),
+        formatPrompt(name),
+      ),
+    withChangeNote(changed, t('{0} will be deleted and replaced.', countOf(replaced.length, 'stream'))),
   );
   return steps.length === 0 || (await runPromptSteps(t('Replace streams in {0}', context), () => steps));
 }

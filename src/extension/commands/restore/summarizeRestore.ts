@@ -47,6 +47,17 @@ export function summarizeRestore(context: string, result: RestoreResult, formatP
   return parts.filter((part) => part !== '').join(' ');
 }
 
+/** Returns whether a restore failed, differs from its backup, was not compared, or requires an action from the user. */
+export function needsAttention({ streams }: RestoreResult): boolean {
+  return streams.some(
+    ({ outcome, error, differences, compared, replaced, nextSteps }) =>
+      error !== undefined ||
+      differences.length > 0 ||
+      (outcome === 'restored' &&
+        (compared === 'notCompared' || replaced?.warnings !== undefined || nextSteps !== undefined)),
+  );
+}
+
 function describeRestoreOutcome(context: string, { streams, seconds }: RestoreResult): string[] {
   const restored = streams.filter(({ outcome }) => outcome === 'restored');
   if (restored.length === 0) return [t('Nothing was restored into {0}.', context)];

@@ -21,7 +21,7 @@ import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
-import { summarizeRestore } from '../restore/summarizeRestore';
+import { needsAttention, summarizeRestore } from '../restore/summarizeRestore';
 import { choosePointFromMessages, promptForPoint, titleOf } from './choosePoint';
 
 interface RollbackServices {
@@ -145,10 +145,8 @@ export class RollbackPrompts {
   private report(context: string, result: RestoreResult): void {
     const { notifier } = this.services;
     const formatPath = (path: string) => workspace.asRelativePath(path);
-    const [{ name = '', filtered, replaced, compared, explained = [], error } = {}] = result.streams;
-    const isClean =
-      compared === 'equal' && error === undefined && explained.length === 0 && replaced?.warnings === undefined;
-    if (!isClean || filtered === undefined || replaced?.savedIn === undefined)
+    const [{ name = '', filtered, replaced, explained = [] } = {}] = result.streams;
+    if (needsAttention(result) || explained.length > 0 || filtered === undefined || replaced?.savedIn === undefined)
       return notifier.warn(summarizeRestore(context, result, formatPath), notifier.showLogAction());
     const [kept, dropped] = [countOf(filtered.kept, 'message'), countOf(filtered.dropped, 'message')];
     const text = t(

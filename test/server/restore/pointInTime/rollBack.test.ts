@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
-import { readCatalog } from '../../../../src/engine';
+import { readCatalog, type StreamRestoreResult } from '../../../../src/engine';
 import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
 import { planPointInTime } from '../../../../src/engine/jobs/pointInTime/planPointInTime';
 import { rollBackToPoint, type RollBackRequest } from '../../../../src/engine/jobs/pointInTime/rollBackToPoint';
@@ -31,6 +31,7 @@ function useRollback(url: () => string) {
   });
   return {
     temp,
+    start: () => rollBackToPoint(request({}), neverAborted),
     plan: async (extra = {}) => (await finishRun(planPointInTime(request(extra), neverAborted))).result,
     run: async (extra = {}) => (await finishRun(rollBackToPoint(request(extra), neverAborted))).result,
     publish: (body: string) => withClient(url(), (nc) => nc.jetstream().publish('orders.eu', body)),
@@ -82,7 +83,7 @@ eachCluster('rolling a stream back @full', (cluster) => {
 eachServerTiered('rolling a stream back', (server) => {
   const url = () => server().url;
   const rollback = useRollback(url);
-  const { temp, plan, run, publish, listSets } = rollback;
+  const { temp, start, plan, run, publish, listSets } = rollback;
   itRollsBack(url, 1, rollback);
 
   describe('in detail @full', () => {
@@ -96,6 +97,7 @@ eachServerTiered('rolling a stream back', (server) => {
         /Consumer AHEAD \(at sequence 15, 5 unacknowledged messages dropped\) keeps its position\. It may already/,
       );
       assert.match(text, /Consumer BEHIND \(at sequence 2\) keeps its position and skips the dropped messages/);
+      assert.doesNotMatch(text, /moves forward|moves back|acknowledged messages? above/);
       assert.match(text, /the next message gets sequence 16/);
       assert.match(text, /overwritten, deleted or expired before the backup cannot come back/);
       assert.deepEqual(await readStream(url(), 'ORDERS'), before);
@@ -127,6 +129,26 @@ eachServerTiered('rolling a stream back', (server) => {
       assert.deepEqual(await readStream(url(), 'ORDERS'), before);
       assert.deepEqual(listSets(), []);
       assert.equal((await run({ maxDropped: 6, server: newPlan?.server })).streams[0]?.outcome, 'restored');
+    });
+
+    it('keeps the safety backup if another client deletes the stream before the rollback does', async () => {
+      const before = await readStream(url(), 'ORDERS');
+      let deletion: Promise<unknown> | undefined;
+      let result: StreamRestoreResult | undefined;
+      for await (const event of start()) {
+        // The first verification follows the safety backup.
+        if (event.kind === 'progress' && event.progress.phase === 'verify') deletion ??= deleteStream(url(), 'ORDERS');
+        if (event.kind === 'finished') [result] = event.result.streams;
+      }
+      await deletion;
+      assert.deepEqual([result?.outcome, result?.replaced?.now], ['failed', 'unknown']);
+      await runRestore(restoreRequest(plainSettings(url()), result?.replaced?.savedIn ?? ''));
+      assert.deepEqual((await readStream(url(), 'ORDERS')).messages, before.messages);
+    });
+
+    it('warns if the stream forbids removing messages', async () => {
+      await withClient(url(), (_, jsm) => jsm.streams.update('ORDERS', { deny_purge: true } as object));
+      assert.match((await plan()).warnings[0] ?? '', /forbids removing messages \(deny_purge/);
     });
 
     it('can drop every message without reusing a sequence', async () => {
@@ -162,7 +184,8 @@ eachServerTiered('rolling a stream back', (server) => {
       try {
         await eventually(async () => assert.equal((await readStream(url(), 'MIRROR')).messages.length, 14));
         assert.match((await plan()).warnings.join('\n'), /already copied to ALL and MIRROR stay there/);
-        await assert.rejects(plan({ stream: 'MIRROR' }), /it is a mirror and would fetch the dropped messages again/);
+        assert.match((await run()).streams[0]?.nextSteps?.join('\n') ?? '', /already copied to ALL and MIRROR/);
+        await assert.rejects(plan({ stream: 'MIRROR' }), /it is a mirror and must hold the same messages/);
         await assert.rejects(run({ stream: 'ALL', confirmed: ['ALL'] }), /it has sources and would fetch/);
       } finally {
         for (const name of ['MIRROR', 'ALL']) await deleteStream(url(), name);

@@ -76,9 +76,9 @@ eachServerTiered('the plan of a replace', (server) => {
         if (message.seq > 1) await message.ackAck();
       }
     });
-    const { warnings, hasCosts } = (await plan()).planned;
+    const { warnings, replaces } = (await plan()).planned;
     assert.match(warnings[1] ?? '', /STUCK keeps ack floor 0, but up to 20 acknowledged messages above it/);
-    assert.equal(hasCosts, true);
+    assert.equal(replaces?.changedConsumers, 1);
   });
 
   it('warns that the existing stream is a different one if the backup is of an unrelated stream with the same name @full', async () => {

@@ -13,10 +13,12 @@ const maxListedConsumers = 5;
  */
 export function describeConsumerChanges(
   { consumers, missing }: ConsumerListing,
-  { summary, source }: PlannedUpload,
+  { summary, source, rewritten }: PlannedUpload,
   hasReusedSequences: boolean,
 ): { warnings: string[]; count: number } {
-  const saved = new Map([...summary.consumers, ...source.missingConsumers].map((each) => [each.name, each]));
+  // A filter removes dropped messages from the pending ones, which is not a move of the consumer.
+  const { consumers: archived } = rewritten?.original ?? summary;
+  const saved = new Map([...archived, ...source.missingConsumers].map((each) => [each.name, each]));
   const deleted = [...consumers.map(({ name }) => name), ...missing].filter((name) => !saved.has(name));
   const moves = consumers.flatMap((live) => {
     const backedUp = saved.get(live.name);

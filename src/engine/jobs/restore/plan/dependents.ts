@@ -57,13 +57,17 @@ export async function addDependentWarnings(
     await yielder.yieldIfDue();
     const [upload] = uploadsOf([stream]);
     if (upload === undefined) return stream;
+    const liveWarnings = await collectLiveDependentWarnings(api, upload, liveDependents);
     const warnings = [
-      ...(await collectLiveDependentWarnings(api, upload, liveDependents)),
       ...restoredDependents.flatMap((reader) => buildMirrorAndSourceWarnings(api.rules, upload, reader)),
       ...earlierUploads.flatMap((origin) => buildMirrorAndSourceWarnings(api.rules, origin, upload)),
       ...buildUnrestoredOriginWarnings(api.rules, upload, knownNames),
     ];
-    return { ...stream, warnings: [...stream.warnings, ...warnings] };
+    if (liveWarnings.length === 0 || (stream.filtered?.dropped ?? 0) === 0)
+      return { ...stream, warnings: [...stream.warnings, ...liveWarnings, ...warnings] };
+    // Dropping messages is finished only when the streams that copied them have been dealt with too.
+    const nextSteps = [...(stream.nextSteps ?? []), ...liveWarnings];
+    return { ...stream, warnings: [...liveWarnings, ...stream.warnings, ...warnings], nextSteps };
   });
 }
 
@@ -88,8 +92,8 @@ async function collectLiveDependentWarnings(
   );
   const unlistedCount = dependents.length - maxReportedDependents;
   return [
-    ...describeKeptCopies(origin, dependents),
     ...dependentWarnings.flat(),
+    ...describeKeptCopies(origin, dependents),
     ...(unlistedCount > 0
       ? [`${origin.config.name} is read by ${countOf(unlistedCount, 'more stream')}, which you should also check.`]
       : []),

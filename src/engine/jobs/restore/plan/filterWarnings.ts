@@ -23,7 +23,7 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
   return [
     ...(summary.messages === 0 ? ['No message matches the filter, so the restored stream is empty.'] : []),
     ...describeBucketCut(upload, filter),
-    ...describeRefetching(config),
+    ...describeOriginEffects(config),
     `No sequence is reused: the next message gets sequence ${summary.lastSeq + 1n}.`,
     ...describeConsumers(upload, rewritten),
     ...limit,
@@ -49,10 +49,13 @@ function describeBucketCut({ source }: PlannedUpload, { until, subjects }: Messa
   ];
 }
 
-function describeRefetching({ name, mirror, sources = [] }: StreamConfig): string[] {
-  if (mirror === undefined && sources.length === 0) return [];
-  const field = mirror === undefined ? 'sources' : 'mirror';
-  return [`${name} can fetch the dropped messages from its origin again. To prevent that, remove "${field}".`];
+function describeOriginEffects({ name, mirror, sources = [] }: StreamConfig): string[] {
+  if (mirror !== undefined)
+    return [
+      `Mirror ${name} continues after the backup's last sequence, so it keeps a gap that its origin does not have.`,
+    ];
+  if (sources.length === 0) return [];
+  return [`${name} can fetch the dropped messages from its sources again. To prevent that, remove "sources".`];
 }
 
 /** Groups the consumers by whether they have received any dropped message. */

@@ -1,9 +1,10 @@
+import { BucketRenamer } from '../../../archive/change/bucketRenamer';
 import type { BackupError } from '../../../errors';
 import { toStreamState } from '../../../nats/api/replies';
 import { buildRestoreConfig } from '../checks/buildRestoreConfig';
 import { buildStateMismatchWarnings } from '../checks/buildStateMismatchWarnings';
 import type { TargetServer } from '../checks/targetServer';
-import { renameBucketConfig, renameConsumerFilters, type BucketRename } from '../rewrite/renameBucket';
+import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
 import { buildRenameWarnings, type StreamRenames } from './newNames';
 import { planOutputs } from './outputs';
 import type { PlannedStream, PlannedUpload, RestoreRequest, RewrittenUpload } from './restorePlan';
@@ -63,9 +64,10 @@ export function prepareUpload(
 
 function withBucketName(upload: PlannedUpload, rename: BucketRename): PlannedUpload {
   const { source, config } = upload;
+  const renamer = new BucketRenamer(rename.from, rename.to);
   const missingConsumers = source.missingConsumers.map((each) => ({
     ...each,
-    config: renameConsumerFilters(each.config, rename),
+    config: renamer.renameConsumer(each.config),
   }));
   return { ...upload, config: renameBucketConfig(config, rename), source: { ...source, missingConsumers } };
 }

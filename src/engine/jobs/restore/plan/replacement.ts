@@ -72,11 +72,9 @@ export async function planReplacement(
   const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
   const { state } = live;
   const lostMessages = Math.min(state.messages, newerMessages.count + (planned.filtered?.dropped ?? 0));
-  const hasCosts = lostMessages > 0 || newerMessages.hasReusedSequences || consumerChanges.warnings.length > 0;
   const description = describeMessagesLost(live, newerMessages);
   return {
     ...planned,
-    ...(hasCosts && { hasCosts }),
     action: 'replace',
     exists: true,
     replaces: {

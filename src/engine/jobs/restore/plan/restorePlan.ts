@@ -97,8 +97,6 @@ export interface PlannedStream {
    * Set if it is unknown whether the cluster can place the stream. `probePlacement` must then run before the deletion.
    */
   needsPlacementProbe?: true;
-  /** Set if a replace deletes messages that the backup lacks, or moves or deletes a consumer. */
-  hasCosts?: true;
   /** The existing stream, and the effect of replacing it. Present if `action` is `replace` and the stream responds. */
   replaces?: ReplacementEffect;
   /** Exact numbers of the backup's messages that the request's filter keeps and drops. Absent without a filter. */

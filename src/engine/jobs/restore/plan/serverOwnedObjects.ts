@@ -35,7 +35,7 @@ export async function planServerOwnedObjects(
     return {
       ...stream,
       warnings: [...stream.warnings, ...warnings, ...nextSteps],
-      ...(nextSteps.length > 0 && { nextSteps }),
+      ...(nextSteps.length > 0 && { nextSteps: [...(stream.nextSteps ?? []), ...nextSteps] }),
       ...(staleConsumers.length > 0 && { staleConsumers }),
     };
   });

@@ -51,18 +51,12 @@ export function renameBucketConfig(config: StreamConfig, rename: BucketRename): 
   };
 }
 
-/** Returns a consumer's configuration with the filter subjects of the bucket's new name. */
-export function renameConsumerFilters(config: JsonObject, rename: BucketRename): JsonObject {
-  return objectOf(renameFields(config, ['filter_subject', 'filter_subjects'], rename));
-}
-
 function renameFields(value: JsonValue, fields: readonly string[], rename: BucketRename): JsonValue {
   if (!isObject(value)) return value;
-  const renameValue = (each: JsonValue): JsonValue =>
-    typeof each === 'string' ? renameSubject(each, rename) : Array.isArray(each) ? each.map(renameValue) : each;
-  const renamed = fields.flatMap((field) =>
-    value[field] === undefined ? [] : [[field, renameValue(value[field])] as const],
-  );
+  const renamed = fields.flatMap((field) => {
+    const subject = value[field];
+    return typeof subject === 'string' ? [[field, renameSubject(subject, rename)] as const] : [];
+  });
   return { ...value, ...Object.fromEntries(renamed) };
 }
 
