@@ -56,6 +56,15 @@ const limitations: readonly Limitation[] = [
     },
   },
   {
+    name: '2.9 ignores filter_subjects, as the plan warns',
+    matches: (difference, { target, backedUp, planned }) => {
+      const [, name = ''] = /^consumer (\S+): /.exec(difference) ?? [];
+      const hadFilters = backedUp.before.consumers.get(name)?.config['filter_subjects'] !== undefined;
+      const isWarned = planned?.warnings.some((text) => text.includes(name) && text.includes('filter_subjects'));
+      return target?.version === '2.9.10' && hadFilters && isWarned === true;
+    },
+  },
+  {
     name: 'reading tombstones requires 2.10',
     matches: (difference, { target }) =>
       /^refused: .* contains deletion markers/.test(difference) && target?.version === '2.9.10',
