@@ -1,11 +1,10 @@
 import { readArchivePage } from '../archive/messages/archivePage';
 import { MessageIndexer, type MessageIndex } from '../archive/messages/messageIndex';
 import type { ArchiveBytes } from '../archive/messages/readSections';
-import { readFileIdentity, readChunks, type FileIdentity } from '../disk/archiveFile';
-import { readCompressionFormat } from '../disk/compressionFormat';
+import { readFileIdentity, type FileIdentity } from '../disk/archiveFile';
 import { BackupError, toBackupError } from '../errors';
 import type { TransferProgress } from '../progress';
-import { openArchiveStream } from './archiveStream';
+import { openArchiveBytes } from './archiveStream';
 import type { MessagesTask, MessagesTaskResult, VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
 
@@ -15,7 +14,6 @@ const maxCachedIndexes = 4;
 interface IndexedArchive {
   index: MessageIndex;
   identity: FileIdentity;
-  isGzip: boolean;
 }
 
 type EmitProgress = (progress: TransferProgress) => void;
@@ -71,13 +69,9 @@ export class MessageReader {
     const path = archive.archivePath;
     const key = JSON.stringify([archive, await readFileIdentity(path)]);
     const cached = this.cache.get(key);
-    const { index, identity, isGzip } = this.cacheIndex(key, cached ?? (await buildIndex(archive, emit, signal)));
-    async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {
-      yield* isGzip
-        ? sliceChunks((await openArchiveStream(path, identity, signal)).chunks, begin, end)
-        : readChunks(path, { signal, identity, inPlace: true, range: { begin, end } });
-    }
-    return { index, bytes: { canSeek: !isGzip, read }, size: identity.size, wasCached: cached !== undefined };
+    const { index, identity } = this.cacheIndex(key, cached ?? (await buildIndex(archive, emit, signal)));
+    const bytes = await openArchiveBytes(path, identity, signal);
+    return { index, bytes, size: identity.size, wasCached: cached !== undefined };
   }
 
   private cacheIndex(key: string, archive: IndexedArchive): IndexedArchive {
@@ -91,18 +85,5 @@ export class MessageReader {
 async function buildIndex(task: VerifyTask, emit: EmitProgress, signal: AbortSignal): Promise<IndexedArchive> {
   const indexer = new MessageIndexer();
   const { summary, identity } = await transferVerify(task, emit, signal, { observer: indexer });
-  return { index: indexer.end(summary), identity, isGzip: (await readCompressionFormat(task.archivePath)) === 'gzip' };
-}
-
-async function* sliceChunks(
-  chunks: AsyncIterable<Uint8Array>,
-  begin: number,
-  end: number,
-): AsyncGenerator<Uint8Array, void> {
-  let position = 0;
-  for await (const chunk of chunks) {
-    if (position + chunk.length > begin) yield chunk.subarray(Math.max(0, begin - position), end - position);
-    position += chunk.length;
-    if (position >= end) return;
-  }
+  return { index: indexer.end(summary), identity };
 }

@@ -3,7 +3,7 @@ import type { BackupReceiver } from './backup/backupReceiver';
 import { runBucketTask } from './buckets/runBucketTask';
 import type { MessageReader } from './messageReader';
 import type { RestoreSender } from './restoreSender';
-import { transferRewrite } from './rewrite/transferRewrite';
+import { transferRewrite } from './transferRewrite';
 import { appendTail } from './tail/appendTail';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import { transferCopy } from './transferCopy';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { AckPolicy, headers, StorageType, type StreamConfig } from 'nats';
 import { readBackupJson, writeBackupJson } from '../../../src/engine/backupSet/read/backupJson';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
-import { transferRewrite } from '../../../src/engine/transfer/rewrite/transferRewrite';
+import { transferRewrite } from '../../../src/engine/transfer/transferRewrite';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
   backupRequest,

@@ -80,7 +80,7 @@ export class BucketViewState implements Disposable {
       return this.update(before, false);
     }
     try {
-      const shown = await this.read(before, { isAutomatic: true });
+      const shown = await this.read(withoutConsent(before), { isAutomatic: true });
       if (requestId === this.lastRequestId) this.update(shown, false);
     } catch (error) {
       if (requestId === this.lastRequestId) this.update(before, false, toBackupError(error));
@@ -109,4 +109,9 @@ export class BucketViewState implements Disposable {
     this.refreshError = refreshError;
     this.changes.fire({ shouldReveal });
   }
+}
+
+/** Withdraws the consent to risk a leaf node connection, which applied only to the read that the user started. */
+function withoutConsent<Query extends BucketViewQuery>(query: Query): Query {
+  return { ...query, origin: { ...query.origin, force: false } };
 }

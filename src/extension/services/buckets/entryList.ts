@@ -51,8 +51,9 @@ export class EntryList {
     this.reset();
   }
 
-  /** Discards the listed entries. The next {@link read} lists the same number again. */
+  /** Discards the listed entries. The next {@link read} lists the same number again, and needs a new consent to `force`. */
   reset(version = this.version): void {
+    this.origin = { ...this.origin, force: false };
     this.version = version;
     this.listed = undefined;
   }

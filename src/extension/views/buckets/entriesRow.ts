@@ -70,8 +70,8 @@ export class EntriesRow extends Row implements EntryListTarget {
   }
 
   async refresh(force = false): Promise<void> {
-    if (force) this.list.origin = { ...this.origin, force };
     this.list.reset();
+    if (force) this.list.origin = { ...this.origin, force };
     await this.reloadChildren();
     // Rethrow a failure, so that the command can prompt for `force`.
     await this.list.read();

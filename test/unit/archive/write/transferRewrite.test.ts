@@ -6,8 +6,8 @@ import { MessageRecord } from '../../../../src/engine/archive/messages/messageRe
 import type { StreamContent } from '../../../../src/engine/archive/write/streamContent';
 import { writeArchiveV2 } from '../../../../src/engine/archive/write/writeArchiveV2';
 import type { TransferProgress } from '../../../../src/engine/progress';
-import { openOriginal } from '../../../../src/engine/transfer/rewrite/openOriginal';
-import { transferRewrite } from '../../../../src/engine/transfer/rewrite/transferRewrite';
+import { openOriginal } from '../../../../src/engine/transfer/openOriginal';
+import { transferRewrite } from '../../../../src/engine/transfer/transferRewrite';
 import type { ArchiveChanges, RewriteTask } from '../../../../src/engine/transfer/threads/rewriteTask';
 import { transferVerify } from '../../../../src/engine/transfer/transferVerify';
 import { useTempDir } from '../../../support/disk/tempDir';

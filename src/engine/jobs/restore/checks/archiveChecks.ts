@@ -29,9 +29,9 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
         `${rules.version} cannot read the messages after such a gap. Restore it to 2.9.21 or later.`,
     );
   }
-  if (summary.format === 'v1' && config.storage === 'memory' && summary.messages > 0) {
+  if (summary.format === 'v1' && config.storage === 'memory' && summary.lastSeq > 0n) {
     throw createRejection(
-      'restoring this archive to memory storage would produce an empty stream. Restore it with storage "file".',
+      'restoring this archive to memory storage would produce an empty stream that reuses its sequences. Restore it with storage "file".',
     );
   }
   const missingSequences = Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages;

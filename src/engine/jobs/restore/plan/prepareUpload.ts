@@ -56,7 +56,9 @@ export function prepareUpload(
     warnings: [
       ...planned.warnings,
       ...buildRenameWarnings(source.config, config, names, rename !== undefined),
-      ...(rewritten === undefined ? [] : describeOriginalArchive(rewritten)),
+      ...(rewritten === undefined
+        ? []
+        : [...describeOriginalArchive(rewritten), ...describeConsumerStorage(rewritten)]),
       ...warnings,
     ],
   };
@@ -75,4 +77,13 @@ function withBucketName(upload: PlannedUpload, rename: BucketRename): PlannedUpl
 /** Returns the warnings about the backup's own archive, which the checks of its copy cannot detect. */
 function describeOriginalArchive({ original, originalState, copy }: RewrittenUpload): string[] {
   return buildStateMismatchWarnings({ ...original, lastSeq: copy.summary.lastSeq }, toStreamState(originalState), []);
+}
+
+/** Warns about memory consumers in a conversion to V1, which holds only consumers with file storage. */
+function describeConsumerStorage({ original, copy }: RewrittenUpload): string[] {
+  const names = original.consumers.filter(({ config }) => config.mem_storage === true).map(({ name }) => name);
+  if (copy.summary.format === 'v2' || names.length === 0) return [];
+  return [
+    `These consumers get file storage, because this server cannot restore a position into memory: ${names.join(', ')}.`,
+  ];
 }

@@ -1,14 +1,14 @@
-import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
-import { MessageIndexer } from '../../archive/messages/messageIndex';
-import type { MessageBatches } from '../../archive/messages/messageSource';
-import { readMessages, readSections } from '../../archive/messages/readSections';
-import type { ArchiveSummary } from '../../model';
-import type { TransferProgress } from '../../progress';
-import { throwIfAborted } from '../../util/abort';
-import { EventLoopYielder } from '../../util/eventLoopYielder';
-import { openArchiveBytes } from '../archiveStream';
-import type { RewriteTask } from '../threads/rewriteTask';
-import { transferVerify } from '../transferVerify';
+import type { ArchivedConsumer } from '../archive/bytes/consumerState';
+import { MessageIndexer } from '../archive/messages/messageIndex';
+import type { MessageBatches } from '../archive/messages/messageSource';
+import { readMessages, readSections } from '../archive/messages/readSections';
+import type { ArchiveSummary } from '../model';
+import type { TransferProgress } from '../progress';
+import { throwIfAborted } from '../util/abort';
+import { EventLoopYielder } from '../util/eventLoopYielder';
+import { openArchiveBytes } from './archiveStream';
+import type { RewriteTask } from './threads/rewriteTask';
+import { transferVerify } from './transferVerify';
 
 /** Share of a rewrite's progress that the verification of the original accounts for. */
 const verificationShare = 0.25;

@@ -1,14 +1,14 @@
 import { closeSync, openSync } from 'node:fs';
-import { createArchiveVerifier } from '../../archive/open';
-import type { WriteBytes } from '../../archive/write/streamContent';
-import { readFileIdentity } from '../../disk/archiveFile';
-import { fileError } from '../../disk/fileError';
-import { exclusiveCreateFlags, privateFileMode, writeAllSync } from '../../disk/privateFile';
-import { BackupError, isProcessFailure, toBackupError } from '../../errors';
-import type { JsonObject } from '../../model';
-import type { Sha256 } from '../threads/hashThread';
-import type { RewriteTask, RewriteTaskResult } from '../threads/rewriteTask';
-import { removeNullFields } from '../transferVerify';
+import { createArchiveVerifier } from '../archive/open';
+import type { WriteBytes } from '../archive/write/streamContent';
+import { readFileIdentity } from '../disk/archiveFile';
+import { fileError } from '../disk/fileError';
+import { exclusiveCreateFlags, privateFileMode, writeAllSync } from '../disk/privateFile';
+import { BackupError, isProcessFailure, toBackupError } from '../errors';
+import type { JsonObject } from '../model';
+import type { Sha256 } from './threads/hashThread';
+import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
+import { removeNullFields } from './transferVerify';
 
 /**
  * Creates the file `task.path`, and verifies and hashes the archive that `produce` writes to it. The file is temporary
