@@ -47,7 +47,7 @@ export { describeChange } from './config/fields/describeField';
 export { diffConfigurations } from './config/fields/differences';
 export { parseDuration, parseSize } from './config/fields/parseFieldQuantity';
 export { findEntityNameProblem } from './config/names/entityName';
-export { relatedStreamName } from './config/names/origins';
+export { originStreamNamesOf, relatedStreamName } from './config/names/origins';
 export { canonicalConsumerConfig, canonicalStreamConfig } from './config/text/canonicalJson';
 export { detectConfigurationKind } from './config/text/detectConfigurationKind';
 export { isServerOwnedConsumer } from './config/names/serverOwned';

@@ -37,7 +37,11 @@ describe('the restore review screen @full', () => {
     const [orders, events] = [await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')];
     await deleteStream(url, 'ORDERS');
 
-    const vscode = await openReview();
+    const contexts = { shop: { url }, other: { url } };
+    const vscode = cleanUp(await openWithContexts(temp(), contexts), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.clickRowButton('Backups', /^shop.* streams? ·/, 'Restore Streams…');
+    await vscode.pickQuickPick('shop');
     await vscode.review.press('Restore');
     await vscode.waitForNotification(/Restored ORDERS into shop/);
     assert.deepEqual([await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')], [orders, events]);

@@ -17,7 +17,7 @@ describe('planning a draft', () => {
       if (isLatest()) shown.push(`plan ${number}`);
       return false;
     };
-    const run = createPlanChangeCommand(drafts, { change: plan, restore: plan });
+    const run = createPlanChangeCommand(drafts, plan);
     const selection = { ...emptySelection, draft: uri.toString() };
     const first = run(selection);
     const second = run(selection);

@@ -82,7 +82,6 @@ import { SystemContexts } from './recovery/systemContexts';
 import { createRefreshCommand } from './refresh';
 import { createRemoveContextCommand } from './contexts/removeContext';
 import { createRestoreConfigurationCommand } from './plan/restoreConfiguration';
-import { createEditedRestorePlanner } from './restore/restoreChangePrompts';
 import { createRestorePrompts } from './restore/createRestorePrompts';
 import { createRestoreStreamCommand } from './restore/restoreStream';
 import { createAddContextCommand, createEditContextCommand } from './contexts/saveContext';
@@ -254,10 +253,7 @@ export function createCommands(services: CommandServices): {
     ...createPlanCommands(plans, configurationPrompts),
     ...createMessagesCommands(services.messages),
     ...createRecoveryRowCommands(recoveries, systemContexts),
-    planChange: createPlanChangeCommand(drafts, {
-      change: createStreamChangePlanner(configurationPrompts),
-      restore: createEditedRestorePlanner((...restore) => restorePrompts.restoreInto(...restore)),
-    }),
+    planChange: createPlanChangeCommand(drafts, createStreamChangePlanner(configurationPrompts)),
     allowProgram: createAllowProgramCommand(connection, retry),
     connectContext: createConnectContextCommand(connection, retry),
     retry,

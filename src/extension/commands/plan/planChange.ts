@@ -1,7 +1,7 @@
 import { Uri, workspace } from 'vscode';
 import { BackupError, type JsonObject, type JsonValue } from '../../../engine';
 import { isObject, JsoncSyntaxError, parseJsonc, RepeatedNameError } from '../../../engine/helpers';
-import type { DraftKind, Drafts } from '../../services/documents/drafts';
+import type { Drafts } from '../../services/documents/drafts';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 
@@ -15,13 +15,10 @@ import type { RowCommand } from '../options/command';
 export type DraftPlanner = (request: JsonObject, content: JsonObject, isLatest: () => boolean) => Promise<boolean>;
 
 /**
- * Creates the command that turns any kind of draft into a plan. It runs on *Save*, from the CodeLens above the draft,
+ * Creates the command that turns a draft into a plan. It runs on *Save*, from the CodeLens above the draft,
  * and from the editor title button.
  */
-export function createPlanChangeCommand(
-  drafts: Pick<Drafts, 'find' | 'close'>,
-  planners: Readonly<Record<DraftKind, DraftPlanner>>,
-): RowCommand {
+export function createPlanChangeCommand(drafts: Pick<Drafts, 'find' | 'close'>, planDraft: DraftPlanner): RowCommand {
   const latestPlanByDraft = new Map<string, symbol>();
   return async ({ draft }) => {
     const uri = draft === undefined ? undefined : Uri.parse(draft, true);
@@ -34,7 +31,7 @@ export function createPlanChangeCommand(
     const [key, planId] = [uri.toString(), Symbol()];
     latestPlanByDraft.set(key, planId);
     const isLatest = () => latestPlanByDraft.get(key) === planId;
-    if (await planners[draftEntry.kind](draftEntry.request, await readDraft(uri), isLatest)) await drafts.close(uri);
+    if (await planDraft(draftEntry.request, await readDraft(uri), isLatest)) await drafts.close(uri);
   };
 }
 

@@ -17,12 +17,9 @@ import { DraftFiles } from './draftFiles';
 import type { PersistentText } from './persistentText';
 import { tabsOf } from './tabs';
 
-/** Purpose of a draft: a change to streams, or the configuration with which a stream is restored. */
-export type DraftKind = 'change' | 'restore';
-
 /** A document in which the user writes the requested changes. Nothing is sent until the user approves its plan. */
 export interface Draft {
-  kind: DraftKind;
+  kind: 'change';
   /** Tab name, such as `Change 3 streams of prod`. */
   name: string;
   /** Title of the action that creates the plan, such as `Preview Changes to 3 Streams in prod`. */
@@ -120,7 +117,7 @@ export class Drafts implements Disposable {
     const texts = new Map(workspace.textDocuments.map((document) => [document.uri.toString(), document.getText()]));
     const isCopied = (each: string) => [texts.get(each), this.files.textOf(each)].includes(copy.getText());
     const copied = [...this.drafts].filter(([each]) => isCopied(each));
-    // Prefer the last active draft, because two restores of one stream to different contexts start with the same text.
+    // Prefer the last active draft, because changes to streams of the same name in two contexts can start with the same text.
     const original = copied.find(([each]) => each === this.lastActiveUri) ?? copied.at(-1);
     if (original === undefined) return;
     this.drafts.set(uri, original[1]);

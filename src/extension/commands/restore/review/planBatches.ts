@@ -1,5 +1,5 @@
-import type { RestoreRequest, StreamConfig } from '../../../../engine';
-import { groupBy, isObject, stringifyJson } from '../../../../engine/helpers';
+import { originStreamNamesOf, type RestoreRequest, type StreamConfig } from '../../../../engine';
+import { groupBy, stringifyJson } from '../../../../engine/helpers';
 
 /** What to restore for one row. */
 export interface StreamRequest {
@@ -25,7 +25,8 @@ export function keyOf({ name, options }: StreamRequest): string {
 /** Returns the streams that can be planned next in one request: they have the same options, and no origin is left. */
 export function selectNextBatch(pending: readonly StreamRequest[]): StreamRequest[] {
   const waiting = new Set(pending.map(({ name }) => name));
-  const isReady = (request: StreamRequest) => !originsOf(request).some((origin) => waiting.has(origin));
+  const isReady = (request: StreamRequest) =>
+    !originStreamNamesOf(request.config).some((origin) => waiting.has(origin));
   // In a cycle of sources, no stream is ready.
   const first = pending.find(isReady) ?? pending[0];
   if (first === undefined) return [];
@@ -59,19 +60,14 @@ export function buildBatchRequest([first, ...others]: [StreamRequest, ...StreamR
 export function findConnectedRows(changed: readonly StreamRequest[], all: readonly StreamRequest[]): Set<number> {
   const byName = groupBy(all, ({ name }) => name);
   const readers = groupBy(
-    all.flatMap((reader) => originsOf(reader).map((origin) => ({ origin, reader }))),
+    all.flatMap((reader) => originStreamNamesOf(reader.config).map((origin) => ({ origin, reader }))),
     ({ origin }) => origin,
   );
   const connected = new Set(changed);
   for (const request of connected) {
-    for (const origin of originsOf(request)) for (const each of byName.get(origin) ?? []) connected.add(each);
+    for (const origin of originStreamNamesOf(request.config))
+      for (const each of byName.get(origin) ?? []) connected.add(each);
     for (const { reader } of readers.get(request.name) ?? []) connected.add(reader);
   }
   return new Set([...connected].map(({ id }) => id));
-}
-
-function originsOf({ config: { mirror, sources } }: StreamRequest): string[] {
-  return [mirror, ...(Array.isArray(sources) ? sources : [])].flatMap((origin) =>
-    isObject(origin) && typeof origin['name'] === 'string' && origin['external'] === undefined ? [origin['name']] : [],
-  );
 }
