@@ -165,6 +165,36 @@ eachServer('restoring entries under difficult conditions @full', (server, versio
     assert.equal(await countMessages(object.bucket), 7);
   });
 
+  for (const limit of [{ max_bytes: 1_000_000 }, { max_msgs: 12 }]) {
+    it(`rejects an object that would evict others because of ${Object.keys(limit).join()}`, async () => {
+      const { bucket, source, good } = await overwriteObject();
+      await update(`OBJ_${bucket.name}`, { discard: 'old', ...limit });
+      const planned = await plan(source, bucket, ['a']);
+      assert.equal(planned.entries[0]?.action, 'overwrite');
+      const other = randomBytes(800_000);
+      await putObject(bucket, 'other', other);
+      assert.equal((await plan(source, bucket, ['a'])).entries[0]?.error?.code, 'limitExceeded');
+      assert.equal((await restore(planned)).entries[0]?.error?.code, 'limitExceeded');
+      assert.equal(String(await getObject(bucket, 'a')), 'bad');
+      assert.ok(other.equals(await getObject(bucket, 'other')));
+      await nats('object', 'del', bucket.name, 'other', '--force');
+      await restore(planned);
+      assert.ok(good.equals(await getObject(bucket, 'a')));
+    });
+  }
+
+  it('overwrites a key in a full bucket that discards old messages, but adds none', async () => {
+    const bucket = await create('kv', '--history=1');
+    for (const key of ['a', 'b']) await nats('kv', 'put', bucket.name, key, 'good');
+    const source = await backUp(bucket);
+    await withClient(url(), (_, jsm) => jsm.streams.purge(`KV_${bucket.name}`));
+    for (const key of ['other', 'a']) await nats('kv', 'put', bucket.name, key, 'new');
+    await update(`KV_${bucket.name}`, { discard: 'old', max_msgs: 2 });
+    const { entries } = await restore(await plan(source, bucket, ['a', 'b']));
+    assert.equal(entries[1]?.error?.code, 'limitExceeded');
+    assert.deepEqual([await getKey(bucket, 'a'), await getKey(bucket, 'other')], ['good', 'new']);
+  });
+
   it('reads a mirror live and in a backup, but does not write to it', async () => {
     const { bucket: origin } = await overwriteKey();
     const bucket = await create('kv', `--mirror=${origin.name}`);

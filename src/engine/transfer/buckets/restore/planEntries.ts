@@ -8,6 +8,7 @@ import { findObjectProblem, ObjectDamagedError } from '../readObject';
 import { haveSameContent, readRevisions, type Revision } from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 import { trackProgress, type TaskContext } from '../taskContext';
+import { canEvict, reserveCapacity, type Usage } from './bucketCapacity';
 import { buildEntryHeaders, ttlHeader } from './entryHeaders';
 import { entryChangedError, type WritableBucket } from './writableBucket';
 
@@ -31,6 +32,7 @@ export async function planEntries(
     requested.map(({ name }) => ({ id: idOf(name) })),
   );
   const advance = trackProgress(context, server.info.config.name, 'verify', 0);
+  let usage: Usage = server.info.state;
 
   async function planEntry(request: RequestedEntry): Promise<PlannedEntry> {
     const { name } = request;
@@ -52,6 +54,7 @@ export async function planEntries(
     try {
       const headers = buildEntryHeaders(saved, server.info.config, current);
       target.assertCanPublish(name, headers, saved.object === undefined ? saved.entry.size : 0);
+      usage = reserveCapacity(target, usage, saved, live);
     } catch (error) {
       return reject(error);
     }
@@ -75,10 +78,9 @@ function listWarnings({ bucket, info: { config } }: ServerBucket, written: reado
   const warnings: string[] = [];
   const links = written.filter(({ entry }) => entry.link !== undefined).length;
   const withTtl = written.filter(({ headers }) => headers.some(([name]) => name === ttlHeader)).length;
-  const isLimited = Number(config.max_bytes ?? -1) > 0 || Number(config.max_msgs ?? -1) > 0;
-  if (isLimited && config.discard !== 'new')
+  if (canEvict(config))
     warnings.push(
-      `Bucket ${bucket.name} discards its oldest data if it is full, so the restore may remove other entries.`,
+      `Bucket ${bucket.name} discards its oldest data if it is full, so entries may be removed if other clients write during the restore.`,
     );
   if (Number(config.max_age ?? 0) > 0)
     warnings.push(`Bucket ${bucket.name} has a TTL. The restored entries expire again, counting from the restore.`);

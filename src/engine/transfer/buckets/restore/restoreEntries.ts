@@ -6,7 +6,7 @@ import { readRevisions, toRevision, type Revision } from '../revisions';
 import { trackProgress, type TaskContext } from '../taskContext';
 import { saveOverwritten } from './saveOverwritten';
 import { entryChangedError, type WritableBucket } from './writableBucket';
-import { commitEntry, toFailure, writeObject } from './writeEntry';
+import { toFailure, writeEntry } from './writeEntry';
 
 /**
  * Runs a plan: saves the values that it overwrites, then writes the entries one at a time. A failure of one entry does
@@ -101,8 +101,7 @@ class EntryRestore {
       if (!isSameRevision(entry, pending.get(id)?.backup)) continue;
       advance(object === undefined ? entry.size : 0);
       const live = this.live.get(id);
-      const write = { backup, target, saved, live, advance };
-      const result = await (object === undefined ? commitEntry(write, message.body) : writeObject(write, object));
+      const result = await writeEntry({ backup, target, saved, live, advance }, message.body);
       const wasOverwritten = result.outcome === 'restored' && live?.entry.state === 'present';
       this.finish(id, { name: entry.name, ...result, ...(wasOverwritten && { overwritten: live.entry.revision }) });
       // Stop early, so that the remaining entries are reported as not written instead of unknown.

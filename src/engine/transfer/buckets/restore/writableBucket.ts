@@ -4,13 +4,17 @@ import { readReply, serverCodes } from '../../../nats/api/apiRequest';
 import { leafNodeChunkBytes, maxMessageBytesOf, safeMessageBytes } from '../../../nats/api/leafNodeLimits';
 import { mayCrossLeafNode } from '../../../nats/api/leafNodeRoute';
 import { measureMessage, publishToStream, type Headers } from '../../../nats/api/publishToStream';
+import { objectOf } from '../../../nats/api/replies';
 import { parseSubject, type Subject } from '../../../nats/connection/subject';
 import { bucketSubjectsOf } from '../../../util/bucketNames';
 import { createSubjectMatcher } from '../../../util/subjectFilter';
 import { describeEntry } from '../bucketSource';
+import type { ObjectMetadata } from '../objectMetadata';
 import type { ServerBucket } from '../serverBucket';
 
 const defaultApiPrefix = '$JS.API';
+/** Chunk size in bytes for an object whose metadata has none. The same as in nats.go. */
+const defaultChunkBytes = 128 * 1024;
 
 /** A limit on the size of a message, with a phrase that names it. */
 interface SizeLimit {
@@ -24,7 +28,7 @@ export class WritableBucket {
     readonly server: ServerBucket,
     private readonly sizeLimit: SizeLimit,
     /** Size of the largest chunk that can be written. */
-    readonly maxChunkBytes: number,
+    private readonly maxChunkBytes: number,
   ) {}
 
   /**
@@ -45,6 +49,12 @@ export class WritableBucket {
     ].reduce((smallest, each) => (each.bytes < smallest.bytes ? each : smallest));
     const routeBytes = (await mayCrossLeafNode(api, info)) ? leafNodeChunkBytes : Infinity;
     return new WritableBucket(server, limit, Math.min(limit.bytes, routeBytes));
+  }
+
+  /** Returns the size of the chunks in which an object is written. */
+  chunkBytesOf({ json }: ObjectMetadata): number {
+    const recorded = Math.floor(Number(objectOf(json['options'])['max_chunk_size']));
+    return Math.min(recorded > 0 ? recorded : defaultChunkBytes, this.maxChunkBytes);
   }
 
   /**

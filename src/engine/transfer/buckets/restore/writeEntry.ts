@@ -7,12 +7,10 @@ import { describeEntry, type BucketSource } from '../bucketSource';
 import type { ObjectMetadata } from '../objectMetadata';
 import { findObjectProblem, readObject } from '../readObject';
 import type { Revision } from '../revisions';
+import { canEvict, reserveCapacity } from './bucketCapacity';
 import { buildEntryHeaders } from './entryHeaders';
 import { uploadChunks } from './uploadChunks';
 import type { WritableBucket } from './writableBucket';
-
-/** Chunk size in bytes for an object whose metadata has none. The same as in nats.go. */
-const defaultChunkBytes = 128 * 1024;
 
 /** The restore of one entry. */
 export interface EntryWrite {
@@ -33,10 +31,26 @@ export function toFailure(thrown: unknown): Pick<RestoredEntry, 'outcome' | 'err
 }
 
 /**
+ * Writes a key or object, unless the bucket would discard other data for it. Never throws.
+ *
+ * @param body The body of the backed-up message.
+ */
+export async function writeEntry(write: EntryWrite, body: Uint8Array): Promise<WriteResult> {
+  const { target, saved, live } = write;
+  const { api, info } = target.server;
+  try {
+    if (canEvict(info.config)) reserveCapacity(target, (await api.streamInfo(info.config.name)).state, saved, live);
+  } catch (error) {
+    return toFailure(error);
+  }
+  return await (saved.object === undefined ? commitEntry(write, body) : writeObject(write, saved.object));
+}
+
+/**
  * Publishes a key's value or an object's metadata on condition that the entry is unchanged, and reads it back. Never
  * throws.
  */
-export async function commitEntry({ target, saved, live }: EntryWrite, body: Uint8Array): Promise<WriteResult> {
+async function commitEntry({ target, saved, live }: EntryWrite, body: Uint8Array): Promise<WriteResult> {
   const { server } = target;
   const { name } = saved.entry;
   const expected = live?.entry.revision ?? 0n;
@@ -69,7 +83,7 @@ export async function commitEntry({ target, saved, live }: EntryWrite, body: Uin
  * Writes an object as nats.go does: chunks on a new subject, then the metadata, then a purge of the previous chunks.
  * The previous object stays intact until the new chunks have been read back. Never throws.
  */
-export async function writeObject(write: EntryWrite, object: ObjectMetadata): Promise<WriteResult> {
+async function writeObject(write: EntryWrite, object: ObjectMetadata): Promise<WriteResult> {
   const { target, live } = write;
   const nuid = randomUUID().replaceAll('-', '');
   const result = await uploadObject(write, object, nuid).then((metadata) => commitEntry(write, metadata), toFailure);
@@ -93,8 +107,7 @@ async function uploadObject(
   // Clients ignore the recorded time and use that of the message.
   const fields = { ...object.json, name, bucket: server.bucket.name, nuid, mtime: '0001-01-01T00:00:00Z' };
   if (link !== undefined) return Buffer.from(stringifyJson({ ...fields, options: { ...options, link: { ...link } } }));
-  const recordedSize = Math.floor(Number(options['max_chunk_size']));
-  const chunkBytes = Math.min(recordedSize > 0 ? recordedSize : defaultChunkBytes, target.maxChunkBytes);
+  const chunkBytes = target.chunkBytesOf(object);
   const hash = createHash('sha256');
   const chunks = await uploadChunks(readObject(backup, object), chunkBytes, async (chunk) => {
     advance(chunk.length);

@@ -1,0 +1,79 @@
+import { BackupError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
+import { measureMessage } from '../../../nats/api/publishToStream';
+import { stringifyJson } from '../../../util/json/losslessJson';
+import { describeEntry } from '../bucketSource';
+import type { Revision } from '../revisions';
+import { buildEntryHeaders } from './entryHeaders';
+import type { WritableBucket } from './writableBucket';
+
+/** Bytes that file storage adds to a message's subject, headers and body. Memory storage adds fewer. */
+const recordOverheadBytes = 34;
+/** Upper bound in bytes for the fields that a restore adds to an object's metadata, apart from the names. */
+const addedMetadataBytes = 256;
+/** Length of the nuid of a restored object. */
+const nuidLength = 32;
+
+/** The amounts that count against a stream's `max_msgs` and `max_bytes`. */
+export interface Usage {
+  messages: number;
+  bytes: number;
+}
+
+/** Returns whether the server removes a bucket's oldest messages, of any entry, to stay within a limit. */
+export function canEvict(config: StreamConfig): boolean {
+  return config.discard !== 'new' && (Number(config.max_bytes) > 0 || Number(config.max_msgs) > 0);
+}
+
+/**
+ * Checks that writing an entry evicts nothing, and returns the bucket's estimated usage afterward.
+ *
+ * @param live The entry's latest revision on the server.
+ * @throws BackupError `limitExceeded`
+ */
+export function reserveCapacity(
+  target: WritableBucket,
+  used: Usage,
+  saved: Revision,
+  live: Revision | undefined,
+): Usage {
+  const { config } = target.server.info;
+  if (!canEvict(config)) return used;
+  const added = measureWrite(target, saved, live);
+  const peak = { messages: used.messages + added.messages, bytes: used.bytes + added.bytes };
+  for (const [field, unit] of [
+    ['max_bytes', 'bytes'],
+    ['max_msgs', 'messages'],
+  ] as const) {
+    const limit = Number(config[field] ?? -1);
+    if (limit <= 0 || peak[unit] <= limit) continue;
+    const text =
+      `Cannot write the ${describeEntry(target.server, saved.entry.name)}, because the bucket would discard its ` +
+      `oldest data: it would hold up to ${peak[unit]} ${unit}, but its ${field} is ${limit}. ` +
+      'Raise the limit, delete other entries, or save the value to a file.';
+    throw new BackupError('limitExceeded', text);
+  }
+  // The previous object is removed only after the new one is complete.
+  const freed = live?.object;
+  return freed === undefined ? peak : { messages: peak.messages - freed.chunks - 1, bytes: peak.bytes - freed.size };
+}
+
+/** Returns an upper bound for the growth of a bucket during the write of an entry. */
+function measureWrite(target: WritableBucket, saved: Revision, live: Revision | undefined): Usage {
+  const { subjects, info, bucket } = target.server;
+  const { id, entry, object } = saved;
+  const subjectBytes = Buffer.byteLength(subjects.subjectOf(id));
+  const headers = buildEntryHeaders(saved, info.config, live?.entry.revision ?? 0n);
+  const entryBytes = recordOverheadBytes + subjectBytes + measureMessage(headers, entry.size);
+  if (object === undefined) {
+    // The server applies a key's history limit before the limits of the bucket.
+    const isReplaced = live !== undefined && Number(info.config['max_msgs_per_subject']) === 1;
+    return isReplaced
+      ? { messages: 0, bytes: entryBytes - subjectBytes - live.entry.size }
+      : { messages: 1, bytes: entryBytes };
+  }
+  const chunks = Math.ceil(entry.size / target.chunkBytesOf(object));
+  const chunkOverhead = recordOverheadBytes + Buffer.byteLength(subjects.chunkSubjectOf('')) + nuidLength;
+  const metadataBytes = Buffer.byteLength(stringifyJson([object.json, entry.name, bucket.name])) + addedMetadataBytes;
+  return { messages: chunks + 1, bytes: entryBytes + metadataBytes + chunks * chunkOverhead };
+}
