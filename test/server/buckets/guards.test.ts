@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { headers } from 'nats';
 import { findBackups, maxEntryBytesInMemory, type Bucket } from '../../../src/engine';
+import { chooseStreams } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { flipBit } from '../../support/disk/flipBit';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { useBuckets } from '../../support/engine/useBuckets';
@@ -193,6 +195,19 @@ eachServer('restoring entries under difficult conditions @full', (server, versio
     const { entries } = await restore(await plan(source, bucket, ['a', 'b']));
     assert.equal(entries[1]?.error?.code, 'limitExceeded');
     assert.deepEqual([await getKey(bucket, 'a'), await getKey(bucket, 'other')], ['good', 'new']);
+  });
+
+  it('does not select overwritten values as a whole stream, even if they were moved', async () => {
+    const { bucket, source } = await overwriteKey();
+    const { savedIn = '' } = await restore(await plan(source, bucket, ['a']));
+    cpSync(savedIn, folder('moved'), { recursive: true });
+    const rejection = { code: 'notABackup', message: /Restore individual keys or objects/ };
+    for (const path of [savedIn, dirname(savedIn), folder('moved')]) {
+      await assert.rejects(chooseStreams({ source: path }), rejection);
+      await assert.rejects(chooseStreams({ source: path, streams: [`KV_${bucket.name}`] }), rejection);
+    }
+    await restore(await plan(folder('moved'), bucket, ['a']));
+    assert.equal(await getKey(bucket, 'a'), 'bad');
   });
 
   it('reads a mirror live and in a backup, but does not write to it', async () => {

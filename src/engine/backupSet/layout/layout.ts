@@ -12,6 +12,9 @@ export const undoFolderName = 'undo';
 
 /** Subfolder of a context's folder that stores the values of keys and objects from before they were overwritten. */
 export const overwrittenFolderName = 'overwritten';
+/** Stream description that identifies a backup of overwritten values. Saved folders depend on this exact text. */
+export const overwrittenDescription =
+  'Not the whole bucket: only the values that a restore of keys or objects overwrote.';
 
 /**
  * Name of the folder next to a context's backup sets that holds verification results, the stream resets that the user

@@ -26,6 +26,8 @@ export interface SourceStream {
   manifestEntry?: ManifestStream;
   /** True if the stream belongs to a set whose manifest cannot be read, so that it was not checked against it. */
   isManifestUnreadable?: true;
+  /** True if the archive has only the values that a restore of keys or objects overwrote, and not the whole bucket. */
+  isOverwrittenValues?: true;
   /** Consumers that the archive lacks and that a restore must create. Available only from a manifest. */
   missingConsumers: ConsumerSnapshot[];
   problem?: BackupError;

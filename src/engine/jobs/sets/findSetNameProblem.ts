@@ -7,6 +7,7 @@ import {
   isReadLockName,
   isSetFolderName,
   formatSetFolderName,
+  overwrittenFolderName,
   undoFolderName,
 } from '../../backupSet/layout/layout';
 import { isPlainName } from '../../backupSet/layout/names';
@@ -16,7 +17,13 @@ import { BackupError } from '../../errors';
 import { assertSetNotInUse } from './assessSetDeletion';
 
 /** Names that are reserved in a backup folder. */
-const reservedNames: ReadonlySet<string> = new Set([...skippedFolderNames, configFolder, dataFolder, undoFolderName]);
+const reservedNames: ReadonlySet<string> = new Set([
+  ...skippedFolderNames,
+  configFolder,
+  dataFolder,
+  overwrittenFolderName,
+  undoFolderName,
+]);
 
 /**
  * Returns why a name is invalid for a set, as a phrase that completes "The name …", or undefined if it is valid.

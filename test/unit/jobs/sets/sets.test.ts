@@ -96,7 +96,7 @@ describe('backup set management', () => {
     const other = await createTestSet('2026-11-24T12:00:00Z', 'A');
     const rejected = ['', ' ', '..', 'a/b', 'a:b', 'con', '.hidden', 'x'.repeat(300), 'config', 'UNDO', 'data'];
     const reservedPatternNames = ['2026-01-01T00-00-00Z', `${basename(set)}.partial-00000000`, 'a.read-00000000'];
-    for (const name of [...rejected, ...reservedPatternNames, basename(other), basename(set)]) {
+    for (const name of [...rejected, 'overwritten', ...reservedPatternNames, basename(other), basename(set)]) {
       await assert.rejects(resolveRenameTarget(set, name), { code: 'invalidOption', option: 'name' }, name);
     }
     const renamedPath = await resolveRenameTarget(set, 'before migration');

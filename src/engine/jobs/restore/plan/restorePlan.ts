@@ -229,7 +229,11 @@ export interface ChosenStreams {
   context: string | undefined;
 }
 
-/** Selects the requested streams from the source. */
+/**
+ * Selects the requested streams from the source.
+ *
+ * @throws BackupError `notABackup` if a selected stream has only overwritten values, or as `inspectSource`
+ */
 export async function chooseStreams(
   request: Pick<RestoreRequest, 'source' | 'streams'>,
   signal?: AbortSignal,
@@ -243,6 +247,7 @@ export async function chooseStreams(
     const text = `${request.source} has no messages to restore. Restore its configuration, or choose another backup.`;
     throw source.problem ?? new BackupError('notABackup', text);
   }
+  assertWholeStreams(source.streams.filter(({ name }) => request.streams?.includes(name) ?? true));
   if (request.streams === undefined)
     return { chosen: sortInRestoreOrder(source.streams), absent: [], warnings, nextSteps, context };
   const requested = new Set(request.streams);
@@ -259,6 +264,15 @@ export async function chooseStreams(
     return createRejectedStream(name, new BackupError('streamNotFound', text));
   });
   return { chosen: sortInRestoreOrder(found), absent, warnings, nextSteps, context };
+}
+
+function assertWholeStreams(streams: readonly SourceStream[]): void {
+  const found = streams.find(({ isOverwrittenValues }) => isOverwrittenValues);
+  if (found === undefined) return;
+  const text =
+    `${found.folder} is not a backup of the whole stream ${found.name}: it has only the values that a restore of keys ` +
+    'or objects overwrote. Restore individual keys or objects from it, or read them with the "get" command.';
+  throw new BackupError('notABackup', text);
 }
 
 /**

@@ -8,7 +8,7 @@ import { readMessages } from '../../../archive/messages/readSections';
 import { EntryWriter } from '../../../archive/write/entryWriter';
 import { writeArchiveV2 } from '../../../archive/write/writeArchiveV2';
 import { createUndoFolder } from '../../../backupSet/configuration/saveConfigurations';
-import { formatSetFolderName } from '../../../backupSet/layout/layout';
+import { formatSetFolderName, overwrittenDescription } from '../../../backupSet/layout/layout';
 import { writeBackupJson } from '../../../backupSet/read/backupJson';
 import { openArchiveFile, type ArchiveSink } from '../../../backupSet/write/openArchiveFile';
 import { readChunks } from '../../../disk/archiveFile';
@@ -56,8 +56,7 @@ async function writeBackup(
   folder: string,
   context: TaskContext,
 ): Promise<Set<bigint>> {
-  const description = 'Not the whole bucket: only the values that a restore of keys or objects overwrote.';
-  const config = { ...server.info.config, description };
+  const config = { ...server.info.config, description: overwrittenDescription };
   // The messages are spooled, because the writer reads them twice and the server may remove them in between.
   const spool = openArchiveFile(folder, false);
   let file: ArchiveSink | undefined;
