@@ -210,6 +210,44 @@ eachServer('restoring entries under difficult conditions @full', (server, versio
     assert.equal(await getKey(bucket, 'a'), 'bad');
   });
 
+  /** Restores entry `a` while a subscriber replies to conditional writes. */
+  async function restoreWithResponder(relay: Relay, source: string, bucket: Bucket, subject: string) {
+    return await withClient(url(), async (nc) => {
+      nc.subscribe(subject, {
+        callback: (_, message) =>
+          void (message.headers?.has('Nats-Expected-Last-Subject-Sequence') === true && message.respond('ok')),
+      });
+      await nc.flush();
+      return (await restore(await plan(source, bucket, ['a'], { settings: plainSettings(relay.url) }))).entries[0];
+    });
+  }
+
+  it('keeps the uploaded chunks if another subscriber replies to the write of the metadata', async () => {
+    const { bucket, source } = await overwriteObject();
+    const subject = `$O.${bucket.name}.M.>`;
+    // The stream ignores the write, so that the subscriber's reply is the only one.
+    await withRelay(
+      before('HPUB $O', () => update(`OBJ_${bucket.name}`, { subjects: [`$O.${bucket.name}.C.>`] })),
+      async (relay) => assert.equal((await restoreWithResponder(relay, source, bucket, subject))?.outcome, 'unknown'),
+    );
+    assert.equal(await countMessages(bucket), 5);
+  });
+
+  it('does not mistake a delete marker for a restored empty value', async () => {
+    const bucket = await create('kv');
+    const subject = `$KV.${bucket.name}.a`;
+    await withClient(url(), (nc) => nc.jetstream().publish(subject));
+    const source = await backUp(bucket);
+    await nats('kv', 'put', bucket.name, 'a', 'bad');
+    const deleteAndDetach = async () => {
+      await nats('kv', 'del', bucket.name, 'a', '--force');
+      await update(`KV_${bucket.name}`, { subjects: [`$KV.${bucket.name}.other`] });
+    };
+    await withRelay(before('HPUB $KV', deleteAndDetach), async (relay) => {
+      assert.equal((await restoreWithResponder(relay, source, bucket, subject))?.outcome, 'unknown');
+    });
+  });
+
   it('reads a mirror live and in a backup, but does not write to it', async () => {
     const { bucket: origin } = await overwriteKey();
     const bucket = await create('kv', `--mirror=${origin.name}`);

@@ -24,11 +24,20 @@ export function measureMessage(headers: Headers, bodySize: number): number {
 }
 
 /**
+ * Returns whether an error of {@link publishToStream} proves that the message was not stored. An unreadable reply does
+ * not, because any subscriber of the subject can reply before the stream does.
+ */
+export function isPublishRejection({ code, serverCode = 0, cause }: BackupError): boolean {
+  const hasNoResponders = cause instanceof BackupError && cause.code === 'jetStreamNotEnabled';
+  return serverCode > 0 || hasNoResponders || code === 'permissionDenied' || code === 'readOnlyContext';
+}
+
+/**
  * Publishes a message and returns the sequence at which a stream stored it.
  *
  * @param operation Description of the write for error messages, such as `Writing key "a"`.
- * @throws BackupError `readOnlyContext`, `permissionDenied`, or `serverError` if the message was rejected. After
- * `timeout` or `connectionLost`, the message may have been stored.
+ * @throws BackupError `readOnlyContext`, `permissionDenied`, or `serverError`, `timeout`, `connectionLost`. The message
+ * may have been stored unless {@link isPublishRejection} accepts the error.
  */
 export async function publishToStream(
   connection: ServerConnection,

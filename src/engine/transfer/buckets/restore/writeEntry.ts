@@ -1,16 +1,20 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
+import { isPublishRejection } from '../../../nats/api/publishToStream';
 import { objectOf } from '../../../nats/api/replies';
 import type { RestoredEntry } from '../../../results/bucketResults';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import { describeEntry, type BucketSource } from '../bucketSource';
 import type { ObjectMetadata } from '../objectMetadata';
 import { findObjectProblem, readObject } from '../readObject';
-import type { Revision } from '../revisions';
+import { toRevision, type Revision } from '../revisions';
 import { canEvict, reserveCapacity } from './bucketCapacity';
 import { buildEntryHeaders } from './entryHeaders';
 import { uploadChunks } from './uploadChunks';
 import type { WritableBucket } from './writableBucket';
+
+/** Codes with which `publishEntry` reports a failed local check or a failed condition. */
+const rejectionCodes: readonly BackupError['code'][] = ['invalidOption', 'limitExceeded', 'changedMeanwhile'];
 
 /** The restore of one entry. */
 export interface EntryWrite {
@@ -55,18 +59,20 @@ async function commitEntry({ target, saved, live }: EntryWrite, body: Uint8Array
   const { name } = saved.entry;
   const expected = live?.entry.revision ?? 0n;
   let acknowledged: bigint | undefined;
+  let code: BackupError['code'] = 'restoredDiffers';
   let cause = 'The server acknowledged the write, but the bucket does not contain it.';
   try {
     acknowledged = await target.publishEntry(name, buildEntryHeaders(saved, server.info.config, expected), body);
   } catch (thrown) {
     const error = toBackupError(thrown);
-    if (error.code !== 'timeout' && error.code !== 'connectionLost') return toFailure(error);
-    cause = error.message;
+    if (isPublishRejection(error) || rejectionCodes.includes(error.code)) return toFailure(error);
+    ({ code, message: cause } = error);
   }
-  let code: BackupError['code'] = acknowledged === undefined ? 'timeout' : 'restoredDiffers';
   try {
     const latest = await server.readEntry({ id: saved.id });
-    if (latest !== undefined && latest.seq > expected && Buffer.compare(latest.body, body) === 0)
+    // A delete marker has the same body as an empty value.
+    const isPresent = latest !== undefined && toRevision(server, latest).entry.state === 'present';
+    if (isPresent && latest.seq > expected && Buffer.compare(latest.body, body) === 0)
       return { outcome: 'restored', revision: latest.seq };
     if (latest !== undefined && acknowledged !== undefined && acknowledged > expected && latest.seq > acknowledged) {
       const warning = `Another client has since changed the ${describeEntry(server, name)}.`;
