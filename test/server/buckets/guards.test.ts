@@ -248,6 +248,33 @@ eachServer('restoring entries under difficult conditions @full', (server, versio
     });
   });
 
+  it('lists, reads and restores objects whose subjects use standard base64', async () => {
+    const [bucket, names] = [await create('object'), ['ab?.txt', 'Договор.pdf']];
+    const subjectOf = (name: string) => `$O.${bucket.name}.M.${Buffer.from(name).toString('base64')}`;
+    await withClient(url(), async (nc) => {
+      for (const [index, name] of names.entries()) {
+        assert.match(subjectOf(name), /[+/]/);
+        await nc.jetstream().publish(`$O.${bucket.name}.C.N${index}`, 'hi');
+        await nc.jetstream().publish(subjectOf(name), JSON.stringify({ name, nuid: `N${index}`, size: 2, chunks: 1 }));
+      }
+    });
+    const source = await backUp(bucket);
+    const { entries } = await list({ source, bucket });
+    assert.deepEqual(
+      entries.map(({ name, problem }) => problem ?? name),
+      names,
+    );
+    await withClient(url(), (_, jsm) => jsm.streams.purge(`OBJ_${bucket.name}`));
+    await restore(await plan(source, bucket, names));
+    for (const name of names) {
+      for (const location of [live(bucket), { source, bucket }]) assert.equal(String(await read(location, name)), 'hi');
+    }
+    const { state } = await withClient(url(), (_, jsm) =>
+      jsm.streams.info(`OBJ_${bucket.name}`, { subjects_filter: `$O.${bucket.name}.M.>` }),
+    );
+    assert.deepEqual(Object.keys(state.subjects ?? {}).sort(), names.map(subjectOf).sort());
+  });
+
   it('reads a mirror live and in a backup, but does not write to it', async () => {
     const { bucket: origin } = await overwriteKey();
     const bucket = await create('kv', `--mirror=${origin.name}`);

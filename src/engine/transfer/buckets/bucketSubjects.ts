@@ -3,7 +3,7 @@ import { subjectPrefixOf } from '../../util/bucketNames';
 
 /**
  * Maps the entries of a bucket to subjects. An entry's *ID* is the end of its subject: the key, or the object's name in
- * padded base64url.
+ * padded base64url. The Java client and version 1 of the .NET client use standard base64 instead.
  */
 export class BucketSubjects {
   /** Start of the subjects of values, or of object metadata. */
@@ -32,16 +32,20 @@ export class BucketSubjects {
     return subject.slice(this.entryPrefix.length);
   }
 
-  idOfName(name: string): string {
-    if (this.bucket.kind === 'kv') return name;
-    return Buffer.from(name).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
+  /** Returns the IDs that an entry with this name can have. */
+  idsOfName(name: string): [string, ...string[]] {
+    if (this.bucket.kind === 'kv') return [name];
+    const standard = Buffer.from(name).toString('base64');
+    const urlSafe = standard.replaceAll('+', '-').replaceAll('/', '_');
+    return urlSafe === standard ? [urlSafe] : [urlSafe, standard];
   }
 
   /** Returns an entry's name. Returns the ID of an object if it is not an encoded name. */
   nameOf(id: string): string {
     if (this.bucket.kind === 'kv') return id;
+    // Node.js decodes both alphabets.
     const name = Buffer.from(id, 'base64url').toString();
-    return this.idOfName(name) === id ? name : id;
+    return this.idsOfName(name).includes(id) ? name : id;
   }
 
   chunkSubjectOf(nuid: string): string {

@@ -5,7 +5,7 @@ import { streamNameOf } from '../../util/bucketNames';
 import { formatBytes } from '../../util/formatBytes';
 import { describeEntry, type BucketSource } from './bucketSource';
 import { ObjectDamagedError, readObject } from './readObject';
-import { toRevision, type Revision } from './revisions';
+import { findIds, toRevision, type Revision } from './revisions';
 import { saveToFile } from './saveToFile';
 import { trackProgress, type TaskContext } from './taskContext';
 
@@ -45,9 +45,11 @@ export async function readEntry(
 /** Lists the revisions of an entry, oldest first. */
 export async function listRevisions(source: BucketSource, name: string): Promise<BucketEntry[]> {
   const entries: BucketEntry[] = [];
-  for await (const message of source.readSubject(source.subjects.subjectOf(source.subjects.idOfName(name))))
-    entries.push(toRevision(source, message).entry);
-  return entries;
+  for (const id of source.subjects.idsOfName(name)) {
+    for await (const message of source.readSubject(source.subjects.subjectOf(id)))
+      entries.push(toRevision(source, message).entry);
+  }
+  return entries.sort((a, b) => Number(a.revision - b.revision));
 }
 
 /** Returns the reason why the revision that was found for a selector has no usable value, or undefined if it has one. */
@@ -75,7 +77,8 @@ async function readPresentRevision(
   source: BucketSource,
   selector: EntrySelector,
 ): Promise<{ revision: Revision; body: Uint8Array }> {
-  const request = { id: source.subjects.idOfName(selector.name), seq: selector.revision };
+  const idOf = await findIds(source, [selector]);
+  const request = { id: idOf(selector.name), seq: selector.revision };
   let found: { revision: Revision; body: Uint8Array } | undefined;
   for await (const message of source.readEntries([request]))
     found = { revision: toRevision(source, message), body: message.body };

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { sha256Of } from '../../disk/privateFile';
 import { objectOf, textOf } from '../../nats/api/replies';
 import type { RawMessage } from '../../nats/api/storedMessages';
-import type { BucketEntry, EntryState } from '../../results/bucketResults';
+import type { BucketEntry, EntrySelector, EntryState } from '../../results/bucketResults';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { formatNanosecondTime, parseTimeToNanoseconds } from '../../util/serverTime';
 import type { BucketSource, MessageRequest } from './bucketSource';
@@ -41,8 +41,9 @@ export function toRevision({ bucket, subjects }: BucketSource, message: RawMessa
   const revision = { id, entry, headers, bodySha256: sha256Of(message.body) };
   if (state !== 'present') return revision;
   if (bucket.kind === 'kv') return { ...revision, entry: { ...entry, size: message.body.length } };
-  const object =
-    subjects.idOfName(name) === id ? parseObjectMetadata(message.body) : 'its subject is not an encoded name';
+  const object = subjects.idsOfName(name).includes(id)
+    ? parseObjectMetadata(message.body)
+    : 'its subject is not an encoded name';
   if (typeof object === 'string') return { ...revision, entry: { ...entry, problem: object } };
   if (object.isDeleted) return { ...revision, object, entry: { ...entry, state: 'deleted' } };
   const { size, digest } = object;
@@ -62,6 +63,27 @@ export async function readRevisions(
     revisions.set(revision.id, revision);
   }
   return revisions;
+}
+
+/**
+ * Returns a function that gives the ID under which a source has each selected entry. If an object has metadata under
+ * both of its IDs, a present revision takes precedence, and then the later one.
+ */
+export async function findIds(
+  source: BucketSource,
+  selectors: readonly EntrySelector[],
+): Promise<(name: string) => string> {
+  const { subjects } = source;
+  const requests = selectors.flatMap(({ name, revision }) => {
+    const ids = subjects.idsOfName(name);
+    return ids.length > 1 ? ids.map((id) => ({ id, seq: revision })) : [];
+  });
+  const rankOf = ({ entry }: Revision) => Number(entry.state === 'present');
+  const found = [...(await readRevisions(source, requests)).values()].sort(
+    (a, b) => rankOf(a) - rankOf(b) || Number(a.entry.revision - b.entry.revision),
+  );
+  const idsByName = new Map(found.map(({ id, entry }) => [entry.name, id]));
+  return (name) => idsByName.get(name) ?? subjects.idsOfName(name)[0];
 }
 
 /** Returns whether two revisions are both present and have the same content. Object chunks are not read. */

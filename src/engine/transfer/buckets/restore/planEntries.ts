@@ -5,7 +5,7 @@ import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import type { BucketSource } from '../bucketSource';
 import { findUnusableRevisionError } from '../readEntry';
 import { findObjectProblem, ObjectDamagedError } from '../readObject';
-import { haveSameContent, readRevisions, type Revision } from '../revisions';
+import { findIds, haveSameContent, readRevisions, type Revision } from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 import { trackProgress, type TaskContext } from '../taskContext';
 import { canEvict, reserveCapacity, type Usage } from './bucketCapacity';
@@ -22,7 +22,7 @@ export async function planEntries(
   context: TaskContext,
 ): Promise<BucketResultsByKind['planEntries']> {
   const { server } = target;
-  const idOf = (name: string) => backup.subjects.idOfName(name);
+  const idOf = await findIds(backup, requested);
   const savedById = await readRevisions(
     backup,
     requested.map(({ name, revision }) => ({ id: idOf(name), seq: revision })),
@@ -53,7 +53,7 @@ export async function planEntries(
     if (problem !== undefined) return reject(new ObjectDamagedError(backup, name, problem));
     try {
       const headers = buildEntryHeaders(saved, server.info.config, current);
-      target.assertCanPublish(name, headers, saved.object === undefined ? saved.entry.size : 0);
+      target.assertCanPublish(saved.id, headers, saved.object === undefined ? saved.entry.size : 0);
       usage = reserveCapacity(target, usage, saved, live);
     } catch (error) {
       return reject(error);

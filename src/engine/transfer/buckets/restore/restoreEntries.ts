@@ -2,7 +2,7 @@ import { BackupError, toBackupError } from '../../../errors';
 import type { BucketEntry, PlannedEntry, RestoredEntry } from '../../../results/bucketResults';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import type { BucketSource } from '../bucketSource';
-import { readRevisions, toRevision, type Revision } from '../revisions';
+import { findIds, readRevisions, toRevision, type Revision } from '../revisions';
 import { trackProgress, type TaskContext } from '../taskContext';
 import { saveOverwritten } from './saveOverwritten';
 import { entryChangedError, type WritableBucket } from './writableBucket';
@@ -24,7 +24,10 @@ export async function restoreEntries(
     const text = `Bucket ${backup.bucket.name} was recreated after the plan was created. Check it, then try again.`;
     throw new BackupError('changedMeanwhile', text);
   }
-  const run = new EntryRestore(backup, target, plan.entries, context);
+  const selectors = plan.entries.flatMap(({ name, backup: saved }) =>
+    saved ? { name, revision: saved.revision } : [],
+  );
+  const run = new EntryRestore(backup, target, plan.entries, await findIds(backup, selectors), context);
   let remainderError: unknown = new BackupError(
     'changedMeanwhile',
     'The backup has changed since the plan was created. Create the plan again.',
@@ -52,12 +55,13 @@ class EntryRestore {
     private readonly backup: BucketSource,
     private readonly target: WritableBucket,
     entries: readonly PlannedEntry[],
+    idOf: (name: string) => string,
     private readonly context: TaskContext,
   ) {
     for (const planned of entries) {
       const { name, action, error } = planned;
       if (action === 'reject') this.results.set(name, { name, outcome: 'failed', ...(error && { error }) });
-      else this.pending.set(backup.subjects.idOfName(name), planned);
+      else this.pending.set(idOf(name), planned);
     }
   }
 

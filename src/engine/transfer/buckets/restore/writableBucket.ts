@@ -62,10 +62,11 @@ export class WritableBucket {
    *
    * @throws BackupError `invalidOption` for an invalid key; `limitExceeded`
    */
-  assertCanPublish(name: string, headers: Headers, bodySize: number): void {
-    this.publishSubjectOf(name);
+  assertCanPublish(id: string, headers: Headers, bodySize: number): void {
+    this.publishSubjectOf(id);
     const size = measureMessage(headers, bodySize);
     if (size <= this.sizeLimit.bytes) return;
+    const name = this.server.subjects.nameOf(id);
     const text =
       `Cannot write the ${describeEntry(this.server, name)}: its message has ${size} bytes with headers, but ` +
       `${this.sizeLimit.name} is ${this.sizeLimit.bytes} bytes. Raise the limit, or save the value to a file.`;
@@ -77,10 +78,11 @@ export class WritableBucket {
    *
    * @throws BackupError `changedMeanwhile` if the expected sequence in the headers is wrong, or as `publishToStream`
    */
-  async publishEntry(name: string, headers: Headers, body: Uint8Array): Promise<bigint> {
-    this.assertCanPublish(name, headers, body.length);
+  async publishEntry(id: string, headers: Headers, body: Uint8Array): Promise<bigint> {
+    this.assertCanPublish(id, headers, body.length);
+    const name = this.server.subjects.nameOf(id);
     try {
-      return await this.publish(name, this.publishSubjectOf(name), headers, body);
+      return await this.publish(name, this.publishSubjectOf(id), headers, body);
     } catch (error) {
       const { serverCode } = toBackupError(error);
       const isConflict =
@@ -111,11 +113,11 @@ export class WritableBucket {
   }
 
   /** Follows nats.go, which puts keys through a JetStream domain or API prefix, but not objects. */
-  private publishSubjectOf(name: string): Subject {
+  private publishSubjectOf(id: string): Subject {
     const { api, bucket, subjects } = this.server;
     const { apiPrefix } = api.connection.settings;
     const prefix = bucket.kind === 'kv' && apiPrefix !== defaultApiPrefix ? `${apiPrefix}.` : '';
-    return parseSubject(prefix + subjects.subjectOf(subjects.idOfName(name)));
+    return parseSubject(prefix + subjects.subjectOf(id));
   }
 }
 

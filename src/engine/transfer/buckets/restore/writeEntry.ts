@@ -62,7 +62,7 @@ async function commitEntry({ target, saved, live }: EntryWrite, body: Uint8Array
   let code: BackupError['code'] = 'restoredDiffers';
   let cause = 'The server acknowledged the write, but the bucket does not contain it.';
   try {
-    acknowledged = await target.publishEntry(name, buildEntryHeaders(saved, server.info.config, expected), body);
+    acknowledged = await target.publishEntry(saved.id, buildEntryHeaders(saved, server.info.config, expected), body);
   } catch (thrown) {
     const error = toBackupError(thrown);
     if (isPublishRejection(error) || rejectionCodes.includes(error.code)) return toFailure(error);
