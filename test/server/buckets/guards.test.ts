@@ -275,6 +275,14 @@ eachServer('restoring entries under difficult conditions @full', (server, versio
     assert.deepEqual(Object.keys(state.subjects ?? {}).sort(), names.map(subjectOf).sort());
   });
 
+  it('warns if an overwritten value is too large to be put back', async () => {
+    const { bucket, source } = await overwriteKey();
+    await update(`KV_${bucket.name}`, { max_msg_size: 1024 });
+    assert.deepEqual((await plan(source, bucket, ['a'])).warnings, []);
+    await nats('kv', 'put', bucket.name, 'a', 'x'.repeat(1000));
+    assert.match((await plan(source, bucket, ['a'])).warnings.join(), /cannot be undone for 1 key \("a"\).*1024/);
+  });
+
   it('reads a mirror live and in a backup, but does not write to it', async () => {
     const { bucket: origin } = await overwriteKey();
     const bucket = await create('kv', `--mirror=${origin.name}`);
@@ -284,7 +292,10 @@ eachServer('restoring entries under difficult conditions @full', (server, versio
       const { entries, subjectsOf } = await list(location);
       assert.deepEqual([entries.map(({ name }) => name), subjectsOf], [['a'], origin.name]);
     }
-    await assert.rejects(plan(source, bucket, ['a']), { code: 'notSupported', message: /mirror/ });
+    await assert.rejects(plan(source, bucket, ['a']), {
+      code: 'notSupported',
+      message: /mirror.*backup of the origin.*to a file/,
+    });
   });
 
   it('makes a key usable in a bucket that has the subjects of another name', async () => {

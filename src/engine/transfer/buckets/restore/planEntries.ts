@@ -1,6 +1,8 @@
 import { toPlainError } from '../../../errors';
+import { measureMessage } from '../../../nats/api/publishToStream';
 import type { EntrySelector, PlannedEntry } from '../../../results/bucketResults';
 import { countOf } from '../../../util/countOf';
+import { joinNames } from '../../../util/joinNames';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import type { BucketSource } from '../bucketSource';
 import { findUnusableRevisionError } from '../readEntry';
@@ -64,13 +66,34 @@ export async function planEntries(
   const entries: PlannedEntry[] = [];
   for (const request of requested) entries.push(await planEntry(request));
   const written = entries.filter(({ action }) => action === 'create' || action === 'overwrite');
-  return {
-    entries,
-    warnings: listWarnings(
-      server,
-      written.flatMap(({ name }) => savedById.get(idOf(name)) ?? []),
-    ),
-  };
+  const writtenIn = (revisions: Map<string, Revision>) =>
+    written.flatMap(({ name }) => revisions.get(idOf(name)) ?? []);
+  const warnings = [
+    ...listWarnings(server, writtenIn(savedById)),
+    ...listUndoWarnings(target, writtenIn(liveById), written.length),
+  ];
+  return { entries, warnings };
+}
+
+/** Warns about overwritten values that are too large to be written again with the header of a conditional write. */
+function listUndoWarnings(
+  { server, sizeLimit }: WritableBucket,
+  overwritten: readonly Revision[],
+  writes: number,
+): string[] {
+  if (server.bucket.kind !== 'kv') return [];
+  const { config, state } = server.info;
+  const lastRevision = state.lastSeq + BigInt(writes);
+  const names = overwritten
+    .filter(({ entry }) => entry.state === 'present')
+    .filter((live) => measureMessage(buildEntryHeaders(live, config, lastRevision), live.entry.size) > sizeLimit.bytes)
+    .map(({ entry }) => JSON.stringify(entry.name));
+  if (names.length === 0) return [];
+  return [
+    `The restore cannot be undone for ${countOf(names.length, 'key')} (${joinNames(names)}): with the headers of a ` +
+      `restore, the current value exceeds ${sizeLimit.name} of ${sizeLimit.bytes} bytes. The value is still saved. ` +
+      'To put it back, raise the limit, or save it to a file and write it with another client.',
+  ];
 }
 
 function listWarnings({ bucket, info: { config } }: ServerBucket, written: readonly Revision[]): string[] {

@@ -26,7 +26,7 @@ interface SizeLimit {
 export class WritableBucket {
   private constructor(
     readonly server: ServerBucket,
-    private readonly sizeLimit: SizeLimit,
+    readonly sizeLimit: SizeLimit,
     /** Size of the largest chunk that can be written. */
     private readonly maxChunkBytes: number,
   ) {}
@@ -129,7 +129,8 @@ export function entryChangedError(server: ServerBucket, name: string): BackupErr
 function findConfigurationProblem({ bucket }: ServerBucket, config: StreamConfig): string | undefined {
   if (config.sealed === true)
     return 'it is sealed. Restore the whole bucket under a new name, or save the value to a file.';
-  if (config.mirror !== undefined) return 'it is a mirror. Restore the entry in the bucket that it mirrors.';
+  if (config.mirror !== undefined)
+    return 'it is a mirror. Restore the entry from a backup of the origin bucket, or save the value to a file.';
   const missing = bucketSubjectsOf(bucket).find(
     (subject) => !config.subjects?.some((filter) => createSubjectMatcher(filter)(subject)),
   );
