@@ -283,6 +283,23 @@ eachServer('restoring entries under difficult conditions @full', (server, versio
     assert.match((await plan(source, bucket, ['a'])).warnings.join(), /cannot be undone for 1 key \("a"\).*1024/);
   });
 
+  it('verifies a backup for the history of a key again only after it has changed', async () => {
+    const { bucket, source } = await overwriteKey();
+    const readHistory = () => finishRun(client.readHistory({ bucket, name: 'a', source }, signal));
+    await client.dispose();
+    const first = await readHistory();
+    // Disposing drops the worker's indexes.
+    await client.dispose();
+    const second = await readHistory();
+    assert.deepEqual(second.result, first.result);
+    assert.deepEqual(
+      [first, second].map(({ events }) => events.some(({ kind }) => kind === 'progress')),
+      [true, false],
+    );
+    flipBit(source, `KV_${bucket.name}`);
+    await assert.rejects(readHistory(), { code: /^archive/ });
+  });
+
   it('reads a mirror live and in a backup, but does not write to it', async () => {
     const { bucket: origin } = await overwriteKey();
     const bucket = await create('kv', `--mirror=${origin.name}`);

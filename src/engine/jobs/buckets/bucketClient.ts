@@ -28,6 +28,7 @@ import { planEntryRestore, runEntryRestore } from './entryRestore';
 import { findBucketArchive } from './findBucketArchive';
 import { readEntryHistory } from './readEntryHistory';
 import { readFollowingLinks } from './readFollowingLinks';
+import { RevisionCache } from './revisionCache';
 
 const defaultMaxDifferences = 10_000;
 
@@ -43,6 +44,7 @@ type Run<Result> = AsyncGenerator<RunEvent<Result>, void>;
  */
 export class BucketClient {
   private readonly workers: IdleWorkerPool;
+  private readonly revisions = new RevisionCache();
 
   constructor(workerFile: string) {
     this.workers = new IdleWorkerPool(workerFile);
@@ -92,7 +94,7 @@ export class BucketClient {
 
   /** Lists the revisions of a key or object in one backup, or in all backups of a context. */
   readHistory(request: EntryHistoryRequest, signal: AbortSignal): Run<EntryHistory> {
-    return this.start(signal, (run) => readEntryHistory(request, run));
+    return this.start(signal, (run) => readEntryHistory(request, this.revisions, run));
   }
 
   /** Compares a bucket's backup with the server. */

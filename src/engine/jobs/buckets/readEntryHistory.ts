@@ -13,6 +13,7 @@ import { streamNameOf } from '../../util/bucketNames';
 import type { EntryHistoryRequest } from './bucketRequests';
 import { taskBaseOf, type BucketRun } from './bucketRun';
 import { findBucketArchive } from './findBucketArchive';
+import type { RevisionCache } from './revisionCache';
 
 /** A backup and its time in milliseconds since 1970. */
 interface DatedSource {
@@ -30,7 +31,11 @@ export function overwrittenFolderOf(location: string, context: string): string {
  *
  * @throws BackupError `cancelled`, or the error of `source` if no catalog is requested
  */
-export async function readEntryHistory(request: EntryHistoryRequest, run: BucketRun): Promise<EntryHistory> {
+export async function readEntryHistory(
+  request: EntryHistoryRequest,
+  cache: RevisionCache,
+  run: BucketRun,
+): Promise<EntryHistory> {
   const { bucket, name, catalog } = request;
   const found = catalog === undefined ? [] : await findSources(catalog, streamNameOf(bucket), run.signal);
   const sources = new Set([...found, ...(request.source === undefined ? [] : [request.source])]);
@@ -39,7 +44,8 @@ export async function readEntryHistory(request: EntryHistoryRequest, run: Bucket
   for (const source of sources) {
     try {
       const from = await findBucketArchive({ source, bucket }, run);
-      for (const entry of await run.runTask({ kind: 'listRevisions', ...taskBaseOf(bucket), from, name })) {
+      const read = () => run.runTask({ kind: 'listRevisions', ...taskBaseOf(bucket), from, name });
+      for (const entry of await cache.get(from.archive, name, read)) {
         // A recreated bucket reuses revision numbers, but a restored one keeps the times.
         const key = `${entry.time} ${entry.revision}`;
         revisions.set(key, { ...entry, sources: [...(revisions.get(key)?.sources ?? []), source] });
