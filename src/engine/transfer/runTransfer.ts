@@ -1,8 +1,8 @@
 import { RateLimiter, type TransferProgress } from '../progress';
 import type { BackupReceiver } from './backup/backupReceiver';
-import { runBucketTask } from './buckets/runBucketTask';
 import type { MessageReader } from './messageReader';
 import type { RestoreSender } from './restoreSender';
+import { runBucketTask } from './runBucketTask';
 import { transferRewrite } from './transferRewrite';
 import { appendTail } from './tail/appendTail';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';

@@ -1,18 +1,18 @@
-import type { Bucket } from '../../model';
-import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { connectServer } from '../../nats/connection/connect';
-import type { BucketArchive, BucketServer, BucketTask } from '../threads/bucketTasks';
-import type { TransferResult, VerifyTask } from '../threads/transferTasks';
-import { ArchivedBucket } from './archivedBucket';
-import type { BucketSource } from './bucketSource';
-import { compareBucket } from './compareBucket';
-import { listEntries } from './listEntries';
-import { listRevisions, readEntry } from './readEntry';
-import { planEntries } from './restore/planEntries';
-import { restoreEntries } from './restore/restoreEntries';
-import { WritableBucket } from './restore/writableBucket';
-import { ServerBucket } from './serverBucket';
-import type { TaskContext } from './taskContext';
+import type { Bucket } from '../model';
+import { JetStreamApi } from '../nats/api/jetstreamApi';
+import { connectServer } from '../nats/connection/connect';
+import type { BucketArchive, BucketServer, BucketTask } from './threads/bucketTasks';
+import type { TransferResult, VerifyTask } from './threads/transferTasks';
+import { ArchivedBucket } from './buckets/archivedBucket';
+import type { BucketSource } from './buckets/bucketSource';
+import { compareBucket } from './buckets/compareBucket';
+import { listEntries } from './buckets/listEntries';
+import { listRevisions, readEntry } from './buckets/readEntry';
+import { planEntries } from './buckets/restore/planEntries';
+import { restoreEntries } from './buckets/restore/restoreEntries';
+import { WritableBucket } from './buckets/restore/writableBucket';
+import { ServerBucket } from './buckets/serverBucket';
+import type { TaskContext } from './buckets/taskContext';
 
 type Task = BucketTask<VerifyTask>;
 
