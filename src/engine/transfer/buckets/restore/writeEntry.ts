@@ -65,7 +65,9 @@ async function commitEntry({ target, saved, live }: EntryWrite, body: Uint8Array
     acknowledged = await target.publishEntry(saved.id, buildEntryHeaders(saved, server.info.config, expected), body);
   } catch (thrown) {
     const error = toBackupError(thrown);
-    if (isPublishRejection(error) || rejectionCodes.includes(error.code)) return toFailure(error);
+    // After a connection is lost, the error has the code of that loss, which says nothing about the write.
+    const isConnected = server.api.connection.lostReason === undefined;
+    if (isConnected && (isPublishRejection(error) || rejectionCodes.includes(error.code))) return toFailure(error);
     ({ code, message: cause } = error);
   }
   try {
