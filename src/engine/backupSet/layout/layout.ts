@@ -12,9 +12,11 @@ export const undoFolderName = 'undo';
 
 /** Subfolder of a context's folder that stores the values of keys and objects from before they were overwritten. */
 export const overwrittenFolderName = 'overwritten';
-/** Stream description that identifies a backup of overwritten values. Saved folders depend on this exact text. */
-export const overwrittenDescription =
-  'Not the whole bucket: only the values that a restore of keys or objects overwrote.';
+/**
+ * Field of the `state` in `backup.json` that identifies a backup of overwritten values. A marker in the configuration
+ * could be applied to the live bucket, and would then appear in all of its backups.
+ */
+export const overwrittenMarkerField = 'only_overwritten_values';
 
 /**
  * Name of the folder next to a context's backup sets that holds verification results, the stream resets that the user

@@ -3,7 +3,7 @@ import { BackupError, toBackupError } from '../../errors';
 import { readBackupJson } from './backupJson';
 import { assertInsideFolder } from '../../disk/assertInsideFolder';
 import { withFileErrors } from '../../disk/fileError';
-import { archiveNames, backupJsonName, overwrittenDescription } from '../layout/layout';
+import { archiveNames, backupJsonName, overwrittenMarkerField } from '../layout/layout';
 import { describeMisnamedFile, isEmptyFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { statRegularFile } from '../../disk/readJson';
 import type { SourceStream } from './source';
@@ -29,7 +29,7 @@ export async function readStreamFolder(
       await assertInsideFolder(backupRoot, currentPath);
       const { config, state, sha256 } = await readBackupJson(folder);
       Object.assign(stream, { name: config.name, config, state, backupJsonSha256: sha256 });
-      if (config['description'] === overwrittenDescription) stream.isOverwrittenValues = true;
+      if (state[overwrittenMarkerField] === true) stream.isOverwrittenValues = true;
     }
     currentPath = folder;
     const archivePath = requireSingleArchive(listing);

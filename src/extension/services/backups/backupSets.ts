@@ -19,7 +19,6 @@ import type { OpenedFolders } from './openedFolders';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
 import { BackupConditions, streamLocationOf } from './conditions';
-import { hasOverwrittenValues } from './hasOverwrittenValues';
 import { mayAffectPath } from '../isWithin';
 import { SetChecks } from './setChecks';
 import { SetOutlines } from './setOutlines';
@@ -295,7 +294,7 @@ export class BackupSets implements Disposable {
     const stream = source.streams[0];
     const condition =
       (stream && conditions.get(streamLocationOf(stream))) ?? (await this.conditions.readOverallCondition(found));
-    const overwritten = hasOverwrittenValues(path) && ({ isOverwrittenValues: true } as const);
+    const overwritten = stream?.isOverwrittenValues && ({ isOverwrittenValues: true } as const);
     return { ...found, time, condition, ...(stream === undefined ? {} : { stream }), ...overwritten };
   }
 

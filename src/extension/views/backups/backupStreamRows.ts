@@ -16,7 +16,6 @@ import { bucketOf, formatBytes, mapYielding, stringifyJson } from '../../../engi
 import type { ListedBackup } from '../../services/backups/backupSets';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { streamLocationOf } from '../../services/backups/conditions';
-import { hasOverwrittenValues } from '../../services/backups/hasOverwrittenValues';
 import type { Condition } from '../../services/backups/verifications';
 import type { EntryLists } from '../../services/buckets/entryLists';
 import { joinWithDots } from '../../ui/format';
@@ -84,7 +83,7 @@ export class StreamWithDataRow extends Row {
       description: describeStreamCounts(this.content),
       icon: isIncomplete ? icons.incomplete : icons[this.state],
       state: stateNames[this.state],
-      contextValue: hasOverwrittenValues(this.backup.path)
+      contextValue: this.content.isOverwrittenValues
         ? 'overwritten'
         : `stream ${this.state}${bucketOf(name) ? ' bucket' : ''}`,
       open: 'collapsed' as const,

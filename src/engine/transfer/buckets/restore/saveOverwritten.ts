@@ -8,7 +8,7 @@ import { readMessages } from '../../../archive/messages/readSections';
 import { EntryWriter } from '../../../archive/write/entryWriter';
 import { writeArchiveV2 } from '../../../archive/write/writeArchiveV2';
 import { createUndoFolder } from '../../../backupSet/configuration/saveConfigurations';
-import { formatSetFolderName, overwrittenDescription } from '../../../backupSet/layout/layout';
+import { formatSetFolderName, overwrittenMarkerField } from '../../../backupSet/layout/layout';
 import { writeBackupJson } from '../../../backupSet/read/backupJson';
 import { openArchiveFile, type ArchiveSink } from '../../../backupSet/write/openArchiveFile';
 import { readChunks } from '../../../disk/archiveFile';
@@ -56,7 +56,7 @@ async function writeBackup(
   folder: string,
   context: TaskContext,
 ): Promise<Set<bigint>> {
-  const config = { ...server.info.config, description: overwrittenDescription };
+  const { config } = server.info;
   // The messages are spooled, because the writer reads them twice and the server may remove them in between.
   const spool = openArchiveFile(folder, false);
   let file: ArchiveSink | undefined;
@@ -68,7 +68,7 @@ async function writeBackup(
     const state = await writeArchiveV2({ config, messages, last, consumers: [] }, file.write.bind(file));
     spool.abort();
     const archivePath = join(folder, (await file.finish('v2')).name);
-    writeBackupJson(folder, { config, state });
+    writeBackupJson(folder, { config, state: { ...state, [overwrittenMarkerField]: true } });
     for (const path of [folder, dirname(folder), dirname(dirname(folder))]) await flush(path, 'folder');
     if ((await hashArchive(archivePath, config.name, context)) === sha256) return sequences;
     throw new BackupError('archiveMismatch', `${archivePath} differs from the values on the server. Check the disk.`);
