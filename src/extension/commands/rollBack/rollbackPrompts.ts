@@ -8,7 +8,7 @@ import {
   type StreamInfo,
 } from '../../../engine';
 import { bucketOf, escapeInvisible } from '../../../engine/helpers';
-import { commandId, type ApiCommandName, type CommandTarget } from '../../ids';
+import { commandId, type ApiCommandName } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import type { RollbackPoint, Rollbacks } from '../../services/runs/rollbacks';
@@ -39,7 +39,7 @@ interface ChosenStream {
 }
 
 /** Command argument for a live stream. It is a class so that it can be distinguished from an options object. */
-class StreamTarget implements CommandTarget {
+class StreamTarget {
   constructor(
     readonly context: string,
     readonly stream: string,

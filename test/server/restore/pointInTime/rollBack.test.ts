@@ -147,7 +147,7 @@ eachServerTiered('rolling a stream back', (server) => {
     });
 
     it('warns if the stream forbids removing messages', async () => {
-      await withClient(url(), (_, jsm) => jsm.streams.update('ORDERS', { deny_purge: true } as object));
+      await withClient(url(), (_, jsm) => jsm.streams.update('ORDERS', { max_msgs: -1, ...{ deny_purge: true } }));
       assert.match((await plan()).warnings[0] ?? '', /forbids removing messages \(deny_purge/);
     });
 
