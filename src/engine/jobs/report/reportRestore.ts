@@ -2,7 +2,6 @@ import type { ErrorCode, PlainError } from '../../errors';
 import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
-import { groupDigits } from '../../util/groupDigits';
 import { describeMessageFilter } from '../restore/rewrite/messageFilter';
 import type { PlannedStream, RestorePlan } from '../restore/plan/restorePlan';
 import { describeLeftBehind } from '../restore/upload/cleanUpFailedRestore';
@@ -44,7 +43,7 @@ function describePlannedStream({
   const dropped =
     filtered === undefined || filter === undefined
       ? ''
-      : `; keeps ${groupDigits(filtered.kept)} ${describeMessageFilter(filter)} and drops ${groupDigits(filtered.dropped)}`;
+      : `; keeps ${countOf(filtered.kept, 'message')} (${describeMessageFilter(filter)}) and drops ${countOf(filtered.dropped, 'message')}`;
   const takenAt = upload?.source.manifestEntry?.takenAt?.replace(/\.\d+Z$/, 'Z');
   return `  ${action} ${label}: ${contents}${takenAt === undefined ? '' : `, backed up at ${takenAt}`}${dropped}`;
 }

@@ -37,7 +37,7 @@ eachServerTiered('a filtered restore', (server) => {
     await deleteStream(server().url, 'ORDERS');
     const filter = ['--until', lastGoodTime, '--subject', '*.eu', '--subject', 'other'];
     const { out } = await run(0, ...restoreArguments(...filter, '--yes'));
-    assert.match(out, /keeps 5 up to \S+ on \*\.eu, other and drops 9/);
+    assert.match(out, /keeps 5 messages \(up to \S+ on \*\.eu, other\) and drops 9 messages/);
     assert.match(out, /matches the backup, without the 9 messages that the filter dropped/);
     const after = await readOrders();
     assert.deepEqual(
@@ -66,7 +66,10 @@ eachServerTiered('a filtered restore', (server) => {
   it('removes the temporary archive of a discarded plan @full', async () => {
     await deleteStream(server().url, 'ORDERS');
     const { result: plan } = await finishRun(planRestore(request({ filter: { subjects: ['none'] } }), neverAborted));
-    assert.match(plan.streams[0]?.warnings.join('\n') ?? '', /No message matches the filter/);
+    assert.match(
+      plan.streams[0]?.warnings.join('\n') ?? '',
+      /No message matches the filter.* The stream's subjects are orders\.\*/,
+    );
     const temporaryFolder = dirname(plan.streams[0]?.upload?.rewritten?.path ?? '');
     assert.ok(existsSync(temporaryFolder));
     await discardRestorePlan(plan);
@@ -87,7 +90,7 @@ eachServerTiered('a filtered restore', (server) => {
     for (const [expected, ...args] of [
       [/"--until" must be a sequence, or a time/, '--until', 'yesterday'],
       [/"--until" must be/, '--until', '2026-02-30'],
-      [/"--subject" must be a subject/, '--subject', 'a.>.b'],
+      [/"--subject" must be a subject .* last token/, '--subject', 'a.>.b'],
       [/cannot filter them/, '--until', '5', '--existing', 'update'],
     ] as const) {
       assert.match((await runWithJson(2, ...restoreArguments(...args))).error?.message ?? '', expected);

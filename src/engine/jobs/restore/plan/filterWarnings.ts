@@ -21,13 +21,18 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
         ];
   if (rewritten.dropped === 0) return ['The filter drops no message of the backup.', ...limit];
   return [
-    ...(summary.messages === 0 ? ['No message matches the filter, so the restored stream is empty.'] : []),
+    ...(summary.messages === 0 ? [describeEmptyResult(upload, filter)] : []),
     ...describeBucketCut(upload, filter),
     ...describeOriginEffects(config),
     `No sequence is reused: the next message gets sequence ${summary.lastSeq + 1n}.`,
     ...describeConsumers(upload, rewritten),
     ...limit,
   ];
+}
+
+function describeEmptyResult({ source: { config } }: PlannedUpload, filter: MessageFilter): string {
+  const hint = filter.subjects && config.subjects ? ` The stream's subjects are ${config.subjects.join(', ')}.` : '';
+  return `No message matches the filter, so the restored stream is empty.${hint}`;
 }
 
 function describeBucketCut({ source }: PlannedUpload, { until, subjects }: MessageFilter): string[] {

@@ -29,7 +29,10 @@ export function parseMessageFilter(
     throw invalidOptionError(names.subjects, `must have 1 to ${maxFilterSubjects} subjects`);
   const invalid = subjects?.find((subject) => !isSubjectFilter(subject));
   if (invalid !== undefined)
-    throw invalidOptionError(names.subjects, `must be a subject such as orders.eu.>, not ${JSON.stringify(invalid)}`);
+    throw invalidOptionError(
+      names.subjects,
+      `must be a subject such as orders.eu.>, without spaces or empty tokens and with > only as the last token, not ${JSON.stringify(invalid)}`,
+    );
   return { ...(position && { until: position }), ...(subjects && { subjects: [...subjects] }) };
 }
 
