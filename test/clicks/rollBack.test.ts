@@ -24,7 +24,7 @@ describe('Roll Back Stream by clicks @full', () => {
     await eventually(async () => assert.match(await vscode.editorText(), /garbage/));
 
     await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Roll Back Stream…');
-    await vscode.waitForInputPrompt(/Keep messages up to which time or sequence/);
+    await vscode.waitForInputPrompt(/Drop all messages after which time or sequence/);
     await vscode.screenshot('roll-back-point');
     await vscode.typeInput(lastGoodTime);
     await vscode.waitForDialog(/Keeps 9 messages and drops 5 messages, starting at sequence 11/);

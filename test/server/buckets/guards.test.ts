@@ -5,7 +5,7 @@ import { cpSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { headers } from 'nats';
 import { findBackups, maxEntryBytesInMemory, type Bucket } from '../../../src/engine';
-import { chooseStreams } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import { chooseStreams } from '../../../src/engine/jobs/restore/plan/chooseStreams';
 import { flipBit } from '../../support/disk/flipBit';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { useBuckets } from '../../support/engine/useBuckets';

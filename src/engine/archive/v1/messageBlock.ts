@@ -9,14 +9,14 @@ import type { SpreadTally } from '../bytes/spreadTally';
 import { loadWasm, messageFlags } from '../bytes/wasm';
 import { isUint64Greater, readUint32, uint64FromHalves } from '../bytes/uint64';
 
-const hasHeadersBit = 0x8000_0000;
+export const hasHeadersBit = 0x8000_0000;
 /** Flags in the upper half of a sequence: erased or skipped, and tombstone (server 2.10 and later). */
-const erasedBit = 0x8000_0000;
+export const erasedBit = 0x8000_0000;
 const tombstoneBit = 0x4000_0000;
 
-const recordHeaderSize = 22;
-const hashSize = 8;
-const minRecordSize = recordHeaderSize + hashSize;
+export const recordHeaderSize = 22;
+export const hashSize = 8;
+export const minRecordSize = recordHeaderSize + hashSize;
 
 /** Totals over the records of all blocks. */
 export interface RecordTally {

@@ -6,15 +6,11 @@ import { encodeVarints, toZigzag } from '../bytes/varint';
 import { loadWasm } from '../bytes/wasm';
 import type { MessageRecord } from '../messages/messageRecord';
 import type { LastMessage } from './streamContent';
+import { erasedBit, hasHeadersBit, hashSize, minRecordSize, recordHeaderSize } from '../v1/messageBlock';
 
 const targetBlockBytes = 4 * 1024 * 1024;
 /** Maximum number of missing sequences that are filled with erased records. A larger gap starts a new block. */
 const maxFilledGap = 1000;
-const hasHeadersBit = 0x8000_0000;
-const erasedBit = 0x8000_0000;
-const recordHeaderSize = 22;
-const hashSize = 8;
-const emptyRecordSize = recordHeaderSize + hashSize;
 const maxSubjectBytes = 0xffff;
 const blockIndexHeader = Uint8Array.of(22, 1);
 
@@ -39,10 +35,10 @@ export class BlockWriter {
   /** @throws BackupError `limitExceeded` if a file store cannot hold the message. */
   add(message: MessageRecord): void {
     const { bytes, seqHigh, seqLow, subjectAt, subjectSize, headersAt, headersSize, end } = message;
-    const size = emptyRecordSize + subjectSize + (headersSize > 0 ? 4 : 0) + end - headersAt;
+    const size = minRecordSize + subjectSize + (headersSize > 0 ? 4 : 0) + end - headersAt;
     if (size > limits.record || subjectSize > maxSubjectBytes) throw this.createSizeError(message);
     const gap = (seqHigh - this.lastSeqHigh) * 0x1_0000_0000 + (seqLow - this.lastSeqLow) - 1;
-    if (gap > maxFilledGap || this.size + gap * emptyRecordSize + size > targetBlockBytes) this.flush();
+    if (gap > maxFilledGap || this.size + gap * minRecordSize + size > targetBlockBytes) this.flush();
     if (this.size > 0) this.fillGap(gap, message);
     if (size > this.block.length) this.view = new DataView((this.block = Buffer.allocUnsafeSlow(size)).buffer);
     const at = this.size + recordHeaderSize;
@@ -70,7 +66,7 @@ export class BlockWriter {
     this.flush();
     if (seq <= uint64FromHalves(this.lastSeqHigh, this.lastSeqLow)) return;
     const [high, low] = splitIntoHalves(seq);
-    this.appendRecord(emptyRecordSize, high | erasedBit, low, ...splitIntoHalves(nanoseconds));
+    this.appendRecord(minRecordSize, high | erasedBit, low, ...splitIntoHalves(nanoseconds));
     const block = this.finishBlock();
     // Without an index for this block, server 2.9.10 reports 0 as the first sequence of an empty stream.
     const numbers = encodeVarints([0n, 0n, seq + 1n, 0n, seq, toZigzag(nanoseconds), 0n]);
@@ -84,7 +80,7 @@ export class BlockWriter {
   private fillGap(count: number, next: MessageRecord): void {
     for (let low = this.lastSeqLow + 1; low <= this.lastSeqLow + count; low++) {
       const high = this.lastSeqHigh + (low > 0xffff_ffff ? 1 : 0);
-      this.appendRecord(emptyRecordSize, high | erasedBit, low, next.timeHigh, next.timeLow);
+      this.appendRecord(minRecordSize, high | erasedBit, low, next.timeHigh, next.timeLow);
     }
   }
 

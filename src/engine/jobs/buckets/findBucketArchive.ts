@@ -45,6 +45,6 @@ export async function findBucketByName(source: string, name: string, signal: Abo
   const found = named ?? buckets.find((bucket) => streamNameOf(bucket) === name);
   if (found !== undefined) return found;
   const names = buckets.map((bucket) => bucket.name);
-  const advice = names.length === 0 ? 'It has no buckets. Choose another backup.' : `It has: ${joinNames(names)}.`;
+  const advice = names.length === 0 ? 'It has no buckets. Choose another backup.' : `Its buckets: ${joinNames(names)}.`;
   throw new BackupError('streamNotFound', `${source} contains no data of bucket ${name}. ${advice}`);
 }

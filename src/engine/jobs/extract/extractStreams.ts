@@ -16,7 +16,7 @@ import type { ExtractTask } from '../../transfer/threads/transferTasks';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/inParallel';
 import { assertFieldSpelling } from '../configuration/plan/overrides';
-import { chooseStreams } from '../restore/plan/restorePlan';
+import { chooseStreams } from '../restore/plan/chooseStreams';
 import {
   verifySources,
   type Rewriting,

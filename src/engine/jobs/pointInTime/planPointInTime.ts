@@ -8,7 +8,6 @@ import { withApi } from '../delete/withApi';
 import type { ReplaceRequest } from '../replace/replaceStream';
 import { planRestore } from '../restore/plan/planRestore';
 import { discardRestorePlan, type PlannedStream, type RestorePlan } from '../restore/plan/restorePlan';
-import { describeMessageFilter } from '../restore/rewrite/messageFilter';
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { identifyServer, type KnownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
@@ -105,7 +104,8 @@ export async function planCut(
     assertCanRollBack(upload.source.config);
     const firstDroppedSeq = upload.rewritten?.firstDroppedSeq;
     if (firstDroppedSeq === undefined) {
-      const text = `There is nothing to roll back: stream ${stream} has only messages ${describeMessageFilter(filter)}.`;
+      const point = 'seq' in until ? `sequence ${until.seq}` : until.time;
+      const text = `There is nothing to roll back: stream ${stream} has no message after ${point}.`;
       throw new DeclinedCutError('invalidOption', `${text} Choose an earlier sequence or time.`, { option: 'until' });
     }
     const warnings = [
@@ -149,5 +149,5 @@ function findRejectionReason({ name, mirror, sources = [] }: StreamConfig): stri
   const bucket = bucketOf(name);
   if (bucket === undefined) return undefined;
   const [kind, entries] = bucket.kind === 'kv' ? ['a KV bucket', 'keys'] : ['an object store', 'objects'];
-  return `it is ${kind}, where a cut deletes the ${entries} that changed later. Restore individual ${entries}, or an earlier backup of the bucket.`;
+  return `it is ${kind}, and would lose the ${entries} that changed after that point. Restore individual ${entries}, or an earlier backup of the bucket.`;
 }

@@ -99,7 +99,14 @@ export class EntryRestorePrompts {
     const { notifier } = this;
     const { text, isSuccess } = summarizeEntryRestore(context, outcomes, (path) => workspace.asRelativePath(path));
     const overwritten = outcomes.flatMap((outcome) => listOverwrittenEntries(context, outcome));
-    const undo = overwritten.length === 0 ? [] : [{ title: t('Undo…'), run: () => this.restore(overwritten) }];
+    // A restore never deletes, so the entries that it created cannot be undone.
+    const hasCreated = outcomes.some(({ entries }) =>
+      entries.some((each) => each.outcome === 'restored' && each.overwritten === undefined),
+    );
+    const undo =
+      overwritten.length === 0
+        ? []
+        : [{ title: hasCreated ? t('Undo Overwrites…') : t('Undo…'), run: () => this.restore(overwritten) }];
     if (isSuccess) return notifier.info(text, ...undo);
     // The summary has only the first reason of each kind.
     for (const { name, error } of outcomes.flatMap(({ entries }) => entries))

@@ -1,8 +1,6 @@
-import type { StreamInfo } from '../../../engine';
 import { escapeInvisible, parseMessagePosition } from '../../../engine/helpers';
 import type { ShownMessages } from '../../services/documents/messagePages';
 import type { RollbackPoint } from '../../services/runs/rollbacks';
-import { describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { runPromptSteps } from '../../ui/questions/ask';
 import { chooseMessage } from '../delete/chooseMessage';
@@ -10,16 +8,12 @@ import { chooseMessage } from '../delete/chooseMessage';
 type Until = RollbackPoint['until'];
 
 /** Prompts for the last sequence or time to keep. */
-export async function promptForPoint({ config, state }: StreamInfo): Promise<Until | undefined> {
+export async function promptForPoint(stream: string): Promise<Until | undefined> {
   let until: Until | undefined;
-  await runPromptSteps(titleOf(config.name), () => [
+  await runPromptSteps(titleOf(stream), () => [
     {
       kind: 'text',
-      prompt: t(
-        'Keep messages up to which time or sequence? The last message is {0}, from {1}.',
-        String(state.lastSeq),
-        describeTimestamp(state.lastTime),
-      ),
+      prompt: t('Drop all messages after which time or sequence? A time means the very start of that second.'),
       placeholder: t('A local time such as 10:00 or 2026-12-23 10:00:30, or a sequence such as 1200'),
       validate: (text) =>
         parseMessagePosition(text.trim()) === undefined

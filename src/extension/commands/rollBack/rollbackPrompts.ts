@@ -61,7 +61,7 @@ export class RollbackPrompts {
     this.writes.assertWritable(context);
     const { info } = await this.services.access.readRestoredStream(context, stream);
     if (!this.checkStream(context, info)) return;
-    const until = shown === undefined ? await promptForPoint(info) : await choosePointFromMessages(shown);
+    const until = shown === undefined ? await promptForPoint(stream) : await choosePointFromMessages(shown);
     if (until === undefined) return;
     const point = { stream, until };
     let plan = await this.confirmAndRun(context, point, await this.services.rollbacks.plan(context, point), false);

@@ -278,8 +278,7 @@ eachServer('a restore plan @full', (server, version) => {
       await withNatsServer({ version: target }, async (other) => {
         const otherServerRequest = restoreRequest(plainSettings(other.url), source);
         const { plan, result } = await runRestore(otherServerRequest);
-        if (hasArchiveV2(version)) return assertRejected(plan, result, 'notSupported', /2\.15 or later/);
-        if (target.startsWith('2.9.'))
+        if (target.startsWith('2.9.') && !hasArchiveV2(version))
           return assertRejected(plan, result, 'notSupported', /deletion markers.*2\.10 or later/);
         assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
         assert.deepEqual(result.streams[0].differences, []);

@@ -31,7 +31,8 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
 }
 
 function describeEmptyResult({ source: { config } }: PlannedUpload, filter: MessageFilter): string {
-  const hint = filter.subjects && config.subjects ? ` The stream's subjects are ${config.subjects.join(', ')}.` : '';
+  if (filter.subjects === undefined) return 'All messages are after the chosen point, so the stream will be empty.';
+  const hint = config.subjects ? ` The stream's subjects are ${config.subjects.join(', ')}.` : '';
   return `No message matches the filter, so the restored stream is empty.${hint}`;
 }
 

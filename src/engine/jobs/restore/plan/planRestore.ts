@@ -31,8 +31,8 @@ import { describeFilterEffects } from './filterWarnings';
 import { findArchiveChanges } from './findArchiveChanges';
 import { prepareUpload, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { RewrittenArchives } from '../rewrite/rewrittenArchives';
+import { chooseStreams } from './chooseStreams';
 import {
-  chooseStreams,
   createRejectedStream,
   type PlanEvent,
   type PlannedStream,
