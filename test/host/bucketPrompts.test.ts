@@ -51,7 +51,7 @@ describe('the prompts and documents of keys and objects @full', () => {
     assert.deepEqual([await cli().getKey('mode'), String(await cli().getObject('report'))], ['good', 'figures']);
     await expectText(/^good$/);
 
-    await prompts.notification(/^Restored 1 key and 1 object.*saved in jetstream-backups/, 'Undo…');
+    await prompts.notification(/^Restored 1 key and 1 object.*saved in jetstream-backups/, 'Undo Overwrites…');
     await prompts.answerDialog(/^Restore "mode"/, 'Overwrite');
     await prompts.notification(/^Restored "mode"/);
     assert.equal(await cli().getKey('mode'), 'bad');
