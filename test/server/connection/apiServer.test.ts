@@ -5,6 +5,7 @@ import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFil
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import { discardRestorePlan } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -83,7 +84,7 @@ if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVers
       return { set, streams, version: (await readManifest(set)).server.version };
     };
 
-    it(`backs up with the features of the ${newestVersion} leaf node when connected to a ${hubVersion} hub, and restores only to the leaf node`, async () => {
+    it(`backs up with the features of the ${newestVersion} leaf node when connected to a ${hubVersion} hub, and converts the backup only for the hub`, async () => {
       const { set, ...found } = await backUp(newestViaHubSettings);
       const expected = ['backedUp', 'v2', true];
       assert.deepEqual(found, {
@@ -94,12 +95,15 @@ if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVers
         version: newestVersion,
       });
 
-      const rejected = (await finishRun(planRestore(restoreRequest(hubViaNewestSettings, set), neverAborted))).result;
-      assert.equal(rejected.streams.length, 2);
-      for (const { action, error } of rejected.streams) {
-        assert.deepEqual([action, error?.code], ['refused', 'notSupported']);
-        assert.match(error?.message ?? '', new RegExp(`nats-server ${hubVersion} cannot read`));
-      }
+      const planForHub = (await finishRun(planRestore(restoreRequest(hubViaNewestSettings, set), neverAborted))).result;
+      await discardRestorePlan(planForHub);
+      assert.deepEqual(
+        planForHub.streams.map(({ action, upload, error }) => [action, upload?.summary.format, error?.code]),
+        [
+          ['restore', 'v1', undefined],
+          ['refused', 'v1', 'notSupported'],
+        ],
+      );
 
       await withClient(leaves[0]?.url ?? '', async (_, jsm) => {
         for (const name of ['LEAF-file', 'LEAF-memory']) await jsm.streams.delete(name);
