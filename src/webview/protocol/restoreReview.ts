@@ -1,6 +1,6 @@
 /** The messages between the extension and the restore review page. All text is already translated and sanitized. */
 
-/** What a restore does with one stream. `rename` restores it next to the existing stream, under a new name. */
+/** The action for one stream. `rename` restores it next to the existing stream, under a new name. */
 export type RowAction = 'restore' | 'rename' | 'replace' | 'update' | 'skip';
 
 export type FieldName =

@@ -1,7 +1,7 @@
 import { originStreamNamesOf, type RestoreRequest, type StreamConfig } from '../../../../engine';
 import { groupBy, stringifyJson } from '../../../../engine/helpers';
 
-/** What to restore for one row. */
+/** The restore that one row requests. */
 export interface StreamRequest {
   id: number;
   /** Name of the stream in the backup. */

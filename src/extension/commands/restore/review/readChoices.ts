@@ -25,7 +25,7 @@ import {
 
 export type FieldErrors = Partial<Record<FieldName, string>>;
 
-/** What the choices in a row amount to. */
+/** The result of validating the choices in a row. */
 export interface RowChoice {
   row: ReviewRow;
   action: RowAction;

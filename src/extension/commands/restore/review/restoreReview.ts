@@ -4,7 +4,7 @@ import { readChoices, type RowChoice } from './readChoices';
 import { ReviewPlanner, type PlanningEngine, type RowPlan } from './reviewPlanner';
 import { actionOf, isUpload, listActions, type ExistingStream, type ReviewRow } from './reviewRow';
 
-/** What is known about the target apart from the plans. */
+/** The state of the target, read independently of the plans. */
 export interface ReviewTarget {
   streams: Map<string, ExistingStream>;
   /** Names of the clusters that host the account's streams. */
@@ -39,7 +39,7 @@ export class RestoreReview {
   isAllExpanded = false;
   /** The action that was set for all rows, until the user changes a single row. */
   actionForAll: RowAction | undefined;
-  /** What the latest plans found out about the server. It is kept while rows are planned again. */
+  /** The server identity and caution from the latest plans. They are kept while rows are planned again. */
   plannedTarget: Pick<RestorePlan, 'server' | 'caution'> | undefined;
   /** `confirming` lasts from {@link approve} until {@link resume}. The plan cannot change during that time. */
   phase: 'editing' | 'refreshing' | 'confirming' | 'closed' = 'editing';
