@@ -117,7 +117,10 @@ function assertAscii(path, code) {
  */
 const webviews = {
   ...shared,
-  entryPoints: { restoreReview: 'src/webview/restoreReview/main.ts' },
+  entryPoints: ['backupHistory', 'recoveryMap', 'restoreReview'].map((page) => ({
+    in: `src/webview/${page}/main.ts`,
+    out: page,
+  })),
   platform: 'browser',
   target: 'es2022',
   format: 'iife',

@@ -20,6 +20,7 @@ export type RowCommandName =
   | BackupRowCommandName
   | BucketRowCommandName
   | RecoveryRowCommandName
+  | ScreenCommandName
   | StorageCommandName;
 
 /** The command for interrupted operations. It is available on a row of the Recovery view and in the Command Palette. */
@@ -38,6 +39,10 @@ export const storageCommandNames = [
   'updateLocationCredentials',
 ] as const;
 export type StorageCommandName = (typeof storageCommandNames)[number];
+
+/** Commands that open a screen for the selected context, or prompt for one. */
+export const screenCommandNames = ['showBackupHistory', 'showRecoveryMap'] as const;
+export type ScreenCommandName = (typeof screenCommandNames)[number];
 
 /** Commands of a plan document. */
 export type PlanCommandName =
@@ -170,6 +175,7 @@ export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | O
   scheduleBackups: 'reads',
   selectContext: 'local',
   setUpEncryption: 'local',
+  showBackupHistory: 'local',
   showConfiguration: 'reads',
   showEntryHistory: 'local',
   showInformation: 'reads',
@@ -180,6 +186,7 @@ export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | O
   showNewestMessages: 'reads',
   showOlderMessages: 'reads',
   showPlanDifferences: 'local',
+  showRecoveryMap: 'reads',
   sortRecovery: 'local',
   stepDown: 'writes',
   supposeLoss: 'local',

@@ -95,6 +95,8 @@ import { createTestContextCommand } from './contexts/testContext';
 import { createRollBackStreamCommand } from './rollBack/rollBackStream';
 import { RollbackPrompts } from './rollBack/rollbackPrompts';
 import { createStorageCommands } from './storage/storageCommands';
+import { createShowBackupHistoryCommand } from './history/showBackupHistory';
+import { createShowRecoveryMapCommand } from './recovery/map/showRecoveryMap';
 import { createShowLogCommand } from './showLog';
 import { createRunDrillCommand } from './backup/runDrill';
 import { createVerifyBackupCommand } from './backup/verifyBackup';
@@ -263,6 +265,8 @@ export function createCommands(services: CommandServices): {
     ...createMessagesCommands(services.messages),
     ...createRecoveryRowCommands(recoveries, systemContexts),
     ...createStorageCommands(services),
+    showBackupHistory: createShowBackupHistoryCommand(services, contextPrompts),
+    showRecoveryMap: createShowRecoveryMapCommand(services, contextPrompts),
     planChange: createPlanChangeCommand(drafts, createStreamChangePlanner(configurationPrompts)),
     allowProgram: createAllowProgramCommand(connection, retry),
     connectContext: createConnectContextCommand(connection, retry),

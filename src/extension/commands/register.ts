@@ -6,6 +6,7 @@ import {
   commandId,
   messagesCommandNames,
   recoveryRowCommandNames,
+  screenCommandNames,
   storageCommandNames,
   titleCommandId,
   titleCommandNames,
@@ -56,6 +57,7 @@ export function registerCommands(
   const commandsWithoutRow: readonly (RowCommandName | OperationCommandName)[] = [
     ...recoveryRowCommandNames,
     ...messagesCommandNames,
+    ...screenCommandNames,
     ...storageCommandNames,
     'resolveOperation',
   ];

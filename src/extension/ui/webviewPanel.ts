@@ -5,7 +5,7 @@ import { isObject } from '../../engine/helpers';
 import { sanitizeLine } from './sanitize';
 
 /** Name of a page. Its script is bundled from `src/webview/<name>`, and its styles are `media/webview/<name>.css`. */
-type PageName = 'restoreReview';
+type PageName = 'backupHistory' | 'recoveryMap' | 'restoreReview';
 
 export interface WebviewOptions<View> {
   page: PageName;

@@ -1,4 +1,5 @@
 /** The messages between the extension and the restore review page. All text is already translated and sanitized. */
+import type { ListMessage, ListView } from './list';
 
 /** The action for one stream. `rename` restores it next to the existing stream, under a new name. */
 export type RowAction = 'restore' | 'rename' | 'replace' | 'update' | 'skip';
@@ -16,7 +17,7 @@ export type ReviewMessage =
   | { kind: 'edit'; row: RowId; field: FieldName; value: string }
   | { kind: 'toggle'; row: RowId }
   | { kind: 'link'; row: RowId; link: LinkName }
-  | { kind: 'list'; query: string; hasOnlyWarnings: boolean; page: number }
+  | ListMessage
   | { kind: 'refresh' }
   /** `revision` is that of the displayed view. The message is ignored if the plan has changed since. */
   | { kind: 'run'; revision: number };
@@ -85,12 +86,4 @@ export interface FieldView {
   /** The choices of a drop-down list. Absent for a text field. */
   options?: Option[];
   isMultiline?: boolean;
-}
-
-export interface ListView {
-  query: string;
-  hasOnlyWarnings: boolean;
-  page: number;
-  pageCount: number;
-  labels: Record<'query' | 'onlyWarnings' | 'previous' | 'next' | 'range', string>;
 }

@@ -1,8 +1,8 @@
 /** The restore review page. It renders the views that the extension sends, and decides nothing. */
+import { createListControls } from '../listControls';
 import { connect, createList, element, setText } from '../page';
 import type { ReviewMessage, ReviewView, RowView } from '../protocol/restoreReview';
 import { bindNotes } from './controls';
-import { createListControls } from './listControls';
 import { createRow } from './row';
 
 const send = connect<ReviewView, ReviewMessage>(render);

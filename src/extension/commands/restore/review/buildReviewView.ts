@@ -1,6 +1,7 @@
 import { describeKnownServer } from '../../../../engine';
 import { groupDigits } from '../../../../engine/helpers';
-import type { ListView, Note, ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
+import type { ListView } from '../../../../webview/protocol/list';
+import type { Note, ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
 import { formatStreamNameOrCount, joinWithAnd } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { describeFields } from './describeFields';

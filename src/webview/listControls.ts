@@ -1,8 +1,8 @@
-import { element, setText, type Component } from '../page';
-import type { ListView, ReviewMessage } from '../protocol/restoreReview';
+import { element, setText, type Component } from './page';
+import type { ListMessage, ListView } from './protocol/list';
 
 /** Creates the search field and the paging buttons of a long list. */
-export function createListControls(send: (message: ReviewMessage) => void): Component<ListView | undefined> {
+export function createListControls(send: (message: ListMessage) => void): Component<ListView | undefined> {
   const query = element('input', { type: 'text', spellcheck: 'false' });
   const [onlyWarnings, onlyWarningsText] = [element('input', { type: 'checkbox' }), element('span')];
   const range = element('span', { class: 'range', role: 'status' });
