@@ -14,12 +14,17 @@ export interface WebviewOptions<View> {
   buildView: () => View;
   /** Receives the page's messages, which it must validate. */
   onMessage: (message: unknown) => void;
+  /** Receives the tab's state whenever it is shown, hidden or activated. A new tab is visible and active. */
+  onViewState?: (state: { visible: boolean; active: boolean }) => void;
   onClose: () => void;
 }
 
 export interface WebviewHandle extends Disposable {
   /** Sends the current view to the page. */
   render(): void;
+  /** Shows the tab and focuses it. */
+  reveal(): void;
+  setTitle(title: string): void;
 }
 
 /** The extension's folder. This code runs from a bundle in its `dist` folder. */
@@ -27,7 +32,7 @@ const extensionUri = Uri.file(dirname(__dirname));
 
 /** Opens a page in an editor tab. The extension owns the state, and the page only renders it. */
 export function openWebviewPanel<View>(options: WebviewOptions<View>): WebviewHandle {
-  const { page, title, buildView, onMessage, onClose } = options;
+  const { page, title, buildView, onMessage, onViewState, onClose } = options;
   const [scripts, styles] = [Uri.joinPath(extensionUri, 'dist'), Uri.joinPath(extensionUri, 'media', 'webview')];
   const panel = window.createWebviewPanel(`jetstream.${page}`, sanitizeLine(title), ViewColumn.Active, {
     enableScripts: true,
@@ -43,14 +48,21 @@ export function openWebviewPanel<View>(options: WebviewOptions<View>): WebviewHa
     if (isObject(message) && message['kind'] === 'ready') render();
     else onMessage(message);
   });
+  const stateListener = onViewState && panel.onDidChangeViewState(() => onViewState(panel));
   panel.onDidDispose(() => {
     isOpen = false;
+    stateListener?.dispose();
     listener.dispose();
     onClose();
   });
   const styleSheets = ['base', page].map((name) => Uri.joinPath(styles, `${name}.css`));
   webview.html = buildHtml(webview, Uri.joinPath(scripts, `${page}.js`), styleSheets);
-  return { render, dispose: () => void panel.dispose() };
+  return {
+    render,
+    reveal: () => panel.reveal(),
+    setTitle: (text) => void (isOpen && (panel.title = sanitizeLine(text))),
+    dispose: () => void panel.dispose(),
+  };
 }
 
 // Not translated: the page is empty until its script renders a view.

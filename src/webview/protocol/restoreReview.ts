@@ -1,5 +1,8 @@
 /** The messages between the extension and the restore review page. All text is already translated and sanitized. */
 import type { ListMessage, ListView } from './list';
+import type { Note } from './note';
+
+export type { Note };
 
 /** The action for one stream. `rename` restores it next to the existing stream, under a new name. */
 export type RowAction = 'restore' | 'rename' | 'replace' | 'update' | 'skip';
@@ -62,13 +65,6 @@ export interface Cell {
   text: string;
   detail?: string;
   isWarning?: boolean;
-}
-
-export interface Note {
-  severity: 'info' | 'warning' | 'error';
-  /** Name of the severity, for screen readers. */
-  label: string;
-  text: string;
 }
 
 export interface Option {

@@ -1,5 +1,5 @@
 import { createList, element, setText, type Component } from '../page';
-import type { FieldView, Note, Option } from '../protocol/restoreReview';
+import type { FieldView, Option } from '../protocol/restoreReview';
 
 /** Returns a function that sets the options and the value of a drop-down list. */
 export function bindSelect(select: HTMLSelectElement): (options: readonly Option[], value: string) => void {
@@ -14,22 +14,6 @@ export function bindSelect(select: HTMLSelectElement): (options: readonly Option
   return (options, value) => {
     setOptions(options);
     select.value = value;
-  };
-}
-
-/** Returns a function that shows notes in a list. */
-export function bindNotes(list: HTMLUListElement): (notes: readonly Note[]) => void {
-  const setNotes = createList<Note>(
-    list,
-    ({ severity, text }) => `${severity}:${text}`,
-    ({ severity, label, text }) => {
-      const icon = element('span', { class: 'icon', role: 'img', 'aria-label': label });
-      return { root: element('li', { class: severity }, icon, element('span', {}, text)), update: () => undefined };
-    },
-  );
-  return (notes) => {
-    list.hidden = notes.length === 0;
-    setNotes(notes);
   };
 }
 

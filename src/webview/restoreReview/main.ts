@@ -2,7 +2,7 @@
 import { createListControls } from '../listControls';
 import { connect, createList, element, setText } from '../page';
 import type { ReviewMessage, ReviewView, RowView } from '../protocol/restoreReview';
-import { bindNotes } from './controls';
+import { bindNotes } from '../notes';
 import { createRow } from './row';
 
 const send = connect<ReviewView, ReviewMessage>(render);

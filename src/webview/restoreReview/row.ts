@@ -1,6 +1,7 @@
+import { bindNotes } from '../notes';
 import { createList, element, setText, type Component } from '../page';
 import type { Cell, FieldView, ReviewMessage, RowAction, RowId, RowView } from '../protocol/restoreReview';
-import { bindNotes, bindSelect, createField } from './controls';
+import { bindSelect, createField } from './controls';
 
 type Send = (message: ReviewMessage) => void;
 
