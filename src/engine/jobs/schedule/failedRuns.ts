@@ -43,14 +43,23 @@ export async function recordFailedRun(location: ScheduleLocation, { ended, probl
  * @throws BackupError `storageDenied`, `storageUnavailable`
  */
 export async function readLastFailedRun(location: ScheduleLocation, after: number): Promise<FailedRun | undefined> {
+  for await (const run of readFailedRuns(location)) return run.ended > after ? run : undefined;
+  return undefined;
+}
+
+/**
+ * Yields the failed runs, newest first. Ignores damaged records and those dated in the future.
+ *
+ * @throws BackupError `storageDenied`, `storageUnavailable`
+ */
+export async function* readFailedRuns(location: ScheduleLocation): AsyncGenerator<FailedRun, void> {
   for (const path of (await listNewestFirst(contextFolderOf(location))).slice(0, maxFailedRuns)) {
     const record = await readCatalogFile(path, maxRecordBytes);
     const { context, ended: time, problem } = record ?? {};
     if (context !== location.context || typeof time !== 'string' || typeof problem !== 'string') continue;
     const ended = Date.parse(time);
-    if (ended <= Date.now()) return ended > after ? { ended, problem } : undefined;
+    if (ended <= Date.now()) yield { ended, problem };
   }
-  return undefined;
 }
 
 function contextFolderOf({ directory, context }: ScheduleLocation): string {

@@ -79,7 +79,7 @@ export async function listBackups(
   return { ...listing, restorePoints };
 }
 
-function toListedSet(catalog: Catalog, set: CatalogSet): ListedSet {
+export function toListedSet(catalog: Catalog, set: CatalogSet): ListedSet {
   const { directory, started, points, bytes, scope, safety, failures, mayLackStreams } = set;
   const conditions = new Set(points.map((point) => conditionOf(catalog, point)));
   if (failures.size > 0 || mayLackStreams) conditions.add('incomplete');
@@ -108,7 +108,7 @@ function toListedPoint(catalog: Catalog, point: RestorePoint, isMissing: boolean
   };
 }
 
-function conditionOf(catalog: Catalog, point: RestorePoint): BackupCondition {
+export function conditionOf(catalog: Catalog, point: RestorePoint): BackupCondition {
   if (catalog.isDamaged(point)) return 'damaged';
   if (catalog.isFuture(point.set)) return 'future';
   if (!point.wasVerified) return 'unverified';

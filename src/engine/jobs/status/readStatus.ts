@@ -5,9 +5,10 @@ import { acceptResets } from '../../catalog/acceptResets';
 import type { Catalog } from '../../catalog/catalog';
 import { readCatalog } from '../../catalog/catalogReader';
 import { readDrillRecords } from '../../catalog/drillLog';
-import { readJobs } from '../../catalog/jobs/jobLog';
-import { readLocation } from '../../catalog/readLocation';
+import { readJobs, type JobRecord } from '../../catalog/jobs/jobLog';
+import { readLocation, type ContextBackups } from '../../catalog/readLocation';
 import { BackupError } from '../../errors';
+import type { DrillRecord } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { joinNames } from '../../util/joinNames';
@@ -17,7 +18,7 @@ import {
   selectStreams,
   type StreamSelection,
 } from '../../util/streamSelection';
-import { readLastFailedRun } from '../schedule/failedRuns';
+import { readLastFailedRun, type FailedRun } from '../schedule/failedRuns';
 import { assessStream } from './assessStream';
 import type { BackupStatus, StreamStatus } from './backupStatus';
 import { findLostBackups } from './findLostBackups';
@@ -33,31 +34,51 @@ export interface StatusRequest extends StreamSelection {
   acceptResets?: readonly string[] | undefined;
 }
 
+/** Everything that a location records about one context. */
+export interface LocationRecords extends ContextBackups {
+  jobs: readonly JobRecord[];
+  /** The last failure of a schedule in VS Code. */
+  scheduledFailure: FailedRun | undefined;
+  /** Drills, oldest first. */
+  drills: readonly DrillRecord[];
+}
+
 /**
  * Determines whether a context's backups are recent and good, without a server and without reading archives.
  *
  * @throws BackupError `invalidOption` if there is no reset to accept; `cancelled`; an error of the storage.
  */
 export async function readStatus(request: StatusRequest, signal?: AbortSignal): Promise<BackupStatus> {
-  const { location, context, maxAgeMs } = request;
+  const { location, context } = request;
   const notes = await acceptRequestedResets(request, signal);
-  const allJobs = await readJobs(joinPath(location, contextFolderName(context)), context);
+  const jobs = await readJobs(joinPath(location, contextFolderName(context)), context);
   const backups = await readLocation(location, context, { signal });
-  const { catalog, contextFolder } = backups;
+  const scheduledFailure = await readLastFailedRun({ directory: location, context }, 0);
+  const drills = await readDrillRecords(backups.contextFolder, context);
+  const status = await assessLocation({ ...backups, jobs, scheduledFailure, drills }, request);
+  return { ...status, notes: [...notes, ...status.notes] };
+}
+
+/** Determines the status from the records of a location, without reading any file. */
+export async function assessLocation(
+  backups: LocationRecords,
+  request: StreamSelection & Pick<StatusRequest, 'context' | 'maxAgeMs'>,
+): Promise<BackupStatus> {
+  const { catalog, contextFolder, jobs: allJobs, scheduledFailure, drills } = backups;
+  const { context, maxAgeMs } = request;
   const lost = findLostBackups(catalog, allJobs);
   const names = selectStreams([...listBackedUpStreams(catalog), ...lost.keys()], request).sort();
   const streams = await mapYielding(names, (name) => assessStream(catalog, name, maxAgeMs, lost.get(name)));
-  const scheduledFailure = await readLastFailedRun({ directory: location, context }, 0);
   const { jobs, failedRuns } = findOpenJobs(catalog, allJobs, scheduledFailure, request);
   const oldestNeeded = findOldestNeededName(streams, catalog, allJobs.length > 0);
   const unreadableSets = backups.unreadableSets.filter(({ directory }) => basename(directory) >= oldestNeeded);
+  const notes: string[] = [];
   for (const { directory } of backups.unreadableSets.slice(unreadableSets.length))
     notes.push(`${directory} is unreadable, but every stream has a newer backup. Prune does not delete it.`);
   for (const { directory } of catalog.input.sets.filter((set) => catalog.isFuture(set)))
     notes.push(`${directory} is ignored because its date is in the future. Check the clocks.`);
   notes.push(...describeUndecryptedBackups(catalog, streams));
   const warnings = describeUnmatchedPatterns(request, names);
-  const drills = await readDrillRecords(contextFolder, context);
   const [lastDrill, lastPassedDrill] = [drills.at(-1), drills.findLast(({ exitCode }) => exitCode === 0)];
   return {
     ...{ context, directory: contextFolder, streams, failedRuns, unreadableSets, jobs, notes, warnings },
