@@ -46,6 +46,7 @@ export { applyLiveState, findOpenResets, latestBackupOf } from './catalog/liveSt
 export type { RetentionRule } from './catalog/retentionSlots';
 export { selectDefaultRestorePoints } from './catalog/selectDefaultRestorePoints';
 export { assessSet, type SetHealth } from './catalog/setHealth';
+export { readSetDrills, type SetDrills } from './catalog/readSetDrills';
 export { describeChange } from './config/fields/describeField';
 export { diffConfigurations } from './config/fields/differences';
 export { parseDuration, parseSize } from './config/fields/parseFieldQuantity';

@@ -42,17 +42,30 @@ export async function appendDrillRecord(contextFolder: string, context: string, 
  */
 export async function readDrillFailures(sets: readonly CatalogSet[]): Promise<Map<RestorePoint, string>> {
   const failures = new Map<RestorePoint, string>();
-  for (const [folder, group] of groupBy(sets, ({ directory }) => dirname(directory))) {
-    const names = new Set((await listCatalogFolder(folder, failuresFolderName)).files.map(({ name }) => name));
-    for (const set of group.filter((each) => names.has(failuresFileNameOf(each)))) {
-      const problems = await readProblems(set);
-      for (const point of set.points) {
-        const problem = problems.get(point.stream);
-        if (problem !== undefined) failures.set(point, problem);
-      }
+  for (const [set, problems] of await readProblemsBySet(sets)) {
+    for (const point of set.points) {
+      const problem = problems.get(point.stream);
+      if (problem !== undefined) failures.set(point, problem);
     }
   }
   return failures;
+}
+
+/**
+ * Returns the sets that failed a drill, each with its problems by stream name.
+ *
+ * @throws BackupError `storageDenied`, `storageUnavailable`
+ */
+export async function readProblemsBySet<T extends SetIdentity>(
+  sets: readonly T[],
+): Promise<Map<T, Map<string, string>>> {
+  const problemsBySet = new Map<T, Map<string, string>>();
+  for (const [folder, group] of groupBy(sets, ({ directory }) => dirname(directory))) {
+    const names = new Set((await listCatalogFolder(folder, failuresFolderName)).files.map(({ name }) => name));
+    for (const set of group.filter((each) => names.has(failuresFileNameOf(each))))
+      problemsBySet.set(set, await readProblems(set));
+  }
+  return problemsBySet;
 }
 
 /**
