@@ -17,6 +17,7 @@ export { onAbort } from './util/abort';
 export { CoalescingRunner } from './util/coalescingRunner';
 export { countOf } from './util/countOf';
 export { escapeInvisible } from './util/escapeInvisible';
+export { escapeMarkdown } from './util/escapeMarkdown';
 export { mapYielding, EventLoopYielder } from './util/eventLoopYielder';
 export { checkStreamNames } from './util/existingName';
 export { formatBytes } from './util/formatBytes';

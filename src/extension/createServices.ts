@@ -55,6 +55,7 @@ import { EncryptionKeys } from './services/storage/encryptionKeys';
 import { RemoteLocations } from './services/storage/remoteLocations';
 import { t } from './ui/l10n';
 import { Log } from './ui/log';
+import { MarkdownReports } from './ui/markdownReports';
 import { Notifier } from './ui/notify';
 
 /** All services that live as long as the window: those that commands use, and those that only views and editors use. */
@@ -62,7 +63,6 @@ export interface Services extends CommandServices {
   backupDocuments: BackupDocuments;
   drift: DriftTracker;
   entryLists: EntryLists;
-  followedRecovery: RecoveryRefresher;
   lastBackups: LastBackups;
   live: LiveUpdates;
   liveDocuments: LiveDocuments;
@@ -185,6 +185,7 @@ export function createServices(context: ExtensionContext): Services {
       recoveries,
       followedRecovery,
       runbooks,
+      reports: new MarkdownReports(),
       resets: new Resets(recoveries, backupSets, requests),
       restoreCleanUps,
       peers,

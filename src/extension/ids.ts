@@ -296,8 +296,8 @@ export const uriSchemes = {
   /** Scheme of a document that shows a configuration plan for the user to apply or cancel. */
   plan: 'jetstream-plan',
   result: 'jetstream-result',
-  /** Scheme of the Markdown report of a restore drill. */
-  drill: 'jetstream-drill',
+  /** Scheme of a Markdown report, such as that of a restore drill. */
+  report: 'jetstream-report',
   /** Scheme of a document that shows one page of a stream's messages. */
   messages: 'jetstream-messages',
   /** Scheme of a document that shows a value or object. It also appears in `package.json`. */

@@ -65,7 +65,7 @@ export function wire(context: ExtensionContext): RunningExtension {
     registerDraftLenses(services.drafts),
     registerPlanPages(services.plans),
     registerResultPages(services.pages),
-    registerDocumentProvider(uriSchemes.drill, services.drills),
+    registerDocumentProvider(uriSchemes.report, services.reports),
     registerMessagePages(services.messages),
     registerEntryPages(services.entryDocuments),
     registerRunbookPages(services.runbooks),

@@ -39,7 +39,7 @@ describe('a drill in VS Code @full', () => {
     await command;
     await eventually(() => {
       assert.match(window.tabGroups.activeTabGroup.activeTab?.label ?? '', /Preview.* Restore Drill\.md/);
-      const report = workspace.textDocuments.find(({ uri }) => uri.scheme === 'jetstream-drill');
+      const report = workspace.textDocuments.find(({ uri }) => uri.scheme === 'jetstream-report');
       assert.match(report?.getText() ?? '', /\| ORDERS \| passed \|/);
     });
   });

@@ -25,6 +25,7 @@ import type { ContextAccess } from '../services/runs/contextAccess';
 import type { RestoreCleanUps } from '../services/recovery/restoreCleanUps';
 import type { Peers } from '../services/recovery/peers';
 import type { Recoveries } from '../services/recovery/recoveries';
+import type { RecoveryRefresher } from '../services/recovery/recoveryRefresher';
 import type { Resets } from '../services/recovery/resets';
 import type { Runbooks } from '../services/recovery/runbooks';
 import type { Settings } from '../services/settings';
@@ -35,6 +36,7 @@ import type { Runner } from '../services/runs/runner';
 import type { Removals } from '../services/runs/removals';
 import type { Transfers } from '../services/runs/transfers';
 import type { Log } from '../ui/log';
+import type { MarkdownReports } from '../ui/markdownReports';
 import type { Notifier } from '../ui/notify';
 import { createAllowProgramCommand } from './contexts/allowProgram';
 import { createBackupAccountCommand } from './backup/backupAccount';
@@ -123,6 +125,8 @@ export interface CommandServices {
   rollbacks: Rollbacks;
   promotions: Promotions;
   recoveries: Recoveries;
+  followedRecovery: RecoveryRefresher;
+  reports: MarkdownReports;
   runbooks: Runbooks;
   resets: Resets;
   restoreCleanUps: RestoreCleanUps;
@@ -263,7 +267,7 @@ export function createCommands(services: CommandServices): {
     ...createBackupRowCommands(services.backupSets),
     ...createPlanCommands(plans, configurationPrompts),
     ...createMessagesCommands(services.messages),
-    ...createRecoveryRowCommands(recoveries, systemContexts),
+    ...createRecoveryRowCommands(services, systemContexts),
     ...createStorageCommands(services),
     showBackupHistory: createShowBackupHistoryCommand(services, contextPrompts),
     showRecoveryMap: createShowRecoveryMapCommand(services, contextPrompts),

@@ -1,6 +1,5 @@
-import { redact } from '../../redact';
 import type { DrillResult, StreamDrillResult, WriteProbe } from '../../results/drillResults';
-import { escapeInvisible } from '../../util/escapeInvisible';
+import { escapeMarkdown } from '../../util/escapeMarkdown';
 import { formatAge } from '../../util/formatDuration';
 import { groupDigits } from '../../util/groupDigits';
 import { describeDifference, describeExpiry, drillOutcomeLabels, reportDrill } from './reportDrill';
@@ -80,12 +79,4 @@ function formatList(title: string, items: readonly string[]): string[] {
 function formatTable(title: string, header: readonly string[], rows: readonly string[][]): string[] {
   const lines = [header, header.map(() => '---'), ...rows.map((cells) => cells.map(escapeMarkdown))];
   return rows.length === 0 ? [] : [`## ${title}`, lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n')];
-}
-
-/** Escapes the characters that could start formatting, a link, HTML or a table cell. */
-function escapeMarkdown(text: string): string {
-  return escapeInvisible(redact(text)).replace(
-    /[\\`*[\]<>|&~$#@]|(?<![a-z\d])_|_(?![a-z\d])|:(?=\/\/)|(?<=www)\./gi,
-    '\\$&',
-  );
 }

@@ -1,10 +1,11 @@
-import { BackupError, reportDrill, type DrillResult } from '../../../engine';
+import { BackupError, formatDrillReport, reportDrill, type DrillResult } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { DrillOptions, Drills } from '../../services/backups/drills';
 import { runSequentially } from '../../services/runs/cancellation';
 import type { Transfers } from '../../services/runs/transfers';
 import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { t } from '../../ui/l10n';
+import type { MarkdownReports } from '../../ui/markdownReports';
 import type { Notifier } from '../../ui/notify';
 import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { readStreamsOption, readToken } from '../options/backupOptions';
@@ -28,6 +29,7 @@ interface DrillServices {
   backupSets: BackupSets;
   keys: EncryptionKeys;
   notifier: Notifier;
+  reports: MarkdownReports;
 }
 
 /** Creates the command that restores a backup into a throwaway local server and compares it. */
@@ -101,11 +103,11 @@ async function promptForServerVersion(): Promise<Pick<DrillOptions, 'serverVersi
 }
 
 async function drillAndReport(services: DrillServices, options: DrillOptions): Promise<void> {
-  const { drills, keys, notifier } = services;
+  const { drills, keys, notifier, reports } = services;
   const result = await drills.run(options);
   const { status, summary } = reportDrill(result);
   if (status === 'cancelled') return;
-  await drills.showReport(result);
+  await reports.show(t('Restore Drill'), formatDrillReport(result));
   const addKey = {
     title: t('Add Private Key…'),
     run: async () =>

@@ -1,5 +1,5 @@
 import type { RecoveryReport, StreamRecovery } from '../../../engine';
-import { escapeInvisible } from '../../../engine/helpers';
+import { escapeMarkdown } from '../../../engine/helpers';
 import { joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { formatRecoveryStatusCounts, formatRecoveryStatus, compareBySeverity } from '../../ui/recoveryStatusLabels';
@@ -16,7 +16,7 @@ export function formatRecoveryMarkdown(report: RecoveryReport, simulatedLostServ
     t(
       'Assessed at {0}, nats-server {1}. {2}.',
       at,
-      serverVersion,
+      escapeMarkdown(serverVersion),
       formatRecoveryStatusCounts(streams) || t('No streams'),
     ),
     ...(simulatedLostServers.length === 0
@@ -55,9 +55,4 @@ function formatStreamRow(stream: StreamRecovery, { unreadLocations }: RecoveryRe
   const { name, current, replicas, lastVerifiedBackup, why } = stream;
   const backup = lastVerifiedBackup?.takenAt ?? (unreadLocations === undefined ? t('none') : t('unknown'));
   return `| ${escapeMarkdown(name)} | ${formatRecoveryStatus(stream)} | ${t('{0} of {1}', current, replicas)} | ${backup} | ${escapeMarkdown(why)} |`;
-}
-
-/** Escapes Markdown syntax, because names come from servers and must appear as plain text in a table. */
-function escapeMarkdown(value: string): string {
-  return escapeInvisible(value).replace(/[\\|*_`[\]<>#]/g, '\\$&');
 }

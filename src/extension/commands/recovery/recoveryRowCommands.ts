@@ -5,6 +5,7 @@ import type { RecoveryRowCommandName } from '../../ids';
 import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
 import { pickMany, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
+import type { MarkdownReports } from '../../ui/markdownReports';
 import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
 import { formatRecoveryMarkdown } from './formatRecoveryMarkdown';
@@ -12,7 +13,7 @@ import type { SystemContexts } from './systemContexts';
 
 /** Creates the commands that act on the account shown in the Recovery view. */
 export function createRecoveryRowCommands(
-  recoveries: Recoveries,
+  { recoveries, reports }: { recoveries: Recoveries; reports: MarkdownReports },
   systemContexts: SystemContexts,
 ): Readonly<Record<RecoveryRowCommandName, RowCommand>> {
   return {
@@ -44,13 +45,16 @@ export function createRecoveryRowCommands(
     endSupposition: () => recoveries.simulateLoss([]),
     openRecoveryReport: async () => {
       const { report, context, supposed: simulatedLostServers } = getShownRecovery(recoveries);
-      const format = await pickOne(t('Recovery report for {0}', context), t('Select a format'), [
-        { label: t('Markdown'), value: 'markdown' },
-        { label: 'JSON', value: 'json' },
+      const title = t('Recovery report for {0}', context);
+      const format = await pickOne(title, t('Select a format'), [
+        { label: t('Preview'), description: t('to read'), value: 'preview' },
+        { label: t('Markdown'), description: t('to save or share'), value: 'markdown' },
+        { label: 'JSON', description: t('to save for a program'), value: 'json' },
       ]);
       if (format === undefined) return;
       const formatJson = () => `${stringifyJson(report, 2)}\n`;
       const content = format === 'json' ? formatJson() : formatRecoveryMarkdown(report, simulatedLostServers);
+      if (format === 'preview') return await reports.show(title, content);
       await window.showTextDocument(await workspace.openTextDocument({ language: format, content }), {
         preview: false,
       });
