@@ -119,6 +119,8 @@ export { reportDrill } from './jobs/report/reportDrill';
 export { exportTgz } from './jobs/extract/exportTgz';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
 export { extractToStore } from './jobs/extract/extractToStore';
+export type * from './jobs/history/backupHistory';
+export { HistoryReader, type HistoryLocation, type HistoryRequest } from './jobs/history/historyReader';
 export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
 export { readLiveMessages } from './jobs/messages/liveMessages';
 export { dismissOperation } from './jobs/operations/dismissOperation';

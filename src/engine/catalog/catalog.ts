@@ -2,7 +2,7 @@ import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
 import { groupBy } from '../util/groupBy';
 import { mapYielding, EventLoopYielder } from '../util/eventLoopYielder';
 import { isStreamSelected } from '../util/streamSelection';
-import type { HistoryLog } from './historyLog';
+import { mergeHistoryLogs, type HistoryLog } from './historyLog';
 import { messageRangeOf, toVerifiedBackup, type CatalogSet, type RestorePoint } from './restorePoint';
 import { buildHistory, type StreamHistory } from './streamHistory';
 
@@ -68,6 +68,19 @@ export class Catalog {
       );
     });
     return catalog;
+  }
+
+  /** Combines the catalogs of one context from locations that have no set in common. */
+  static async merge(context: string, catalogs: readonly Catalog[], now: number): Promise<Catalog> {
+    const inputs = catalogs.map(({ input }) => input);
+    return await Catalog.build({
+      ...{ context, now },
+      sets: inputs.flatMap(({ sets }) => sets),
+      log: mergeHistoryLogs(inputs.map(({ log }) => log)),
+      damaged: new Set(inputs.flatMap(({ damaged }) => [...damaged])),
+      drillFailures: new Map(inputs.flatMap(({ drillFailures }) => [...drillFailures])),
+      decrypted: new Set(inputs.flatMap(({ decrypted }) => [...decrypted])),
+    });
   }
 
   /** Returns the catalog as it would be after deleting the sets in these directories. */

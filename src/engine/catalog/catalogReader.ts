@@ -13,13 +13,12 @@ import { Catalog } from './catalog';
 import { ignoreUnreadable } from './catalogFolder';
 import { readDecryptions } from './decryptionLog';
 import { readDrillFailures } from './drillLog';
-import { readHistory, type HistoryLog } from './historyLog';
+import { mergeHistoryLogs, readHistory, type HistoryLog } from './historyLog';
 import { readCatalogSet } from './readCatalogSet';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 import { assessSet } from './setHealth';
 import { VerificationLog } from './verificationLog';
 import { summarizeManifest, type SetSummary } from '../backupSet/manifest/summarizeManifest';
-import { stringifyJson } from '../util/json/losslessJson';
 
 /** Maximum number of remote sets that are read concurrently. Latency dominates in object storage. */
 const maxConcurrentRemoteSets = 8;
@@ -30,6 +29,8 @@ export interface CatalogOptions {
    * Whether to check the files of every set. By default, only the sets that the catalog's results refer to are checked.
    */
   checksAllSets?: boolean;
+  /** Directories of further sets whose files are checked. */
+  alsoChecks?: ReadonlySet<string> | undefined;
   /** The current time in milliseconds since 1970. Default: the system clock. */
   now?: number | undefined;
 }
@@ -97,7 +98,7 @@ export class CatalogReader {
 
   /** Reads the catalog of a context from the sets in these directories. */
   async readSets(directories: Iterable<string>, context: string, options: CatalogOptions = {}): Promise<Catalog> {
-    const { signal, checksAllSets = false, now = Date.now() } = options;
+    const { signal, checksAllSets = false, alsoChecks, now = Date.now() } = options;
     // A set may have been deleted since it was found.
     const found = await mapSets([...directories], signal, (each) => this.readSet(each).catch(ignoreUnreadable));
     const sets = found.flatMap((each) => (each?.set.context === context ? [each.set] : []));
@@ -109,11 +110,12 @@ export class CatalogReader {
     ]);
     const input = { context, sets, log, damaged, drillFailures, decrypted, now };
     const unchecked = new Set(sets);
+    const requested = sets.filter(({ directory }) => checksAllSets || alsoChecks?.has(directory));
     // Checking a set can reveal damage, which makes the catalog refer to an older set that must be checked in turn.
     for (;;) {
       const catalog = await Catalog.build(input);
       const previousDamagedCount = damaged.size;
-      const due = [...(checksAllSets ? sets : catalog.findReferencedSets())].filter((set) => unchecked.delete(set));
+      const due = [...requested, ...catalog.findReferencedSets()].filter((set) => unchecked.delete(set));
       for (const point of (await mapSets(due, signal, (set) => this.findDamagedPoints(set))).flat()) damaged.add(point);
       if (damaged.size === previousDamagedCount) return catalog;
     }
@@ -151,14 +153,7 @@ export class CatalogReader {
 
 async function readHistoryLogs(sets: readonly CatalogSet[], context: string): Promise<HistoryLog> {
   const folders = new Set(sets.map(({ directory }) => dirname(directory)));
-  const logs = await Promise.all([...folders].map((folder) => readHistory(folder, context)));
-  return {
-    // Deduplicate, because an operation records the same stream states in every backup location.
-    observations: [
-      ...new Map(logs.flatMap(({ observations }) => observations).map((each) => [stringifyJson(each), each])).values(),
-    ],
-    acceptances: logs.flatMap(({ acceptances }) => acceptances),
-  };
+  return mergeHistoryLogs(await Promise.all([...folders].map((folder) => readHistory(folder, context))));
 }
 
 async function readDecryptionLogs(sets: readonly CatalogSet[]): Promise<Set<string>> {

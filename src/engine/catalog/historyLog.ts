@@ -3,6 +3,7 @@ import type { JsonObject } from '../model';
 import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import { storageOf } from '../storage/storageOf';
 import { inParallel } from '../util/inParallel';
+import { stringifyJson } from '../util/json/losslessJson';
 import { catalogPath, folderExists, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 
 /** The state of a stream between two backups, recorded before or after an operation. */
@@ -65,6 +66,17 @@ export async function readHistory(contextFolder: string, context: string): Promi
   return {
     observations: files.flatMap(({ observations }) => observations),
     acceptances: files.flatMap(({ acceptances }) => acceptances),
+  };
+}
+
+/** Combines the logs of several folders. */
+export function mergeHistoryLogs(logs: readonly HistoryLog[]): HistoryLog {
+  return {
+    // Deduplicate, because an operation records the same stream states in every backup location.
+    observations: [
+      ...new Map(logs.flatMap(({ observations }) => observations).map((each) => [stringifyJson(each), each])).values(),
+    ],
+    acceptances: logs.flatMap(({ acceptances }) => acceptances),
   };
 }
 

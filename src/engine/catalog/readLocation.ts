@@ -28,15 +28,16 @@ export interface ContextBackups {
 /**
  * Reads a context's catalog, and finds the sets that it omits because they are unreadable.
  *
+ * @param reader A reader whose cached manifests are reused.
  * @throws BackupError `cancelled`, `fileAccess`, `storageDenied`, `storageUnavailable`
  */
 export async function readLocation(
   location: string,
   context: string,
   options: CatalogOptions,
+  reader = new CatalogReader(),
 ): Promise<ContextBackups> {
   const contextFolder = joinPath(location, contextFolderName(context));
-  const reader = new CatalogReader();
   let directories = await listContextSets(location, context);
   for (let attempt = 1; ; attempt++) {
     const catalog = await reader.read([contextFolder], context, options);

@@ -22,6 +22,9 @@ export interface JobRun {
   failedStreams?: string[];
 }
 
+/** A run that did not succeed. */
+export type JobFailure = Pick<JobRun, 'ended' | 'exitCode' | 'summary'>;
+
 export type JobOutcome = 'complete' | 'incomplete' | 'failed';
 
 /** The state of a backup job. Each job has its own file, so that no job overwrites the failure of another. */
@@ -32,6 +35,8 @@ export interface JobRecord {
   lastSuccess: number;
   /** Start of the last run that kept a set, in milliseconds since 1970, and the streams in that set. */
   lastSet?: { started: number; streams: string[] } | undefined;
+  /** The most recent failures other than `lastRun`, oldest first. Absent if there are none. */
+  earlierFailures?: JobFailure[];
   /** Paths of the files and folders that hold this state. */
   paths: string[];
 }
@@ -40,6 +45,7 @@ const folderName = 'jobs';
 const killedSummary = 'The process was killed or its machine stopped. Check its memory and time limits.';
 const remoteKilledSummary =
   'The process was killed, or its machine stopped or lost access to the bucket. Check its memory and time limits.';
+const maxEarlierFailures = 50;
 const maxFileBytes = 16 * 1024 * 1024;
 
 /**
@@ -60,7 +66,8 @@ export async function recordJobRun(
     const previous = (await readJobs(contextFolder, context)).find((each) => scopeFileNameOf(each.scope) === name);
     job.lastSuccess ||= previous?.lastSuccess ?? 0;
     job.lastSet ??= previous?.lastSet;
-    await writeCatalogFile(contextFolder, [folderName, name], { context, ...job });
+    const failures = keepFailures(previous === undefined ? [] : listJobFailures(previous));
+    await writeCatalogFile(contextFolder, [folderName, name], { context, ...job, ...failures });
     const markers = (previous?.paths ?? []).filter((each) => each !== path && !isRemote(each));
     for (const marker of markers) await localStorage.removeFolder(marker);
   } catch (error) {
@@ -86,16 +93,32 @@ export async function readJobs(contextFolder: string, context: string): Promise<
     // Skip temporary files and the copies that sync tools create.
     if (name !== scopeFileNameOf(scope)) continue;
     const [lastRun, lastSuccess] = [toJobRun(objectOf(json['lastRun'])), toTime(json['lastSuccess'])];
-    jobs.set(name, { scope, lastRun, lastSuccess, lastSet: toLastSet(json['lastSet']), paths: [path] });
+    const failures = keepFailures(listOf(json['earlierFailures']).map(objectOf).map(toJobRun));
+    jobs.set(name, { scope, lastRun, lastSuccess, lastSet: toLastSet(json['lastSet']), ...failures, paths: [path] });
   }
   for (const { path, scope, started } of killedRuns) {
     const summary = isRemote(path) ? remoteKilledSummary : killedSummary;
     const killed = toJobRun({ ended: started, exitCode: 1, summary });
-    const { lastRun = killed, lastSuccess = 0, lastSet, paths = [] } = jobs.get(scopeFileNameOf(scope)) ?? {};
-    const newest = lastRun.ended > killed.ended ? lastRun : killed;
-    jobs.set(scopeFileNameOf(scope), { scope, lastRun: newest, lastSuccess, lastSet, paths: [...paths, path] });
+    const name = scopeFileNameOf(scope);
+    const { lastRun = killed, lastSuccess = 0, lastSet, earlierFailures = [], paths = [] } = jobs.get(name) ?? {};
+    const [newest, other] = lastRun.ended > killed.ended ? [lastRun, killed] : [killed, lastRun];
+    const failures = keepFailures(other === newest ? [] : [...earlierFailures, other]);
+    jobs.set(name, { scope, lastRun: newest, lastSuccess, lastSet, ...failures, paths: [...paths, path] });
   }
   return [...jobs.values()];
+}
+
+/** Returns the recorded runs of a job that did not succeed, including its last run. */
+export function listJobFailures({ earlierFailures = [], lastRun }: JobRecord): JobFailure[] {
+  return lastRun.exitCode === 0 ? earlierFailures : [...earlierFailures, lastRun];
+}
+
+function keepFailures(runs: readonly JobFailure[]): Pick<JobRecord, 'earlierFailures'> {
+  const earlierFailures = runs
+    .flatMap(({ ended, exitCode, summary }) => (exitCode === 0 ? [] : { ended, exitCode, summary }))
+    .sort((a, b) => a.ended - b.ended)
+    .slice(-maxEarlierFailures);
+  return earlierFailures.length === 0 ? {} : { earlierFailures };
 }
 
 function toJobRun({ ended, durationMs, exitCode, summary, bytes, outcomes, failedStreams }: JsonObject): JobRun {
