@@ -1,1 +1,99 @@
-export {};
+/** The backup history page. It renders the views that the extension sends, and decides nothing. */
+import { createListControls } from '../listControls';
+import { bindNotes } from '../notes';
+import { connect, createList, element, setText } from '../page';
+import type { FactView, HistoryMessage, HistoryView, Point, TimelineView } from '../protocol/backupHistory';
+import { createDetails } from './details';
+import { createEventList } from './eventList';
+import { createFact } from './facts';
+import { createMark } from './marks';
+import { bindChildren } from './selectable';
+import { createTimeline } from './timeline';
+
+const send = connect<HistoryView, HistoryMessage>(render);
+let displayed: TimelineView | undefined;
+
+const [title, status] = [element('h1'), element('span', { class: 'status' })];
+const [refresh, progress] = [element('button', { class: 'link' }), element('div', { class: 'progress' })];
+const headline = element('p', { class: 'headline', role: 'status' });
+const [facts, notes] = [element('div', { class: 'facts' }), element('ul', { class: 'notes' })];
+const [timelineTitle, eventsTitle] = [element('h2', { id: 'timeline' }), element('h2', { id: 'events' })];
+const [legend, range] = [element('ul', { class: 'legend' }), element('span', { class: 'range' })];
+const [older, newer] = [element('button', { class: 'secondary' }), element('button', { class: 'secondary' })];
+const [timeline, eventList] = [createTimeline(send), createEventList(send)];
+const [listControls, details] = [createListControls(send), createDetails(send)];
+const history = element(
+  'section',
+  { class: 'history' },
+  element('div', { class: 'heading' }, timelineTitle, range, older, newer),
+  ...[timeline.root, legend, listControls.root, eventsTitle, eventList.root],
+);
+const main = element(
+  'main',
+  {},
+  element('div', { class: 'heading' }, title, status, refresh),
+  headline,
+  facts,
+  notes,
+  history,
+);
+
+const setHeadline = bindChildren<HistoryView['headline']>(headline, (view) =>
+  view === undefined ? [] : [createMark(view.mark), view.text],
+);
+const setFacts = createList<FactView>(
+  facts,
+  ({ label }) => label,
+  () => createFact(send),
+);
+const setNotes = bindNotes(notes);
+const setLegend = bindChildren<TimelineView['legend']>(legend, (entries) =>
+  entries.map(({ mark, text }) => element('li', {}, createMark(mark), text)),
+);
+
+refresh.addEventListener('click', () => send({ kind: 'refresh' }));
+older.addEventListener('click', () => displayed?.hasOlder && turnPage(-1));
+newer.addEventListener('click', () => displayed?.hasNewer && turnPage(1));
+for (const { root } of [timeline, eventList]) root.addEventListener('keydown', focusFirstAction);
+
+function turnPage(direction: number): void {
+  send({ kind: 'move', columns: direction * (displayed?.pageSize ?? 0), rows: 0 });
+}
+
+function focusFirstAction(event: KeyboardEvent): void {
+  if (event.key !== 'Enter') return;
+  // The key would otherwise also press the button.
+  event.preventDefault();
+  details.root.querySelector('button')?.focus();
+}
+
+function render(view: HistoryView): void {
+  if (!main.isConnected) document.body.append(progress, main, details.root);
+  setText(title, view.title);
+  setText(status, view.status.text);
+  setText(refresh, view.refreshLabel);
+  progress.hidden = !view.status.isBusy;
+  setHeadline(view.headline);
+  setFacts(view.facts);
+  setNotes(view.notes);
+  details.update(view.details);
+  displayed = view.timeline;
+  history.hidden = displayed === undefined;
+  if (displayed !== undefined && view.details !== undefined) renderTimeline(displayed, view.details.point);
+}
+
+function renderTimeline(view: TimelineView, point: Point): void {
+  const { labels, hasOlder, hasNewer } = view;
+  setText(timelineTitle, labels.timeline);
+  setText(eventsTitle, labels.events);
+  setText(range, labels.range);
+  setText(older, labels.older);
+  setText(newer, labels.newer);
+  range.hidden = older.hidden = newer.hidden = !hasOlder && !hasNewer;
+  older.ariaDisabled = String(!hasOlder);
+  newer.ariaDisabled = String(!hasNewer);
+  setLegend(view.legend);
+  listControls.update(view.list);
+  timeline.update({ timeline: view, point });
+  eventList.update({ events: view.events, point });
+}

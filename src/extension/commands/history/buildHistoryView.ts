@@ -1,0 +1,38 @@
+import type { HistoryView } from '../../../webview/protocol/backupHistory';
+import { t } from '../../ui/l10n';
+import { sanitizeLine } from '../../ui/sanitize';
+import { describeTime } from '../../ui/format';
+import { createNote } from '../restore/review/displayText';
+import { buildTimelineView } from './buildTimelineView';
+import { describeDetails } from './describeDetails';
+import type { HistoryState } from './historyState';
+import { summarizeHistory } from './summarizeHistory';
+
+/** The state of the screen's reading of the backups. */
+export interface Reading {
+  /** `checking` means that the history is shown while the files of older sets are checked. */
+  phase: 'reading' | 'checking' | 'done';
+  /** Time of the displayed history, in milliseconds since 1970. */
+  time: number;
+  /** Errors that kept locations out of the history. */
+  errors: readonly string[];
+}
+
+export function buildHistoryView(context: string, state: HistoryState, reading: Reading, now: number): HistoryView {
+  const { history, selected } = state;
+  const { phase, time, errors } = reading;
+  const statusText = {
+    reading: t('Reading the backups…'),
+    checking: t('Checking the files of older backups…'),
+    done: t('Updated {0}', describeTime(time)),
+  }[phase];
+  return {
+    title: sanitizeLine(t('Backup history of {0}', context)),
+    status: { text: statusText, isBusy: phase !== 'done' },
+    refreshLabel: t('Refresh'),
+    ...(history === undefined
+      ? { facts: [], notes: errors.map((error) => createNote('error', error)) }
+      : summarizeHistory(history, errors, now)),
+    ...(selected && { timeline: buildTimelineView(state), details: describeDetails(selected) }),
+  };
+}

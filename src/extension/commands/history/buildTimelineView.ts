@@ -1,0 +1,89 @@
+import type { HistoryEvent, StreamTimeline } from '../../../engine';
+import { groupDigits } from '../../../engine/helpers';
+import type { CellView, Mark, StreamView, TimelineView } from '../../../webview/protocol/backupHistory';
+import type { ListView } from '../../../webview/protocol/list';
+import { countOf, describeTime, joinWithDots } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { sanitizeName } from '../../ui/sanitize';
+import { toDisplayText } from '../restore/review/displayText';
+import { describeAbsence, labelOf, markOf, summarizeEvent } from './describeEvent';
+import { streamsPerPage, type HistoryState } from './historyState';
+import { findPauses, placeTicks } from './timeAxis';
+
+const maxSummaryLength = 300;
+
+/** Builds the current page of events and streams. */
+export function buildTimelineView(state: HistoryState): TimelineView {
+  const { events: all = [], streams: allStreams = [] } = state.history ?? {};
+  const { start, end } = state.eventRange;
+  const shown = all.slice(start, end);
+  const [pauses, ticks] = [findPauses(all), placeTicks(shown)];
+  const events = shown.map((event) => {
+    const [mark, tick] = [markOf(event), ticks.get(event)];
+    return {
+      ...{ id: event.id, mark, time: describeTime(event.time), state: labelOf(mark) },
+      summary: toDisplayText(summarizeEvent(event)).slice(0, maxSummaryLength),
+      ...(tick !== undefined && { tick }),
+      ...(pauses.has(event) && { isAfterPause: true as const }),
+    };
+  });
+  const first = state.page * streamsPerPage;
+  const streams = state.streams.slice(first, first + streamsPerPage).map((stream) => buildStreamView(stream, shown));
+  const marks = new Set([...events, ...streams.flatMap(({ cells }) => cells)].flatMap(({ mark }) => mark ?? []));
+  const legend: TimelineView['legend'] = [...marks].map((mark) => {
+    return { mark, text: mark === 'absent' ? t('No backup') : labelOf(mark) };
+  });
+  if (shown.some((event) => pauses.has(event))) legend.push({ mark: 'pause', text: t('Longer interval') });
+  return {
+    labels: {
+      ...{ timeline: t('Timeline'), events: t('Events'), allStreams: t('All streams'), messages: t('Messages') },
+      ...{ range: formatRange(start, end, all.length), older: t('Older'), newer: t('Newer') },
+    },
+    ...{ pageSize: state.columns, hasOlder: start > 0, hasNewer: end < all.length, legend, events, streams },
+    ...(allStreams.length > streamsPerPage && { list: buildListView(state, first, first + streams.length) }),
+  };
+}
+
+function buildStreamView(stream: StreamTimeline, events: readonly HistoryEvent[]): StreamView {
+  const pointsByEvent = new Map(stream.points.map((point) => [point.event, point]));
+  const countAt = ({ kind, id }: HistoryEvent) =>
+    kind === 'set' ? pointsByEvent.get(id)?.contents?.messages : undefined;
+  const largest = Math.max(1, ...events.map((event) => countAt(event) ?? 0));
+  const cells = events.map((event): CellView => {
+    const [point, count] = [pointsByEvent.get(event.id), countAt(event)];
+    if (point === undefined) {
+      const isGap = event.kind === 'failure' || (event.kind === 'set' && event.safety === undefined);
+      return { text: describeAbsence(event), ...(isGap && { mark: 'absent' }) };
+    }
+    const mark = markOf(event, point);
+    if (count === undefined) return { mark, text: labelOf(mark) };
+    const text = joinWithDots(labelOf(mark), countOf(count, 'message'));
+    return { mark, text, height: Math.round((100 * count) / largest) };
+  });
+  const problem = describeState(stream);
+  const messages = stream.messages === undefined ? '' : groupDigits(stream.messages);
+  return { id: stream.name, name: sanitizeName(stream.name), ...(problem && { problem }), messages, cells };
+}
+
+function describeState({ state }: StreamTimeline): { mark: Mark; text: string } | undefined {
+  if (state === 'overdue') return { mark: 'incomplete', text: t('Overdue') };
+  return state === 'damaged' || state === 'reset' || state === 'failed'
+    ? { mark: state, text: labelOf(state) }
+    : undefined;
+}
+
+function buildListView(state: HistoryState, start: number, end: number): ListView {
+  const { query, hasOnlyProblems, page, pageCount, streams } = state;
+  return {
+    ...{ query, hasOnlyWarnings: hasOnlyProblems, page, pageCount },
+    labels: {
+      ...{ query: t('Find a stream'), onlyWarnings: t('Only streams with problems') },
+      ...{ previous: t('Previous'), next: t('Next') },
+      range: streams.length === 0 ? t('No matching streams') : formatRange(start, end, streams.length),
+    },
+  };
+}
+
+function formatRange(start: number, end: number, total: number): string {
+  return t('{0}–{1} of {2}', groupDigits(start + 1), groupDigits(end), groupDigits(total));
+}

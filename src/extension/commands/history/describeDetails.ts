@@ -1,0 +1,83 @@
+import type { HistoryEvent, StreamPoint, StreamTimeline } from '../../../engine';
+import { formatBytes } from '../../../engine/helpers';
+import type { DetailsView } from '../../../webview/protocol/backupHistory';
+import type { Note } from '../../../webview/protocol/note';
+import { countOf, describeTime, formatFirstNames, joinWithDots } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { sanitizeLine } from '../../ui/sanitize';
+import { createNote, toDisplayText } from '../restore/review/displayText';
+import { describeAbsence, describeContents, labelOf, markOf } from './describeEvent';
+import type { SelectedPoint } from './historyState';
+import { actions, findPointBackup } from './pointActions';
+
+const maxNames = 5;
+
+interface Description {
+  lines: string[];
+  problems: string[];
+}
+
+/** Builds the details of the selected point. */
+export function describeDetails(selected: SelectedPoint): DetailsView {
+  const { event, stream } = selected;
+  const point = stream?.points.find((each) => each.event === event.id);
+  const isAbsent = stream !== undefined && point === undefined && event.kind === 'set';
+  // A drill, a failed run and the reset of another stream have no details for the stream.
+  const name = point !== undefined || isAbsent ? stream?.name : undefined;
+  const mark = markOf(event, point);
+  const { lines, problems } = point ? describePoint(event, point) : describeEvent(event, isAbsent ? stream : undefined);
+  const severity: Note['severity'] = /^(failed|damaged|reset|drillFailed)$/.test(mark) ? 'error' : 'warning';
+  return {
+    point: { event: event.id, stream: stream?.name },
+    label: t('Details'),
+    ...(!isAbsent && { mark }),
+    title: sanitizeLine(
+      joinWithDots(name, isAbsent ? describeAbsence(event) : labelOf(mark), describeTime(event.time)),
+    ),
+    lines: lines.filter((line) => line !== '').map(toDisplayText),
+    notes: problems.map((text) => createNote(severity, text)),
+    actions: (findPointBackup(selected)?.actions ?? []).map((each) => ({ name: each, label: actions[each].label() })),
+  };
+}
+
+/** @param absentStream The selected stream, if the event's set does not contain it. */
+function describeEvent(event: HistoryEvent, absentStream: StreamTimeline | undefined): Description {
+  if (event.kind === 'failure') return { lines: [event.directory], problems: [event.problem] };
+  if (event.kind === 'drill') return { lines: [event.summary, formatFirstNames(event.sets, maxNames)], problems: [] };
+  if (event.kind === 'reset') {
+    const backup =
+      event.before === undefined
+        ? t('Select a stream to see its last good backup from before the reset.')
+        : t('Last good backup before the reset: {0}', event.before);
+    return { lines: [t('{0} lost messages.', formatFirstNames(event.streams, maxNames)), backup], problems: [] };
+  }
+  if (absentStream !== undefined) return { lines: [event.directory], problems: [] };
+  const { count, examples } = event.affected;
+  const omittedCount = count - examples.length;
+  return {
+    lines: [describeContents(event), event.directory],
+    problems: [
+      ...examples.map(({ stream, problem }) => `${stream}: ${problem}`),
+      ...(omittedCount > 0 ? [t('Not shown: {0}.', countOf(omittedCount, 'more problem'))] : []),
+      ...event.problems,
+    ],
+  };
+}
+
+function describePoint(event: HistoryEvent, { directory, contents, problem }: StreamPoint): Description {
+  const problems = problem === undefined ? [] : [problem];
+  if (directory === undefined)
+    return { lines: event.kind === 'reset' ? [t('There is no good backup from before the reset.')] : [], problems };
+  const facts =
+    contents === undefined
+      ? t('configuration only')
+      : joinWithDots(
+          countOf(contents.messages, 'message'),
+          formatBytes(contents.bytes),
+          contents.messages === 0 ? '' : t('sequences {0} to {1}', contents.firstSeq, contents.lastSeq),
+        );
+  return {
+    lines: [event.kind === 'reset' ? t('Last good backup before the reset: {0}', facts) : facts, directory],
+    problems,
+  };
+}

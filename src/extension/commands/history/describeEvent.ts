@@ -1,0 +1,65 @@
+import type { HistoryEvent, SetEvent, StreamPoint } from '../../../engine';
+import { formatBytes, isRemote } from '../../../engine/helpers';
+import type { Mark } from '../../../webview/protocol/backupHistory';
+import { countOf, formatStreamNameOrCount, joinWithDots } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { safetyLabel } from '../../ui/safetyLabel';
+
+/** Returns the symbol of an event, or of a stream's part in it. */
+export function markOf(event: HistoryEvent, point?: StreamPoint): Mark {
+  if (event.kind === 'failure') return 'failed';
+  if (event.kind === 'reset') return event.isOpen ? 'reset' : 'acceptedReset';
+  if (event.kind === 'drill')
+    return ({ passed: 'drillPassed', failed: 'drillFailed', inconclusive: 'drillInconclusive' } as const)[
+      event.outcome
+    ];
+  const { condition } = point ?? event;
+  if (condition === 'future') return 'unverified';
+  return condition === 'good' && event.safety !== undefined ? 'safety' : condition;
+}
+
+export function labelOf(mark: Mark): string {
+  return {
+    good: () => t('Good'),
+    incomplete: () => t('Incomplete'),
+    unverified: () => t('Unverified'),
+    failed: () => t('Failed'),
+    damaged: () => t('Damaged'),
+    safety: () => t('Safety backup'),
+    reset: () => t('Reset'),
+    acceptedReset: () => t('Accepted reset'),
+    drillPassed: () => t('Drill passed'),
+    drillFailed: () => t('Drill failed'),
+    drillInconclusive: () => t('Drill inconclusive'),
+  }[mark]();
+}
+
+/** Summarizes an event in one line, which is not yet sanitized. */
+export function summarizeEvent(event: HistoryEvent): string {
+  if (event.kind === 'failure') return event.problem;
+  if (event.kind === 'drill') return event.summary;
+  if (event.kind === 'reset') return t('{0} lost messages.', formatStreamNameOrCount(event.streams));
+  const [example] = event.affected.examples;
+  const problem = example === undefined ? event.problems[0] : `${example.stream}: ${example.problem}`;
+  return joinWithDots(describeContents(event), problem);
+}
+
+/** Describes what a set holds, such as `3 streams · 120 messages · 4 KiB · encrypted`. */
+export function describeContents({ contents, safety, condition, directory }: SetEvent): string {
+  if (contents === undefined) return '';
+  return joinWithDots(
+    safetyLabel(safety),
+    countOf(contents.streams, 'stream'),
+    contents.hasMessages ? countOf(contents.messages, 'message') : t('configuration only'),
+    formatBytes(contents.bytes),
+    contents.isEncrypted ? t('encrypted') : undefined,
+    isRemote(directory) ? t('in a bucket') : undefined,
+    condition === 'future' ? t('ignored, because its date is in the future') : undefined,
+  );
+}
+
+/** Describes the part of a stream in an event that does not concern it. */
+export function describeAbsence({ kind }: HistoryEvent): string {
+  if (kind === 'set') return t('Not in this backup');
+  return kind === 'failure' ? t('Not backed up') : '';
+}

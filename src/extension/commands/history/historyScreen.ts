@@ -1,0 +1,113 @@
+import { commands } from 'vscode';
+import { HistoryReader, isCancelled, toBackupError } from '../../../engine';
+import { CoalescingRunner } from '../../../engine/helpers';
+import { commandId } from '../../ids';
+import type { BackupSets } from '../../services/backups/backupSets';
+import { Disposables } from '../../services/disposables';
+import type { Settings } from '../../services/settings';
+import { t } from '../../ui/l10n';
+import { openWebviewPanel, type WebviewHandle } from '../../ui/webviewPanel';
+import { buildHistoryView, type Reading } from './buildHistoryView';
+import { findHistoryLocations } from './findHistoryLocations';
+import { HistoryState } from './historyState';
+import { parseHistoryMessage } from './parseHistoryMessage';
+import { actions, findPointBackup, toCommandArguments } from './pointActions';
+
+const dayMs = 24 * 60 * 60 * 1000;
+/** Interval between renderings that keep the displayed ages current. */
+const ageIntervalMs = 60_000;
+
+/** Shows the backup history of one context in a webview, and updates it while the tab is visible. */
+export class HistoryScreen {
+  private readonly owned = new Disposables();
+  private readonly state = new HistoryState();
+  private readonly reads = new CoalescingRunner();
+  private readonly reader: HistoryReader;
+  private readonly panel: WebviewHandle;
+  private reading: Reading = { phase: 'reading', time: Date.now(), errors: [] };
+  /** Cancels the check of all sets, which can take minutes and must not delay a newer reading. */
+  private check = new AbortController();
+  private readonly closed = new AbortController();
+  private isVisible = true;
+
+  constructor(
+    private readonly context: string,
+    private readonly sets: BackupSets,
+    private readonly settings: Settings,
+    onClose: () => void,
+  ) {
+    this.reader = new HistoryReader(context, sets.catalog);
+    this.panel = openWebviewPanel({
+      page: 'backupHistory',
+      title: t('History of {0}', context),
+      buildView: () => buildHistoryView(context, this.state, this.reading, Date.now()),
+      onMessage: (message) => this.handleMessage(message),
+      onViewState: ({ visible }) => {
+        if (visible === this.isVisible) return;
+        this.isVisible = visible;
+        this.update();
+      },
+      onClose: () => {
+        this.closed.abort();
+        this.check.abort();
+        this.owned.dispose();
+        onClose();
+      },
+    });
+    const timer = setInterval(() => this.panel.render(), ageIntervalMs);
+    this.owned.add({ dispose: () => clearInterval(timer) });
+    this.owned.add(sets.onDidChange(() => this.update()));
+  }
+
+  /** Shows the tab, and reads all locations again, because another machine may have written to them. */
+  show(): void {
+    this.panel.reveal();
+    this.sets.remote.reload();
+    this.sets.refresh();
+  }
+
+  private handleMessage(received: unknown): void {
+    const message = parseHistoryMessage(received);
+    if (message === undefined) return;
+    if (message.kind === 'refresh') this.show();
+    else if (message.kind === 'action') {
+      const point = this.state.find(message);
+      const backup = point && findPointBackup(point);
+      // The command shows its own errors.
+      if (backup?.actions.includes(message.action))
+        void commands.executeCommand(commandId(actions[message.action].command), ...toCommandArguments(backup));
+    } else {
+      this.state.apply(message);
+      this.panel.render();
+    }
+  }
+
+  private update(): void {
+    this.check.abort();
+    if (this.isVisible) void this.reads.run(() => this.read());
+  }
+
+  /** Shows what `status` reads first, and then the result of checking the files of all sets. Never throws. */
+  private async read(): Promise<void> {
+    if (this.closed.signal.aborted) return;
+    this.check = new AbortController();
+    const { signal } = this.check;
+    try {
+      this.setReading({ phase: 'reading' });
+      const { errors, ...locations } = await findHistoryLocations(this.sets, this.context);
+      const request = { ...locations, maxAgeMs: this.settings.backupReminderDays() * dayMs || undefined };
+      this.state.setHistory(await this.reader.read(request, this.closed.signal));
+      this.setReading({ phase: 'checking', time: Date.now(), errors });
+      if (signal.aborted) return;
+      this.state.setHistory(await this.reader.read({ ...request, checksAllSets: true }, signal));
+      this.setReading({ phase: 'done' });
+    } catch (error) {
+      if (!isCancelled(error)) this.setReading({ phase: 'done', errors: [toBackupError(error).message] });
+    }
+  }
+
+  private setReading(change: Partial<Reading>): void {
+    this.reading = { ...this.reading, ...change };
+    this.panel.render();
+  }
+}

@@ -1,0 +1,97 @@
+import type { BackupHistory, HistoryEvent, StreamTimeline } from '../../../engine';
+import type { HistoryMessage, Point } from '../../../webview/protocol/backupHistory';
+
+export const streamsPerPage = 12;
+const [minColumns, maxColumns] = [4, 60];
+
+/** An event, and optionally one stream at that event. */
+export interface SelectedPoint {
+  event: HistoryEvent;
+  stream: StreamTimeline | undefined;
+}
+
+/** The part of a history that the user has selected, filtered and paged to. The pages follow the selection. */
+export class HistoryState {
+  history: BackupHistory | undefined;
+  /** Number of events on a page. */
+  columns = 30;
+  query = '';
+  hasOnlyProblems = false;
+  /** The streams that match the filter, those with problems first. */
+  streams: readonly StreamTimeline[] = [];
+  /** The user's selection. Until there is one, the last run is selected. */
+  private chosen: Point | undefined;
+  private chosenPage = 0;
+
+  setHistory(history: BackupHistory): void {
+    this.history = history;
+    this.filterStreams();
+  }
+
+  /** The selected point. Undefined if there are no events. */
+  get selected(): SelectedPoint | undefined {
+    const { events = [], lastRun } = this.history ?? {};
+    const event = events.find(({ id }) => id === this.chosen?.event) ?? lastRun ?? events.at(-1);
+    return event && { event, stream: this.streams.find(({ name }) => name === this.chosen?.stream) };
+  }
+
+  /** The indexes of the displayed events; `end` is exclusive. Pages are counted from the newest event. */
+  get eventRange(): { start: number; end: number } {
+    const events = this.history?.events ?? [];
+    const selected = this.selected?.event;
+    const newerCount = events.length - 1 - events.findIndex((event) => event === selected);
+    const end = events.length - (newerCount - (newerCount % this.columns));
+    return { start: Math.max(0, end - this.columns), end };
+  }
+
+  get pageCount(): number {
+    return Math.max(1, Math.ceil(this.streams.length / streamsPerPage));
+  }
+
+  get page(): number {
+    const stream = this.selected?.stream;
+    if (stream !== undefined) return Math.floor(this.streams.indexOf(stream) / streamsPerPage);
+    return clamp(this.chosenPage, 0, this.pageCount - 1);
+  }
+
+  /** Returns the event and stream that a message names, or undefined if either no longer exists. */
+  find(point: Point): SelectedPoint | undefined {
+    const event = this.history?.events.find(({ id }) => id === point.event);
+    const stream = this.history?.streams.find(({ name }) => name === point.stream);
+    return event && stream?.name === point.stream ? { event, stream } : undefined;
+  }
+
+  apply(message: Exclude<HistoryMessage, { kind: 'action' | 'refresh' }>): void {
+    this.chosenPage = this.page;
+    if (message.kind === 'resize') this.columns = clamp(message.columns, minColumns, maxColumns);
+    else if (message.kind === 'move') this.move(message.columns, message.rows);
+    else if (message.kind === 'select') this.chosen = { event: message.event, stream: message.stream };
+    else {
+      [this.query, this.hasOnlyProblems, this.chosenPage] = [message.query, message.hasOnlyWarnings, message.page];
+      this.chosen &&= { event: this.chosen.event };
+      this.filterStreams();
+    }
+  }
+
+  private move(columns: number, rows: number): void {
+    const { selected, streams, history } = this;
+    if (selected === undefined || history === undefined) return;
+    const { events } = history;
+    const event = events[clamp(events.indexOf(selected.event) + columns, 0, events.length - 1)] ?? selected.event;
+    // The row of all streams is above the first stream of every page.
+    const row = selected.stream === undefined ? undefined : streams.indexOf(selected.stream);
+    const nextRow = row !== undefined ? row + rows : rows > 0 ? this.page * streamsPerPage + rows - 1 : -1;
+    this.chosen = { event: event.id, stream: streams[Math.min(nextRow, streams.length - 1)]?.name };
+  }
+
+  private filterStreams(): void {
+    const query = this.query.trim().toLowerCase();
+    const matching = (this.history?.streams ?? []).filter(({ name }) => name.toLowerCase().includes(query));
+    const others = this.hasOnlyProblems ? [] : matching.filter(({ problems }) => problems.length === 0);
+    this.streams = [...matching.filter(({ problems }) => problems.length > 0), ...others];
+  }
+}
+
+function clamp(value: number, min: number, max: number): number {
+  return Math.max(min, Math.min(value, max));
+}

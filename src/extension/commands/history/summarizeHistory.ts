@@ -1,0 +1,101 @@
+import type { BackupHistory, HistoryEvent, StreamTimeline } from '../../../engine';
+import type { FactView, HistoryView, Mark } from '../../../webview/protocol/backupHistory';
+import type { Note } from '../../../webview/protocol/note';
+import { countOf, describeAge, describeTime, formatStreamNameOrCount, joinWithDots } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { sanitizeLine } from '../../ui/sanitize';
+import { createNote } from '../restore/review/displayText';
+import { labelOf, markOf } from './describeEvent';
+
+const maxProblems = 4;
+
+/**
+ * Builds the top of the page, which states whether the last backup worked.
+ *
+ * @param locationErrors Errors of locations that were not passed to the engine.
+ */
+export function summarizeHistory(
+  history: BackupHistory,
+  locationErrors: readonly string[],
+  now: number,
+): Pick<HistoryView, 'headline' | 'facts' | 'notes'> {
+  const errors = [
+    ...locationErrors,
+    ...history.unreadLocations.map(({ path, problem }) => t('Could not read {0}. {1}', path, problem)),
+  ];
+  const [mark, text] = describeOutcome(history, errors.length > 0, now);
+  const { lastRun, lastGoodBackup, lastDrill, events, notes } = history;
+  const none = errors.length > 0 ? t('Unknown') : t('None');
+  const toFact = (label: string, event: HistoryEvent | undefined): FactView => {
+    if (event === undefined) return { label, text: none, detail: '' };
+    const state = joinWithDots(labelOf(markOf(event)), describeAge(event.time, now));
+    return { label, text: state, detail: describeTime(event.time), event: { id: event.id, mark: markOf(event) } };
+  };
+  const facts = [
+    toFact(t('Last run'), lastRun),
+    toFact(t('Last good backup'), lastGoodBackup),
+    toFact(t('Last drill'), lastDrill),
+  ];
+  return {
+    headline: { mark, text: sanitizeLine(text) },
+    facts: events.length === 0 ? [] : facts,
+    notes: [
+      ...errors.map((error) => createNote('error', error)),
+      ...listProblems(history),
+      ...notes.slice(0, maxProblems).map((note) => createNote('info', note)),
+    ],
+  };
+}
+
+function describeOutcome(history: BackupHistory, hasUnreadLocation: boolean, now: number): [Mark, string] {
+  const { lastRun, status, context, streams } = history;
+  const unknown: [Mark, string] = [
+    'unverified',
+    t('The result of the last backup is unknown, because a backup location has not been read.'),
+  ];
+  if (lastRun === undefined) {
+    if (hasUnreadLocation) return unknown;
+    const isEmpty = history.events.length === 0;
+    return ['incomplete', isEmpty ? t('{0} has no backups yet.', context) : t('{0} has no regular backup.', context)];
+  }
+  const [mark, age] = [markOf(lastRun), describeAge(lastRun.time, now)];
+  if (mark === 'failed') return [mark, t('The last backup failed {0}.', age)];
+  if (mark === 'damaged') return [mark, t('The last backup ran {0} and is damaged.', age)];
+  if (mark === 'incomplete') return [mark, t('The last backup ran {0} and is incomplete.', age)];
+  if (mark === 'unverified') return [mark, t('The last backup ran {0} and was not verified.', age)];
+  const namesIn = (state: StreamTimeline['state']) =>
+    streams.flatMap((each) => (each.state === state ? each.name : []));
+  if (status === 'damaged') return [status, t('The last backup succeeded {0}, but another backup is damaged.', age)];
+  if (status === 'reset') {
+    const names = formatStreamNameOrCount(namesIn('reset'));
+    return [status, t('The last backup succeeded {0}, but {1} lost messages.', age, names)];
+  }
+  if (status === 'overdue') {
+    const overdue = namesIn('overdue');
+    if (overdue.length === 0) return ['incomplete', t('The last backup succeeded {0}, but it has no streams.', age)];
+    const names = formatStreamNameOrCount(overdue);
+    return ['incomplete', t('The last backup succeeded {0}, but a backup of {1} is overdue.', age, names)];
+  }
+  if (status !== 'ok') return ['incomplete', t('The last backup succeeded {0}, but another backup did not.', age)];
+  return hasUnreadLocation ? unknown : ['good', t('The last backup succeeded {0}.', age)];
+}
+
+/** Lists the first problems, starting with damage and resets. */
+function listProblems({ streams, problems }: BackupHistory): Note[] {
+  const isSevere = ({ state }: StreamTimeline) => state === 'damaged' || state === 'reset';
+  const affected = streams.filter((stream) => stream.problems.length > 0);
+  const toEntries = (severity: Note['severity'], group: StreamTimeline[]) =>
+    group.flatMap(({ name, problems: texts }) => texts.map((text) => [severity, `${name}: ${text}`] as const));
+  const entries = [
+    ...toEntries('error', affected.filter(isSevere)),
+    ...problems.map((text) => ['error', text] as const),
+    ...toEntries(
+      'warning',
+      affected.filter((stream) => !isSevere(stream)),
+    ),
+  ];
+  const notes = entries.slice(0, maxProblems).map(([severity, text]) => createNote(severity, text));
+  const omittedCount = entries.length - notes.length;
+  if (omittedCount > 0) notes.push(createNote('warning', t('Not shown: {0}.', countOf(omittedCount, 'more problem'))));
+  return notes;
+}

@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict';
+import { HistoryReader } from '../../../src/engine';
+import { buildHistoryView } from '../../../src/extension/commands/history/buildHistoryView';
+import { HistoryState } from '../../../src/extension/commands/history/historyState';
+import { parseHistoryMessage } from '../../../src/extension/commands/history/parseHistoryMessage';
+import { findPointBackup, toCommandArguments } from '../../../src/extension/commands/history/pointActions';
+import { parseSelection } from '../../../src/extension/commands/options/selection';
+import { useTempDir } from '../../support/disk/tempDir';
+import { dayMs, writeSet } from '../catalog/catalogSets';
+import { daysAgo, recordRun, truncateArchive } from '../jobs/history/historyFixtures';
+
+describe('the view model of the backup history', () => {
+  const temp = useTempDir();
+  const A = { first: 1, last: 50 };
+  const recreated = { first: 1, last: 2, created: Date.UTC(2026, 5, 1) };
+
+  async function load(errors: string[] = [], maxAgeMs?: number) {
+    const state = new HistoryState();
+    const reload = async () =>
+      state.setHistory(await new HistoryReader('test').read({ locations: [{ path: temp() }], maxAgeMs }));
+    await reload();
+    const view = () => buildHistoryView('test', state, { phase: 'done', time: daysAgo(0), errors }, daysAgo(0));
+    return { state, view, reload };
+  }
+  const readHeadline = async (...args: Parameters<typeof load>) =>
+    Object.values((await load(...args)).view().headline ?? {});
+
+  it('never reports success or an empty history while a location is unread', async () => {
+    const unknown = [
+      'unverified',
+      'The result of the last backup is unknown, because a backup location has not been read.',
+    ];
+    assert.deepEqual(await readHeadline(['Access denied.']), unknown);
+    await writeSet(temp(), daysAgo(0.25), { A });
+    assert.deepEqual(await readHeadline(['Access denied.']), unknown);
+    assert.deepEqual(await readHeadline(), ['good', 'The last backup succeeded 6 h ago.']);
+  });
+
+  describe('@full', () => {
+    it('states the outcome of the last run and the worst open problem', async () => {
+      assert.deepEqual(await readHeadline(), ['incomplete', 'test has no backups yet.']);
+      await writeSet(temp(), daysAgo(5), { A });
+      assert.deepEqual(await readHeadline([], dayMs), [
+        'incomplete',
+        'The last backup succeeded 5 days ago, but a backup of A is overdue.',
+      ]);
+      await recordRun(temp(), daysAgo(4), 1, 'No connection.');
+      assert.deepEqual(await readHeadline(), ['failed', 'The last backup failed 4 days ago.']);
+      await writeSet(temp(), daysAgo(3), { A: recreated });
+      assert.deepEqual(await readHeadline(), ['reset', 'The last backup succeeded 3 days ago, but A lost messages.']);
+      truncateArchive(await writeSet(temp(), daysAgo(2), { A: recreated }), 'A');
+      assert.deepEqual(await readHeadline(), ['damaged', 'The last backup ran 2 days ago and is damaged.']);
+    });
+
+    it('draws message counts, gaps, resets and missed nights', async () => {
+      await writeSet(temp(), daysAgo(7), { A: { first: 1, last: 25 } });
+      await recordRun(temp(), daysAgo(6), 1, 'No connection.');
+      await writeSet(temp(), daysAgo(5), { A });
+      await writeSet(temp(), daysAgo(3), { A: recreated });
+      const { events = [], streams = [] } = (await load()).view().timeline ?? {};
+      assert.deepEqual(
+        streams[0]?.cells.map(({ mark, height }) => `${mark} ${height}`),
+        ['good 50', 'absent undefined', 'good 100', 'reset undefined', 'good 4'],
+      );
+      assert.deepEqual(
+        events.map(({ isAfterPause }) => isAfterPause === true),
+        [false, false, false, false, true],
+      );
+    });
+
+    it('passes the backup from before a reset to a command as selected rows', async () => {
+      const before = await writeSet(temp(), daysAgo(2), { A, B: A, C: A });
+      await writeSet(temp(), daysAgo(1), { A: recreated, B: recreated, C: A });
+      const { state } = await load();
+      const readSources = () => {
+        const backup = state.selected && findPointBackup(state.selected);
+        return backup && parseSelection(toCommandArguments(backup)).sources;
+      };
+      state.apply({ kind: 'move', columns: -1, rows: 0 });
+      assert.deepEqual(readSources(), [{ source: before, streams: [{ name: 'A' }, { name: 'B' }] }]);
+      state.apply({ kind: 'move', columns: 0, rows: 2 });
+      assert.deepEqual(readSources(), [{ source: before, streams: [{ name: 'B' }] }]);
+      state.apply({ kind: 'move', columns: 0, rows: 1 });
+      assert.equal(readSources(), undefined);
+      state.apply({ kind: 'select', event: before });
+      assert.deepEqual(readSources(), [{ source: before }]);
+    });
+
+    it('offers only the actions that a point supports', async () => {
+      await writeSet(temp(), daysAgo(3), { A }, { data: false });
+      truncateArchive(await writeSet(temp(), daysAgo(2), { A }), 'A');
+      await recordRun(temp(), daysAgo(1), 1, 'No connection.');
+      const { state, view } = await load();
+      const offered = [0, -1, -1].map((columns) => {
+        state.apply({ kind: 'move', columns, rows: 0 });
+        return view().details?.actions.map(({ name }) => name);
+      });
+      assert.deepEqual(offered, [
+        [],
+        ['restore', 'browse', 'compareWithLive', 'compareBackups', 'verify'],
+        ['restoreConfiguration', 'compareWithLive', 'compareBackups'],
+      ]);
+    });
+
+    it('turns the pages with the selection, and keeps it when a backup is added', async () => {
+      const streams = Object.fromEntries(Array.from({ length: 14 }, (_, index) => [`S${index + 10}`, A]));
+      const oldest = await writeSet(temp(), daysAgo(9), streams);
+      for (const days of [8, 7, 6, 5]) await recordRun(temp(), daysAgo(days), 1, 'No connection.');
+      const { state, view, reload } = await load();
+      const readRanges = () => [view().timeline?.labels.range, view().timeline?.list?.labels.range];
+      state.apply({ kind: 'resize', columns: 4 });
+      assert.deepEqual(readRanges(), ['2–5 of 5', '1–12 of 14']);
+      state.apply({ kind: 'move', columns: -4, rows: 13 });
+      assert.deepEqual(readRanges(), ['1–1 of 5', '13–14 of 14']);
+      await writeSet(temp(), daysAgo(1), { ...streams, S23: recreated });
+      await reload();
+      assert.deepEqual(view().details?.point, { event: oldest, stream: 'S22' });
+      state.apply({ kind: 'list', query: 's2', hasOnlyWarnings: true, page: 7 });
+      assert.deepEqual(
+        view().timeline?.streams.map(({ name }) => name),
+        ['S23'],
+      );
+    });
+
+    it('escapes invisible characters and redacts secrets', async () => {
+      await writeSet(temp(), daysAgo(2), { 'A\u202eB': A });
+      await recordRun(temp(), daysAgo(1), 1, 'Could not connect to nats://user:hunter2@example.invalid');
+      const view = (await load()).view();
+      assert.equal(view.timeline?.streams[0]?.name, 'A\\u202eB');
+      assert.match(JSON.stringify(view), /example\.invalid/);
+      assert.doesNotMatch(JSON.stringify(view), /hunter2/);
+    });
+
+    it('ignores malformed messages and points that do not exist', async () => {
+      const set = await writeSet(temp(), daysAgo(1), { A });
+      const malformed = [
+        ...[null, { kind: 'move', columns: 0.5, rows: 0 }, { kind: 'select', event: set, stream: 1 }],
+        { kind: 'action', action: 'constructor', event: set },
+      ];
+      assert.deepEqual(
+        malformed.flatMap((each) => parseHistoryMessage(each) ?? []),
+        [],
+      );
+      const { state } = await load();
+      assert.deepEqual(
+        [state.find({ event: temp() }), state.find({ event: set, stream: 'B' })],
+        [undefined, undefined],
+      );
+    });
+  });
+});
