@@ -124,12 +124,13 @@ const defineCopyTests = (replicas: number) => (server: () => { url: string }, ve
       const outputs = { allow_msg_schedules: true, republish: { src: '>', dest: 'out.>' } };
       await jsm.streams.add({ name: 'JOBS', subjects: ['jobs.>'], num_replicas: replicas, ...outputs });
       const schedule = headers();
-      schedule.set('Nats-Schedule', `@at ${new Date(Date.now() + 3000).toISOString()}`);
+      // A one-time schedule could fire, and so be removed, before the backup.
+      schedule.set('Nats-Schedule', '@every 1s');
       schedule.set('Nats-Schedule-Target', 'jobs.due');
       await nc.jetstream().publish('jobs.schedule', 'job', { headers: schedule });
       const firedSubscription = nc.subscribe('out.jobs.due', { callback: () => undefined });
       const restoreCopy = await backUp();
-      await eventually(() => assert.equal(firedSubscription.getReceived(), 1));
+      await eventually(() => assert.ok(firedSubscription.getReceived() > 0));
       // Without the original, a copy can keep the subjects that its schedule and republish refer to.
       await deleteStream(server().url, 'JOBS');
 
@@ -138,14 +139,16 @@ const defineCopyTests = (replicas: number) => (server: () => { url: string }, ve
         overrides: { config: { subjects: ['a.>'] } },
       });
       assert.match(inactive.warnings?.[0] ?? '', /inactive stream: republish is removed, message schedules are off/);
+      const { last_seq: restoredSeq } = (await jsm.streams.info(copyName)).state;
       const active = await restoreCopy({ renameTo: 'ACTIVE', overrides: {} });
       assert.match(
         active.warnings?.join(' ') ?? '',
         /republishes new messages to out\.>.*schedules in ACTIVE will fire/,
       );
-      await eventually(() => assert.equal(firedSubscription.getReceived(), 2));
+      const firedCount = firedSubscription.getReceived();
+      await eventually(() => assert.ok(firedSubscription.getReceived() >= firedCount + 3));
       const { config, state } = await jsm.streams.info(copyName);
-      assert.deepEqual([config.republish, state.messages, state.last_seq], [undefined, 1, 1]);
+      assert.deepEqual([config.republish, state.last_seq], [undefined, restoredSeq]);
     });
   });
 };
