@@ -2,6 +2,7 @@ import type { ArchivedConsumer } from '../archive/bytes/consumerState';
 import { MessageIndexer } from '../archive/messages/messageIndex';
 import type { MessageBatches } from '../archive/messages/messageSource';
 import { readMessages, readSections } from '../archive/messages/readSections';
+import { findReusableBlocks, type ReusableBlock } from '../archive/messages/reusableBlocks';
 import type { ArchiveSummary } from '../model';
 import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/abort';
@@ -17,6 +18,7 @@ const verificationShare = 0.25;
 export interface OriginalArchive {
   summary: ArchiveSummary;
   consumers: ArchivedConsumer[];
+  reusableBlocks: ReusableBlock[];
   /** Starts a pass over the live messages. `passCount` is the total number of passes, for progress reports. */
   readMessages(passCount: number): MessageBatches;
   /** Returns the timestamp of the last live message, or 0 if there is none. */
@@ -68,6 +70,7 @@ export async function openOriginal(
   return {
     summary,
     consumers: observer.consumers,
+    reusableBlocks: findReusableBlocks(index, archive),
     async *readMessages(passCount) {
       for await (const batch of readMessages(index, archive, index.sections, { inPlace: true })) {
         yield batch;

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { highestSequence } from '../archive/bytes/limits';
 import { BucketRenamer } from '../archive/change/bucketRenamer';
-import { createMessageFilter } from '../archive/change/messageFilter';
+import { createMessageFilter, keepsEntireRange } from '../archive/change/messageFilter';
 import type { MessageBatches } from '../archive/messages/messageSource';
 import type { LastMessage, StreamContent, WriteBytes } from '../archive/write/streamContent';
 import { writeArchiveV1 } from '../archive/write/writeArchiveV1';
@@ -52,6 +52,7 @@ export async function transferRewrite(
     config: chooseConfig(task, summary),
     created: summary.created,
     messages: readChangedMessages,
+    reusableBlocks: rename ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),
     last: await findLastMessage(task, original),
     consumers: original.consumers.map((each) => ({
       ...each,

@@ -23,7 +23,7 @@ async function createEdgeCases(nc: NatsConnection, jsm: JetStreamManager): Promi
   const js = nc.jetstream();
   for (let id = 0; id < 3; id += 1) await js.publish('EMPTIED.a');
   await jsm.streams.purge('EMPTIED');
-  for (let id = 0; id < 7; id += 1) await js.publish(`GAPS.large.${id % 2}`, randomBytes(700_000));
+  for (let id = 0; id < 13; id += 1) await js.publish(`GAPS.large.${id % 2}`, randomBytes(700_000));
   for (let id = 0; id < 1100; id += 1) nc.publish('GAPS.purged');
   await js.publish('GAPS.last.1', 'last');
   await jsm.streams.purge('GAPS', { filter: 'GAPS.purged' });

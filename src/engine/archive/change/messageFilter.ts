@@ -1,6 +1,7 @@
 import type { MessageFilter } from '../../model';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 import { isUint64Greater, splitIntoHalves } from '../bytes/uint64';
+import type { Section } from '../messages/messageIndex';
 import type { MessageRecord } from '../messages/messageRecord';
 
 type MessageTest = (message: MessageRecord) => boolean;
@@ -17,6 +18,17 @@ export function createMessageFilter({ until, subjects }: MessageFilter): Message
   if (subjects === undefined || subjects.length === 0) return isEarlyEnough;
   const subjectTests = subjects.map(createSubjectTest);
   return (message) => isEarlyEnough(message) && subjectTests.some((matches) => matches(message));
+}
+
+/** Returns whether a filter is certain to keep every message of a range, without reading the messages. */
+export function keepsEntireRange(
+  { until, subjects = [] }: MessageFilter,
+  { lastSeq, newestTimestamp }: Pick<Section, 'lastSeq' | 'newestTimestamp'>,
+): boolean {
+  if (subjects.length > 0) return false;
+  if (until === undefined) return true;
+  // Both times are rounded, which preserves their order but can make different times equal.
+  return 'seq' in until ? lastSeq <= until.seq : newestTimestamp < Number(parseTimeToNanoseconds(until.time));
 }
 
 function createUntilTest(until: MessageFilter['until']): MessageTest {

@@ -17,6 +17,8 @@ export interface Section {
   lastSeq: bigint;
   /** Newest timestamp in the section, in nanoseconds since the Unix epoch (rounded). */
   newestTimestamp: number;
+  /** Whether the section consists only of live messages with consecutive sequences (V1 only). */
+  isDense: boolean;
   subjects: SubjectBloomFilter | undefined;
 }
 
@@ -81,6 +83,7 @@ export class MessageIndexer implements MessageObserver {
     if (this.currentSection !== undefined && position - this.currentSection.begin >= sectionBytesAt(position))
       this.closeSection();
     const section = (this.currentSection ??= this.createSection(position, uint64FromHalves(high, low)));
+    if (position !== section.end) section.isDense = false;
     section.end = position + size;
     section.newestTimestamp = Math.max(section.newestTimestamp, nanoseconds);
     this.lastSeqHigh = high;
@@ -119,6 +122,7 @@ export class MessageIndexer implements MessageObserver {
       firstSeq,
       lastSeq: firstSeq,
       newestTimestamp: 0,
+      isDense: true,
       subjects,
     };
   }
@@ -143,7 +147,8 @@ function trimSectionsToLiveMessages(
     const lastSeq = bounds.lastSeq < section.lastSeq ? bounds.lastSeq : section.lastSeq;
     const count = firstSeq > lastSeq ? 0 : sequences.countRange(firstSeq, lastSeq);
     total += count;
-    return count === 0 ? [] : [{ ...section, firstSeq, lastSeq }];
+    const isDense = section.isDense && BigInt(count) === section.lastSeq - section.firstSeq + 1n;
+    return count === 0 ? [] : [{ ...section, firstSeq, lastSeq, isDense }];
   });
   if (total === summary.messages + (summary.uncounted ?? 0)) return sections;
   const text =

@@ -5,10 +5,12 @@ import { splitIntoHalves, uint64FromHalves } from '../bytes/uint64';
 import { encodeVarints, toZigzag } from '../bytes/varint';
 import { loadWasm } from '../bytes/wasm';
 import type { MessageRecord } from '../messages/messageRecord';
+import type { ReusableBlock } from '../messages/reusableBlocks';
 import type { LastMessage } from './streamContent';
 import { erasedBit, hasHeadersBit, hashSize, minRecordSize, recordHeaderSize } from '../v1/messageBlock';
 
-const targetBlockBytes = 4 * 1024 * 1024;
+/** The largest block size that servers use. With smaller blocks, the numbers of reusable blocks would be taken. */
+const targetBlockBytes = 8 * 1024 * 1024;
 /** Maximum number of missing sequences that are filled with erased records. A larger gap starts a new block. */
 const maxFilledGap = 1000;
 const maxSubjectBytes = 0xffff;
@@ -22,7 +24,7 @@ export class BlockWriter {
   private block = Buffer.allocUnsafeSlow(targetBlockBytes);
   private view = new DataView(this.block.buffer);
   private size = 0;
-  private blockCount = 0;
+  private lastBlockNumber = 0;
   private lastSeqHigh = 0;
   private lastSeqLow = 0;
 
@@ -59,6 +61,19 @@ export class BlockWriter {
   }
 
   /**
+   * Ends the current block, and reserves the number of a block that the caller writes next.
+   *
+   * @returns False if the number is already taken. The caller must then add the block's messages.
+   */
+  reserve({ number, lastSeq }: Pick<ReusableBlock, 'number' | 'lastSeq'>): boolean {
+    if (number <= this.lastBlockNumber + (this.size > 0 ? 1 : 0)) return false;
+    this.flush();
+    this.lastBlockNumber = number;
+    [this.lastSeqHigh, this.lastSeqLow] = splitIntoHalves(lastSeq);
+    return true;
+  }
+
+  /**
    * Writes the remaining messages. If the last message of the stream is not among them, adds a block with an erased
    * record for it, without which the server would reuse sequences.
    */
@@ -71,10 +86,10 @@ export class BlockWriter {
     // Without an index for this block, server 2.9.10 reports 0 as the first sequence of an empty stream.
     const numbers = encodeVarints([0n, 0n, seq + 1n, 0n, seq, toZigzag(nanoseconds), 0n]);
     this.writeFile(
-      `msgs/${this.blockCount}.idx`,
+      `msgs/${this.lastBlockNumber}.idx`,
       Buffer.concat([blockIndexHeader, numbers, block.subarray(-hashSize)]),
     );
-    this.writeFile(`msgs/${this.blockCount}.blk`, block);
+    this.writeFile(`msgs/${this.lastBlockNumber}.blk`, block);
   }
 
   private fillGap(count: number, next: MessageRecord): void {
@@ -99,14 +114,14 @@ export class BlockWriter {
   private flush(): void {
     if (this.size === 0) return;
     const block = this.finishBlock();
-    this.writeFile(`msgs/${this.blockCount}.blk`, block);
+    this.writeFile(`msgs/${this.lastBlockNumber}.blk`, block);
   }
 
   /** Numbers the block, fills in the checksums of its records, and returns it. */
   private finishBlock(): Buffer {
     const { block, view, size } = this;
     const wasm = loadWasm();
-    wasm.beginHash(hashKeys.block(this.stream, ++this.blockCount));
+    wasm.beginHash(hashKeys.block(this.stream, ++this.lastBlockNumber));
     // `record` verifies a record in WebAssembly's copy of the block, and outputs the correct checksum either way.
     const address = wasm.addressOf(block, 0, size);
     for (let at = 0; at < size;) {

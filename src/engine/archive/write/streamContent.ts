@@ -1,6 +1,7 @@
 import type { StreamConfig } from '../../model';
 import type { ArchivedConsumer } from '../bytes/consumerState';
 import type { MessageSource } from '../messages/messageSource';
+import type { ReusableBlock } from '../messages/reusableBlocks';
 
 /** The last message that a stream stored, even if it has since been removed. The sequence is 0 if there was none. */
 export interface LastMessage {
@@ -14,6 +15,8 @@ export interface StreamContent {
   /** Creation time of the stream (RFC 3339), which only V1 records. Default: the current time. */
   created?: string | undefined;
   messages: MessageSource;
+  /** Blocks of a V1 archive of the same stream whose messages all occur unchanged in `messages`. */
+  reusableBlocks?: readonly ReusableBlock[];
   /** The end of the stream, which is preserved so that the restored stream does not reuse a sequence. */
   last: LastMessage;
   consumers: readonly ArchivedConsumer[];

@@ -1,15 +1,12 @@
 import type { JsonObject } from '../../model';
-import { stringifyJson } from '../../util/json/losslessJson';
-import { hash64, hashKeys } from '../bytes/highwayHash';
-import type { S2Writer } from '../s2/writeS2';
-import { buildTarFileHeaders } from '../v1/buildTarFileHeaders';
+import { hashKeys } from '../bytes/highwayHash';
+import { isUint64Greater, splitIntoHalves } from '../bytes/uint64';
+import type { MessageRecord } from '../messages/messageRecord';
 import { encodeConsumerState } from '../v1/consumerState';
 import { BlockWriter } from './blockWriter';
-import { createCompressor } from './compressor';
+import { CompressedTarWriter } from './compressedTarWriter';
 import { ContentTally } from './contentTally';
 import type { StreamContent, WriteBytes } from './streamContent';
-
-const tarBlockSize = 512;
 
 /**
  * Writes a V1 archive, and returns the stream state for its `backup.json`. The archive has no `index.db`, whose format
@@ -23,12 +20,7 @@ export async function writeArchiveV1(content: StreamContent, write: WriteBytes):
   const tar = new CompressedTarWriter(write);
   tar.writeMeta('', { Created: streamCreated, ...config, storage: 'file' }, hashKeys.stream(config.name));
   const tally = new ContentTally(content, 'file');
-  const blocks = new BlockWriter(config.name, (path, bytes) => tar.writeFile(path, bytes));
-  for await (const batch of content.messages()) {
-    tally.add(batch);
-    for (const message of batch) blocks.add(message);
-  }
-  blocks.end(content.last);
+  await writeMessages(content, tally, tar);
   for (const { name, config: consumer, created = streamCreated, state } of tally.buildConsumers()) {
     const meta = { Created: created, Name: name, ...consumer, mem_storage: undefined };
     tar.writeMeta(`obs/${name}/`, meta, hashKeys.consumer(config.name, name));
@@ -38,27 +30,32 @@ export async function writeArchiveV1(content: StreamContent, write: WriteBytes):
   return { ...tally.buildState(), consumer_count: content.consumers.length };
 }
 
-class CompressedTarWriter {
-  private readonly s2: S2Writer<void>;
-
-  constructor(write: WriteBytes) {
-    this.s2 = createCompressor(write);
+/** Writes the messages as blocks. Copying a reusable block saves the time to hash and compress its messages. */
+async function writeMessages(content: StreamContent, tally: ContentTally, tar: CompressedTarWriter): Promise<void> {
+  const blocks = new BlockWriter(content.config.name, (path, bytes) => tar.writeFile(path, bytes));
+  const reusableBlocks = (content.reusableBlocks ?? []).values();
+  let next = reusableBlocks.next().value;
+  let copiedUpTo = 0n;
+  for await (const batch of content.messages()) {
+    tally.add(batch);
+    let at = indexAfter(batch, copiedUpTo);
+    for (; next !== undefined; next = reusableBlocks.next().value) {
+      const start = indexAfter(batch, next.firstSeq - 1n);
+      if (start === batch.length) break;
+      while (at < start) blocks.add(batch[at++]!);
+      if (!blocks.reserve(next)) continue;
+      await tar.copyBlock(next);
+      copiedUpTo = next.lastSeq;
+      at = indexAfter(batch, copiedUpTo);
+    }
+    while (at < batch.length) blocks.add(batch[at++]!);
   }
+  blocks.end(content.last);
+}
 
-  /** Writes `meta.inf` and `meta.sum`. `folder` is empty or ends with a slash. */
-  writeMeta(folder: string, meta: object, key: Uint8Array): void {
-    const bytes = Buffer.from(stringifyJson(meta));
-    this.writeFile(`${folder}meta.inf`, bytes);
-    this.writeFile(`${folder}meta.sum`, Buffer.from(Buffer.from(hash64(key, bytes)).toString('hex')));
-  }
-
-  writeFile(path: string, bytes: Uint8Array): void {
-    const padding = new Uint8Array(-bytes.length & (tarBlockSize - 1));
-    for (const part of [...buildTarFileHeaders(path, bytes.length), bytes, padding]) this.s2.write(part);
-  }
-
-  end(): void {
-    this.s2.write(new Uint8Array(2 * tarBlockSize));
-    this.s2.end();
-  }
+/** Returns the index of the first message after `seq`, or the length of the batch if there is none. */
+function indexAfter(batch: readonly MessageRecord[], seq: bigint): number {
+  const [high, low] = splitIntoHalves(seq);
+  const index = batch.findIndex(({ seqHigh, seqLow }) => isUint64Greater(seqHigh, seqLow, high, low));
+  return index < 0 ? batch.length : index;
 }

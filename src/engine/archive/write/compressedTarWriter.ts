@@ -1,0 +1,51 @@
+import { stringifyJson } from '../../util/json/losslessJson';
+import { hash64 } from '../bytes/highwayHash';
+import type { ReusableBlock } from '../messages/reusableBlocks';
+import type { S2Writer } from '../s2/writeS2';
+import { buildTarFileHeaders } from '../v1/buildTarFileHeaders';
+import { createCompressor } from './compressor';
+import type { WriteBytes } from './streamContent';
+
+const tarBlockSize = 512;
+
+/** Writes the files of a V1 archive as an S2-compressed tar stream. */
+export class CompressedTarWriter {
+  private readonly s2: S2Writer<void>;
+
+  constructor(private readonly write: WriteBytes) {
+    this.s2 = createCompressor(write);
+  }
+
+  /** Writes `meta.inf` and `meta.sum`. `folder` is empty or ends with a slash. */
+  writeMeta(folder: string, meta: object, key: Uint8Array): void {
+    const bytes = Buffer.from(stringifyJson(meta));
+    this.writeFile(`${folder}meta.inf`, bytes);
+    this.writeFile(`${folder}meta.sum`, Buffer.from(Buffer.from(hash64(key, bytes)).toString('hex')));
+  }
+
+  writeFile(path: string, bytes: Uint8Array): void {
+    for (const part of [...buildTarFileHeaders(path, bytes.length), bytes, paddingFor(bytes.length)])
+      this.s2.write(part);
+  }
+
+  async copyBlock(block: ReusableBlock): Promise<void> {
+    for (const header of buildTarFileHeaders(`msgs/${block.number}.blk`, block.size)) this.s2.write(header);
+    await block.copyTo({
+      writePlain: (bytes) => void this.s2.write(bytes),
+      writeCompressed: (bytes) => {
+        this.s2.end();
+        this.write(bytes);
+      },
+    });
+    this.s2.write(paddingFor(block.size));
+  }
+
+  end(): void {
+    this.s2.write(new Uint8Array(2 * tarBlockSize));
+    this.s2.end();
+  }
+}
+
+function paddingFor(size: number): Uint8Array {
+  return new Uint8Array(-size & (tarBlockSize - 1));
+}
