@@ -11,11 +11,8 @@ import { registerConfigurationDocuments } from './editors/configurationDocuments
 import { registerConfigurationHovers } from './editors/configurationHovers';
 import { registerConfigurationLenses } from './editors/configurationLenses';
 import { registerEntryPages } from './editors/entryPage';
-import { registerMessagePages } from './editors/messagesPage';
-import { registerPlanPages } from './editors/planPage';
 import { registerQuantityHelp } from './editors/quantityHelp';
-import { registerResultPages } from './editors/resultPage';
-import { registerRunbookPages } from './editors/runbookPage';
+import { registerPages } from './editors/registerPages';
 import { protectBackupFiles } from './editors/protectBackupFiles';
 import { showUnexpandedFolders } from './services/backups/unexpandedFolders';
 import { registerRemoteFiles } from './services/documents/remoteFiles';
@@ -63,12 +60,9 @@ export function wire(context: ExtensionContext): RunningExtension {
     registerConfigurationHovers(),
     registerQuantityHelp(),
     registerDraftLenses(services.drafts),
-    registerPlanPages(services.plans),
-    registerResultPages(services.pages),
+    registerPages(services),
     registerDocumentProvider(uriSchemes.report, services.reports),
-    registerMessagePages(services.messages),
     registerEntryPages(services.entryDocuments),
-    registerRunbookPages(services.runbooks),
     registerTools(api, services),
     registerTasks(api, services),
   );
