@@ -269,7 +269,7 @@ export function createCommands(services: CommandServices): {
     ...createMessagesCommands(services.messages),
     ...createRecoveryRowCommands(services, systemContexts),
     ...createStorageCommands(services),
-    showBackupHistory: createShowBackupHistoryCommand(services, contextPrompts),
+    showBackupHistory: createShowBackupHistoryCommand(services),
     showRecoveryMap: createShowRecoveryMapCommand(services, contextPrompts),
     planChange: createPlanChangeCommand(drafts, createStreamChangePlanner(configurationPrompts)),
     allowProgram: createAllowProgramCommand(connection, retry),
