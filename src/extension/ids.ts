@@ -347,7 +347,16 @@ export const contextKeys = {
 } as const;
 
 /** The steps of the walkthrough, in order. */
-export const walkthroughSteps = ['context', 'backup', 'review', 'restore', 'recovery'] as const;
+export const walkthroughSteps = [
+  'context',
+  'backup',
+  'review',
+  'restore',
+  'recovery',
+  'storage',
+  'schedule',
+  'drill',
+] as const;
 export type WalkthroughStep = (typeof walkthroughSteps)[number];
 
 /** Returns the context key that marks a walkthrough step as complete. */

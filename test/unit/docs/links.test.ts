@@ -8,7 +8,7 @@ interface Contributions {
   commands: { command: string }[];
   views: { jetstream: { id: string }[] };
   configuration: { properties: object };
-  walkthroughs: { steps: { media: { markdown: string }; completionEvents: string[] }[] }[];
+  walkthroughs: { steps: { media: { svg: string }; completionEvents: string[] }[] }[];
 }
 
 const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
@@ -25,14 +25,24 @@ describe('the walkthrough and welcome views', () => {
     );
   });
 
+  it('have pictures that take their colors from the theme', () => {
+    for (const { media } of steps) {
+      const colors = findMatches(media.svg, /(?:fill|stroke)="([^"]+)"/g);
+      assert.deepEqual(
+        colors.filter((color) => !/^(none$|var\(--vscode-)/.test(color)),
+        [],
+        media.svg,
+      );
+    }
+  });
+
   it('link only to commands, views and settings that exist', () => {
     const knownIds = new Set([
       ...contributes.commands.map(({ command }) => command),
       ...contributes.views.jetstream.map(({ id }) => `${id}.focus`),
       ...Object.keys(contributes.configuration.properties),
     ]);
-    const texts = ['package.nls.json', ...steps.map(({ media }) => media.markdown)];
-    const linkedIds = texts.flatMap((path) => findMatches(path, /(?:command:|%22)(jetstream\.[\w.]+)/g));
+    const linkedIds = findMatches('package.nls.json', /(?:command:|%22)(jetstream\.[\w.]+)/g);
     assert.ok(linkedIds.length > 0);
     assert.deepEqual(
       linkedIds.filter((name) => !knownIds.has(name)),

@@ -2,6 +2,7 @@ import type { CancellationToken } from 'vscode';
 import { drill, type DrillRequest, type DrillResult } from '../../../engine';
 import { t } from '../../ui/l10n';
 import { confirm } from '../../ui/questions/ask';
+import { completeWalkthroughStep } from '../../ui/walkthrough';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Runner } from '../runs/runner';
 import type { Settings } from '../settings';
@@ -33,6 +34,7 @@ export class Drills {
     const result = await this.runner.run(t('Running a restore drill'), (signal) => drill(request, signal), token);
     // A drill can change which restore points are good.
     this.requests.request();
+    if (result.streams.some(({ outcome }) => outcome === 'passed')) completeWalkthroughStep('drill');
     return result;
   }
 }

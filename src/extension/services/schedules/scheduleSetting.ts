@@ -1,6 +1,7 @@
 import { ConfigurationTarget, workspace } from 'vscode';
 import { canHaveTimeOfDay, isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../engine';
 import { isObject } from '../../../engine/helpers';
+import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { parseScheduleDirectory, readUserSetting } from '../settings';
 
 /**
@@ -64,6 +65,7 @@ export async function writeSchedule(context: string, schedule?: Omit<BackupSched
   else all.set(context, schedule);
   const value = all.size === 0 ? undefined : Object.fromEntries(all);
   await workspace.getConfiguration().update(scheduleSettingKey, value, ConfigurationTarget.Global);
+  if (schedule !== undefined) completeWalkthroughStep('schedule');
 }
 
 /** Returns whether a value is a valid backup interval in hours. */

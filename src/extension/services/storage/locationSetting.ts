@@ -2,6 +2,7 @@ import { ConfigurationTarget, workspace } from 'vscode';
 import { BackupError } from '../../../engine';
 import { isObject, isRemote, resolvePath } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
+import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { isWithin } from '../isWithin';
 import { readUserSetting } from '../settings';
 
@@ -75,6 +76,7 @@ export async function writeLocation(url: string, location?: RemoteLocation): Pro
   if (location !== undefined) updated.splice(index, 0, Object.fromEntries(fields));
   const value = updated.length === 0 ? undefined : updated;
   await workspace.getConfiguration().update(locationSettingKey, value, ConfigurationTarget.Global);
+  if (location !== undefined) completeWalkthroughStep('storage');
 }
 
 /** Rejects unknown fields, because ignoring a misspelled `endpoint` would send the backups to another service. */
