@@ -6,6 +6,7 @@ import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams } from '../support/streams/sampleStreams';
+import { locatePageButton } from '../support/vscode/locatePageButton';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
@@ -76,9 +77,10 @@ describe('a draft of a stream change @full', () => {
     for (const key of ['End', 'ArrowLeft', 'Backspace', 'Backspace']) await vscode.page.keyboard.press(key);
     await vscode.page.keyboard.type('100000');
     await findCodeLens('Preview Changes to 2 Streams in local').click();
-    await findCodeLens('Apply (2)').waitFor();
+    await locatePageButton(vscode, 'Apply (2)').waitFor();
     await vscode.screenshotInBothThemes('change-streams-plan');
-    await findCodeLens('Apply (2)').click();
+    await locatePageButton(vscode, 'Apply (2)').click();
+    await vscode.answerDialog('Apply');
 
     // `chooseFolder` needs a subfolder to detect that the dialog has listed the folder.
     mkdirSync(folder('chosen', 'other'), { recursive: true });

@@ -5,7 +5,7 @@ import { startNatsServer, type NatsServer } from '../support/servers/natsServer'
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
-import { readLensTitles } from '../support/vscode/scriptedPrompts';
+import { findPageButton } from '../support/vscode/pageButtons';
 
 const context = 'runbook-host';
 
@@ -29,22 +29,21 @@ describe('a runbook', () => {
   it('updates as its account changes, and lists restore steps from the backups while no server responds', async () => {
     await commands.executeCommand('jetstream.openRunbook', { context });
     await expectText(/^ {2}1\. Back up ORDERS\./m);
-    assert.deepEqual(await readLensTitles(), ['Back Up ORDERS']);
+    await findPageButton('Back Up ORDERS');
     await commands.executeCommand('jetstream.backupStream', { context, streams: 'ORDERS' });
     await expectText(/^✓ 1\. ORDERS has a verified backup\./m);
     servers[0]?.signal('SIGTERM');
     await refresh();
     await expectText(/^No response since .*[^]*Restore ORDERS to the new server or cluster\./m);
-    assert.ok((await readLensTitles()).includes('Restore ORDERS…'));
+    await findPageButton('Restore ORDERS…');
     for (const server of [...servers]) servers.push(await server.restart());
     await refresh();
     await expectText(/^Checked at .* updates automatically[^]*^✓ 1\./m);
   });
 
-  it('shows only a notice and a CodeLens to reopen it if it is from a previous window', async () => {
+  it('shows only a notice and a button to reopen it if it is from a previous window', async () => {
     const uri = Uri.from({ scheme: 'jetstream-runbook', path: '/Runbook for other', query: 'other' });
     const document = await workspace.openTextDocument(uri);
-    assert.equal(document.getText(), 'This runbook is from a previous window.');
-    assert.deepEqual(await readLensTitles(document.uri), ['Open the Runbook for other']);
+    assert.equal(document.getText(), 'This runbook is from a previous window.\n\n Open the Runbook for other ');
   });
 });

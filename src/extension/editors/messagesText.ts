@@ -4,41 +4,54 @@ import { formatBytes, mapYielding, escapeInvisible } from '../../engine/helpers'
 import type { BodyFormat, ShownMessages } from '../services/documents/messagePages';
 import { describeTime } from '../ui/format';
 import { t } from '../ui/l10n';
+import { arrangeButtons, styled, type PageButton, type PageLine } from './page/pageLine';
 import { prettyPrintJson } from './prettyPrintJson';
 
 /** Maximum number of bytes of a message body that are shown in a hex dump. */
 const maxHexBytes = 1024;
 
+/** The buttons before the first message and after the last one. */
+export interface MessageButtons {
+  top: readonly PageButton[];
+  bottom: readonly PageButton[];
+}
+
 /**
  * Renders a messages document, newest message first. The document's own text is not indented, headers are indented by
  * two spaces and bodies by four, so that published content cannot spoof the layout.
  */
-export async function renderMessagesDocument({
-  of,
-  query,
-  form,
-  page: { messages, mayHaveRemoved },
-}: ShownMessages): Promise<string> {
+export async function renderMessagesDocument(
+  { of, query, form, page: { messages, mayHaveRemoved } }: ShownMessages,
+  { top, bottom }: MessageButtons,
+): Promise<PageLine[]> {
   const title =
     'context' in of
       ? t('Messages of Stream {0} in {1}', of.stream, of.context)
       : t('Messages of Stream {0} in Backup {1}', of.stream, basename(of.source));
+  const indexWarning = t(
+    'This backup has no up-to-date index, so messages that the server had already deleted may also be shown.',
+  );
+  const messageLines = await mapYielding(messages.toReversed(), (message) => renderMessage(message, form));
+  const blocks = [
+    arrangeButtons(top),
+    query.subject === undefined ? [] : [escapeInvisible(t('Subject filter: {0}', query.subject))],
+    mayHaveRemoved === true ? [styled('warning', indexWarning)] : [],
+    messages.length === 0 ? [t('No messages found.')] : [],
+    ...messageLines,
+    arrangeButtons(bottom),
+  ];
   return [
-    escapeInvisible(title),
-    ...(query.subject === undefined ? [] : [escapeInvisible(t('Subject filter: {0}', query.subject))]),
-    ...(mayHaveRemoved === true
-      ? [t('This backup has no up-to-date index, so messages that the server had already deleted may also be shown.')]
-      : []),
-    ...(messages.length === 0 ? ['', t('No messages found.')] : []),
-    ...(await mapYielding(messages.toReversed(), (message) => ['', ...renderMessage(message, form)].join('\n'))),
+    styled('heading', escapeInvisible(title)),
+    ...blocks.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])),
     '',
-  ].join('\n');
+  ];
 }
 
-function renderMessage({ seq, subject, time, headers, body, bodySize }: StoredMessage, form: BodyFormat): string[] {
+function renderMessage({ seq, subject, time, headers, body, bodySize }: StoredMessage, form: BodyFormat): PageLine[] {
+  const title = `${seq}  ${escapeAsOneWord(subject)}  ${describeTime(Date.parse(time))}  ${formatBytes(bodySize)}`;
   return [
-    `${seq}  ${escapeAsOneWord(subject)}  ${describeTime(Date.parse(time))}  ${formatBytes(bodySize)}`,
-    ...headers.map(([name, value]) => `  ${escapeAsOneWord(name)}: ${escapeInvisible(value)}`),
+    styled('heading', title),
+    ...headers.map(([name, value]) => styled('detail', `  ${escapeAsOneWord(name)}: ${escapeInvisible(value)}`)),
     ...(bodySize === 0 ? [] : renderBody(body, bodySize, form)),
   ];
 }
@@ -47,7 +60,7 @@ function escapeAsOneWord(text: string): string {
   return escapeInvisible(text).replaceAll(' ', '\\u0020');
 }
 
-function renderBody(body: Uint8Array, size: number, form: BodyFormat): string[] {
+function renderBody(body: Uint8Array, size: number, form: BodyFormat): PageLine[] {
   const text = form === 'bytes' ? undefined : decodeText(body, size > body.length);
   const shownByteCount = text === undefined ? Math.min(body.length, maxHexBytes) : body.length;
   const lines =
@@ -55,7 +68,7 @@ function renderBody(body: Uint8Array, size: number, form: BodyFormat): string[] 
       ? formatHexDump(body.subarray(0, shownByteCount)).join('\n')
       : prettyPrintJson(escapeInvisibleKeepingLines(text));
   const truncationNote = size > shownByteCount ? [t('… and {0} more', formatBytes(size - shownByteCount))] : [];
-  return [`    ${lines.replaceAll('\n', '\n    ')}`, ...truncationNote];
+  return [...lines.split('\n').map((line) => `    ${line}`), ...truncationNote.map((note) => styled('detail', note))];
 }
 
 /** Escapes invisible characters but preserves tabs and line breaks. */

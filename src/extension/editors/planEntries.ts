@@ -1,6 +1,7 @@
 import type { AppliedChange, FieldChange, MessagesAtStake, PlainError, PlannedChange } from '../../engine';
 import { countOf, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
+import { styled, type PageLine } from './page/pageLine';
 import { renderFieldChange, formatPlanValue } from './planValues';
 
 /** The section of a plan document that lists a stream or consumer, according to its planned action or its outcome. */
@@ -28,7 +29,7 @@ const maxNameLineWidth = 44;
  * Renders plan entries as lines. Entries with identical details are collapsed into one group if there are enough of
  * them.
  */
-export function renderPlanEntries(entries: readonly PlanEntry[]): string[] {
+export function renderPlanEntries(entries: readonly PlanEntry[]): PageLine[] {
   const entriesByDetails = new Map<string, PlanEntry[]>();
   for (const entry of entries) {
     const key = JSON.stringify([entry.change.kind, renderEntryDetails(entry)]);
@@ -64,17 +65,18 @@ function renderGroupNames(group: readonly PlanEntry[]): string[] {
   return [...lines, line].map((text) => `    ${text}`);
 }
 
-function renderEntryDetails({ part, change, error, differences }: PlanEntry): string[] {
+function renderEntryDetails({ part, change, error, differences }: PlanEntry): PageLine[] {
   const { deletes, warnings, changes } = change;
   const explanation = error ?? change.error;
+  const deletionStyle = part === 'update' || part === 'updated' ? 'error' : 'warning';
   return [
-    ...(explanation === undefined ? [] : [`      ${withLocalTimes(explanation.message)}`]),
-    ...(deletes === undefined ? [] : [`      ⚠ ${describeDeletion(part, deletes)}`]),
-    ...warnings.map((text) => `      ⚠ ${withLocalTimes(text)}`),
-    ...differences.map(
-      ({ field, sent, returned }) =>
-        `      ! ${t('The server stored {0} as {1}, not {2}.', field, formatPlanValue(returned), formatPlanValue(sent))}`,
-    ),
+    ...(explanation === undefined ? [] : [styled('error', `      ${withLocalTimes(explanation.message)}`)]),
+    ...(deletes === undefined ? [] : [styled(deletionStyle, `      ⚠ ${describeDeletion(part, deletes)}`)]),
+    ...warnings.map((text) => styled('warning', `      ⚠ ${withLocalTimes(text)}`)),
+    ...differences.map(({ field, sent, returned }) => {
+      const text = t('The server stored {0} as {1}, not {2}.', field, formatPlanValue(returned), formatPlanValue(sent));
+      return styled('warning', `      ! ${text}`);
+    }),
     ...renderFieldChanges(change.kind, changes),
   ];
 }
@@ -92,15 +94,24 @@ const validationLabels = {
   ignored: t('ignored'),
 } as const;
 
+const validationStyles = {
+  applies: 'detail',
+  refused: 'error',
+  probablyRefused: 'warning',
+  ignored: 'warning',
+} as const;
+
 /** Renders field changes in aligned columns, so that the fields of one stream are easy to compare. */
-function renderFieldChanges(kind: PlannedChange['kind'], changes: readonly FieldChange[]): string[] {
+function renderFieldChanges(kind: PlannedChange['kind'], changes: readonly FieldChange[]): PageLine[] {
   const width = Math.min(24, Math.max(0, ...changes.map(({ field }) => field.length)));
   return changes.flatMap((change) => {
     const { field, verdict, reason } = change;
     const explanation =
       verdict === 'applies' ? reason : `${validationLabels[verdict]}${reason === undefined ? '' : `: ${reason}`}`;
     const lines = renderFieldChange(field.padEnd(width), kind, change);
-    return explanation === undefined ? lines : [...lines, `          ${explanation}`];
+    return explanation === undefined
+      ? lines
+      : [...lines, styled(validationStyles[verdict], `          ${explanation}`)];
   });
 }
 

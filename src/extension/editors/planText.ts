@@ -1,10 +1,11 @@
 import { describeKnownServer, type PlannedChange, type RestoreConfigurationResult } from '../../engine';
-import { groupDigits, escapeInvisible } from '../../engine/helpers';
+import { groupDigits } from '../../engine/helpers';
 import type { PlanPage } from '../services/documents/planPages';
 import { describeSources } from '../ui/describeSource';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 import { sumLossesByStream } from '../ui/sumLossesByStream';
+import { arrangeButtons, escapeLine, styled, type LineStyle, type PageButton, type PageLine } from './page/pageLine';
 import { renderPlanEntries, type PlanEntry, type PlanSection } from './planEntries';
 
 interface SectionLabels {
@@ -37,41 +38,47 @@ const summaryOrder: readonly PlanSection[] = [
   ...(['notSent', 'differs', 'unchanged'] as const),
 ];
 
-/** Zero-based number of the line that summarizes what the plan would do or did. */
-export const summaryLine = 3;
-
 /**
  * Renders a plan document.
  *
  * @param toRelativePath Converts an absolute path to a workspace-relative path.
+ * @param buttonGroups The plan's buttons, which follow the summary and its warnings. Each group starts a new line.
  */
-export function renderPlan(shown: PlanPage, toRelativePath: (path: string) => string): string {
+export function renderPlan(
+  shown: PlanPage,
+  toRelativePath: (path: string) => string,
+  buttonGroups: readonly (readonly PageButton[])[],
+): PageLine[] {
   const page = withoutEarlierAttempt(shown);
   const { plan, result } = page;
   const entries = buildPlanEntries(page);
+  const server = describeKnownServer(plan.server);
   return [
-    t(
-      'Plan for context {0}: {1} (nats-server {2})',
-      plan.context,
-      describeKnownServer(plan.server),
-      plan.serverVersion,
-    ),
+    styled('heading', t('Plan for context {0}: {1} (nats-server {2})', plan.context, server, plan.serverVersion)),
     plan.changed === undefined
       ? t('From {0}', describeSources(plan.sources, toRelativePath))
       : t('From an edit of {0}', plan.changed.join(', ')),
     '',
-    describePlanState(page, entries),
-    ...renderDeletionWarning(page, entries),
-    ...renderValidationStatus(page),
+    styled(selectSummaryStyle(page, entries), describePlanState(page, entries)),
+    ...renderDeletionWarning(page, entries).map((text) => styled('error', text)),
+    ...renderValidationStatus(page).map((text) => styled('detail', text)),
     ...(result?.saved === undefined
       ? []
       : [t('The previous configuration is saved in {0}.', toRelativePath(result.saved))]),
     '',
+    ...buttonGroups.flatMap((buttons) => (buttons.length === 0 ? [] : [...arrangeButtons(buttons), ''])),
     ...renderFileProblems(page, toRelativePath),
     ...sectionOrder.flatMap((part) => renderSection(part, entries)),
-  ]
-    .map(escapeInvisible)
-    .join('\n');
+  ].map(escapeLine);
+}
+
+/** Returns the style of the summary, which is a success only if the server stored every change as it was sent. */
+function selectSummaryStyle({ state, plan }: PlanPage, entries: readonly PlanEntry[]): LineStyle | undefined {
+  if (entries.some(({ part }) => part === 'failed')) return 'error';
+  if (state !== 'applied') return undefined;
+  const isIncomplete = ({ part, differences }: PlanEntry) =>
+    part === 'refused' || part === 'notSent' || differences.length > 0;
+  return plan.problems.length > 0 || entries.some(isIncomplete) ? 'warning' : 'success';
 }
 
 /** Returns the page without the result of a failed attempt if the user has since started another attempt. */
@@ -179,26 +186,27 @@ function renderValidationStatus({ state, plan }: PlanPage): string[] {
   ];
 }
 
-function renderSection(part: PlanSection, entries: readonly PlanEntry[]): string[] {
+function renderSection(part: PlanSection, entries: readonly PlanEntry[]): PageLine[] {
   const sectionEntries = entries.filter((entry) => entry.part === part);
   if (sectionEntries.length === 0) return [];
   // List changes that delete messages first, so that they are not buried among hundreds of others.
   const sorted = [...sectionEntries].sort((a, b) => Number(isDeleting(b)) - Number(isDeleting(a)));
-  return [`${sectionLabels[part].title} (${groupDigits(sectionEntries.length)})`, ...renderPlanEntries(sorted), ''];
+  const title = `${sectionLabels[part].title} (${groupDigits(sectionEntries.length)})`;
+  return [styled('heading', title), ...renderPlanEntries(sorted), ''];
 }
 
 function isDeleting({ change }: PlanEntry): boolean {
   return change.deletes !== undefined;
 }
 
-function renderFileProblems({ plan }: PlanPage, toRelativePath: (path: string) => string): string[] {
+function renderFileProblems({ plan }: PlanPage, toRelativePath: (path: string) => string): PageLine[] {
   if (plan.problems.length === 0) return [];
   const lines = plan.problems.map(({ file, message, line }) => {
     const location = message.includes(file) ? '' : toRelativePath(file);
     const where = [location, line === undefined ? '' : t('line {0}', line)].filter((each) => each !== '').join(', ');
-    return `  ${where === '' ? '' : `${where}: `}${message}`;
+    return styled('error', `  ${where === '' ? '' : `${where}: `}${message}`);
   });
-  return [t('Files that could not be used ({0})', lines.length), ...lines, ''];
+  return [styled('heading', t('Files that could not be used ({0})', lines.length)), ...lines, ''];
 }
 
 function capitalize(text: string): string {

@@ -2,6 +2,7 @@ import { describeChange, type ConfigurationKind, type FieldChange, type PlainVal
 import { groupDigits } from '../../engine/helpers';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
+import { styled, type PageLine } from './page/pageLine';
 
 /** Maximum number of characters shown of one value. Two values and a field name fit on two lines of a narrow editor. */
 const maxValueLength = 60;
@@ -20,12 +21,12 @@ const maxLineWidth = 48;
  *
  * @param name The field name, padded.
  */
-export function renderFieldChange(name: string, kind: ConfigurationKind, change: FieldChange): string[] {
+export function renderFieldChange(name: string, kind: ConfigurationKind, change: FieldChange): PageLine[] {
   const line = `      ${name}  ${formatValueChange(change)}`;
   const meaning = describeChange(kind, change);
   if (meaning === undefined) return [line];
   const combinedLine = `${line}  (${meaning})`;
-  return combinedLine.length <= maxLineWidth ? [combinedLine] : [line, `          (${meaning})`];
+  return combinedLine.length <= maxLineWidth ? [combinedLine] : [line, styled('detail', `          (${meaning})`)];
 }
 
 /** Formats a value on one line. */

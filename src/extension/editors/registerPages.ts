@@ -1,12 +1,16 @@
 import { Disposable } from 'vscode';
+import { uriSchemes } from '../ids';
 import type { MessagePages } from '../services/documents/messagePages';
 import type { PlanPages } from '../services/documents/planPages';
 import type { ResultPages } from '../services/documents/resultPages';
 import type { Runbooks } from '../services/recovery/runbooks';
-import { registerMessagePages } from './messagesPage';
-import { registerPlanPages } from './planPage';
-import { registerResultPages } from './resultPage';
-import { registerRunbookPages } from './runbookPage';
+import { createMessagesProvider } from './messagesPage';
+import { registerPageButtons } from './page/pageButtons';
+import { registerPageDecorations } from './page/pageDecorations';
+import { PageTexts } from './page/pageTexts';
+import { createPlanProvider } from './planPage';
+import { createResultProvider } from './resultPage';
+import { createRunbookProvider } from './runbookPage';
 
 interface PageServices {
   plans: PlanPages;
@@ -15,12 +19,16 @@ interface PageServices {
   runbooks: Runbooks;
 }
 
-/** Registers the documents that show plans, restore results, messages and runbooks. */
+/** Registers the documents that show plans, restore results, messages and runbooks, with their styles and buttons. */
 export function registerPages({ plans, pages, messages, runbooks }: PageServices): Disposable {
+  const texts = new PageTexts();
   return Disposable.from(
-    registerPlanPages(plans),
-    registerResultPages(pages),
-    registerMessagePages(messages),
-    registerRunbookPages(runbooks),
+    texts,
+    texts.register(uriSchemes.plan, createPlanProvider(plans)),
+    texts.register(uriSchemes.result, createResultProvider(pages)),
+    texts.register(uriSchemes.messages, createMessagesProvider(messages)),
+    texts.register(uriSchemes.runbook, createRunbookProvider(runbooks)),
+    registerPageDecorations(texts),
+    registerPageButtons(texts),
   );
 }

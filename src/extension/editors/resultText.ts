@@ -1,57 +1,59 @@
 import type { StreamRestoreResult } from '../../engine';
-import { mapYielding, escapeInvisible } from '../../engine/helpers';
+import { mapYielding } from '../../engine/helpers';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
 import { countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
 import { alignLabels, renderStreamInformation, type LabeledLine } from '../ui/informationText';
 import { t } from '../ui/l10n';
+import { escapeLine, styled, type PageLine } from './page/pageLine';
+import { styleInformation } from './page/styleInformation';
 
 /**
  * Renders a restore result in the format of `nats stream info`: each stream with its configuration, state, consumers
  * and comparison with the backup.
  */
-export async function renderResultPage(page: ResultPage): Promise<string> {
+export async function renderResultPage(page: ResultPage): Promise<PageLine[]> {
   const restored = t(
     'Restored to context {0} at {1} from {2}.',
     page.context,
     describeTime(page.at.getTime()),
     page.from,
   );
-  return [
-    escapeInvisible(restored),
-    ...(await renderOverview(page)),
-    ...(await mapYielding(page.streams, renderStream)),
-  ].join('\n\n');
+  const overview = await renderOverview(page);
+  const streamLines = await mapYielding(page.streams, renderStream);
+  return [...[styled('heading', restored), ...overview].map(escapeLine), ...streamLines.flat()];
 }
 
 /**
  * Summarizes how many streams match the backup and lists those that do not, which would be hard to find among hundreds
  * of streams.
  */
-async function renderOverview({ streams, lacking }: ResultPage): Promise<string[]> {
+async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLine[]> {
   const restored = streams.map(({ result }) => result);
   const totalCount = restored.length + lacking.length;
   if (totalCount < 2) return [];
   const namesOf = (results: readonly StreamRestoreResult[]) => results.map(({ restoredAs }) => restoredAs).join(', ');
   const unmatchedStreams = restored.filter(({ outcome, compared }) => outcome !== 'restored' || compared !== 'equal');
   const notRestoredLines = await mapYielding(lacking, ({ restoredAs, outcome, error }) =>
-    escapeInvisible(
+    styled(
+      'error',
       `  ${restoredAs}: ${outcome === 'cancelled' ? t('canceled') : withLocalTimes(error?.message ?? '')}`,
     ),
   );
   const matchingCountText = formatStreamCount(restored.length - unmatchedStreams.length, totalCount);
   return [
+    '',
     unmatchedStreams.length + lacking.length === 0
-      ? t('Matches the backup: {0}.', matchingCountText)
-      : t('Restored and verified against the backup: only {0}.', matchingCountText),
+      ? styled('success', t('Matches the backup: {0}.', matchingCountText))
+      : styled('error', t('Restored and verified against the backup: only {0}.', matchingCountText)),
     ...(unmatchedStreams.length === 0
       ? []
-      : [escapeInvisible(t('Restored, but different or not compared: {0}.', namesOf(unmatchedStreams)))]),
-    ...(lacking.length === 0 ? [] : [[t('Not restored:'), '', ...notRestoredLines].join('\n')]),
+      : ['', styled('warning', t('Restored, but different or not compared: {0}.', namesOf(unmatchedStreams)))]),
+    ...(lacking.length === 0 ? [] : ['', styled('heading', t('Not restored:')), '', ...notRestoredLines]),
   ];
 }
 
-function renderStream({ result, live }: RestoredStream): string {
+function renderStream({ result, live }: RestoredStream): PageLine[] {
   const { name, restoredAs } = result;
   const title =
     restoredAs === name
@@ -59,12 +61,12 @@ function renderStream({ result, live }: RestoredStream): string {
       : t('Information for Stream {0}, named {1} in the backup', restoredAs, name);
   const informationLines =
     live === undefined
-      ? [t('The server did not report the configuration and state of this stream.')]
-      : renderStreamInformation(live);
-  return [title, '', ...renderComparison(result), '', ...informationLines, ''].map(escapeInvisible).join('\n');
+      ? [styled('warning', t('The server did not report the configuration and state of this stream.'))]
+      : styleInformation(renderStreamInformation(live));
+  return ['', styled('heading', title), '', ...renderComparison(result), '', ...informationLines, ''].map(escapeLine);
 }
 
-function renderComparison(result: StreamRestoreResult): string[] {
+function renderComparison(result: StreamRestoreResult): PageLine[] {
   const explained = result.explained.map(({ what, expected, actual, because }): LabeledLine => [
     what,
     t('backup {0}, server {1}: {2}', expected, actual, because),
@@ -72,8 +74,10 @@ function renderComparison(result: StreamRestoreResult): string[] {
   return [
     ...describeFilter(result),
     ...describeComparison(result),
-    ...(result.nextSteps ?? []).flatMap((step) => ['', step]),
-    ...(explained.length === 0 ? [] : ['', t('Expected differences:'), '', ...alignLabels(explained)]),
+    ...(result.nextSteps ?? []).flatMap((step) => ['', styled('warning', step)]),
+    ...(explained.length === 0
+      ? []
+      : ['', styled('heading', t('Expected differences:')), '', ...alignLabels(explained)]),
   ];
 }
 
@@ -83,34 +87,24 @@ function describeFilter({ filtered }: StreamRestoreResult): string[] {
   return [t('The filter kept {0} and dropped {1}. The comparison applies to the kept messages.', kept, dropped)];
 }
 
-function describeComparison({
-  compared: outcome,
-  notComparedBecause,
-  differences,
-  explained,
-  expected,
-}: StreamRestoreResult) {
-  if (outcome === 'notCompared')
-    return [t('Restored, but not compared with the backup. {0}', notComparedBecause ?? '')];
-  if (differences.length === 0) {
-    if (explained.length > 0) return [t('Matches the backup, except for the expected differences below.')];
-    if (expected.consumers === 0)
-      return [t('Matches the backup: messages, bytes and sequences. The stream has no consumers.')];
-    return [
-      t(
-        'Matches the backup: messages, bytes, sequences and {0}, including consumer positions.',
-        countOf(expected.consumers, 'consumer'),
-      ),
-    ];
-  }
-  return [
-    t('Compared with the backup: {0}.', countOf(differences.length, 'difference')),
-    '',
-    ...alignLabels(
-      differences.map(({ what, expected: expectedValue, actual }) => [
-        what,
-        t('backup {0}, server {1}', expectedValue, actual),
-      ]),
-    ),
-  ];
+function describeComparison(result: StreamRestoreResult): PageLine[] {
+  const { compared, notComparedBecause = '', differences } = result;
+  if (compared === 'notCompared')
+    return [styled('warning', t('Restored, but not compared with the backup. {0}', notComparedBecause))];
+  if (differences.length === 0) return [styled('success', describeMatch(result))];
+  const differenceLines = alignLabels(
+    differences.map(({ what, expected, actual }) => [what, t('backup {0}, server {1}', expected, actual)]),
+  );
+  const summary = t('Compared with the backup: {0}.', countOf(differences.length, 'difference'));
+  return [summary, '', ...differenceLines].map((text) => styled('error', text));
+}
+
+function describeMatch({ explained, expected }: StreamRestoreResult): string {
+  if (explained.length > 0) return t('Matches the backup, except for the expected differences below.');
+  if (expected.consumers === 0)
+    return t('Matches the backup: messages, bytes and sequences. The stream has no consumers.');
+  return t(
+    'Matches the backup: messages, bytes, sequences and {0}, including consumer positions.',
+    countOf(expected.consumers, 'consumer'),
+  );
 }

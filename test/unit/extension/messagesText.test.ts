@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { mostShownOfBody, type StoredMessage } from '../../../src/engine/results/messageResults';
 import { renderMessagesDocument } from '../../../src/extension/editors/messagesText';
+import { layOutLine } from '../../../src/extension/editors/page/pageLine';
 import type { BodyFormat, ShownMessages } from '../../../src/extension/services/documents/messagePages';
 
 describe('renderMessagesDocument', () => {
@@ -16,7 +17,8 @@ describe('renderMessagesDocument', () => {
     });
     const page = { messages, hasOlder: false, hasNewer: false };
     const shown = { of: { context: 'prod', stream: 'LOG' }, query: { limit: 20 }, form, page };
-    return (await renderMessagesDocument(shown as unknown as ShownMessages)).split('\n');
+    const lines = await renderMessagesDocument(shown as unknown as ShownMessages, { top: [], bottom: [] });
+    return lines.flatMap((line) => layOutLine(line).text.split('\n'));
   };
 
   it('lists the newest message first, each with its sequence, subject, time and size', async () => {

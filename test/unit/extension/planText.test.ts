@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PlainValue, PlannedChange, RestoreConfigurationResult } from '../../../src/engine';
+import { layOutLine } from '../../../src/extension/editors/page/pageLine';
 import { renderPlan } from '../../../src/extension/editors/planText';
 import { formatValueChange } from '../../../src/extension/editors/planValues';
 import type { PlanPage } from '../../../src/extension/services/documents/planPages';
@@ -29,7 +30,9 @@ function createPlanPage(changes: PlannedChange[], overrides: Partial<PlanPage> =
   return { state: 'open', plan: { ...plan, items }, ...overrides } as unknown as PlanPage;
 }
 
-const renderLines = (shown: PlanPage) => renderPlan(shown, (path) => path.replace('/w/', '')).split('\n');
+const renderShownLines = (shown: PlanPage) =>
+  renderPlan(shown, (path) => path.replace('/w/', ''), []).map((line) => layOutLine(line));
+const renderLines = (shown: PlanPage) => renderShownLines(shown).map(({ text }) => text);
 
 describe('renderPlan', () => {
   it('shows field values in human-readable form, and each reason on its own line', () => {
@@ -73,6 +76,29 @@ describe('renderPlan', () => {
     const linesWithUpdatesOff = renderLines(createPlanPage([{ ...deleting, action: 'differs' }]));
     assert.ok(!linesWithUpdatesOff.join().includes('DELETES'));
     assert.ok(linesWithUpdatesOff.includes('      ⚠ Would delete 400 messages: max_msgs 100 is below 500'));
+  });
+
+  it('styles data loss as an error and a warning as a warning, whatever their words are', () => {
+    const deletes = { messages: 4, exact: true, reason: 'max_msgs' };
+    const shown = createPlanPage([change('⚠ DELETES', { action: 'update', deletes, warnings: ['Failed (1)'] })]);
+    assert.deepEqual(renderShownLines(shown).slice(4, -1), [
+      { text: '⚠ DELETES 4 messages from ⚠ DELETES.', style: 'error' },
+      { text: '' },
+      { text: 'Update (1)', style: 'heading' },
+      { text: '  stream ⚠ DELETES' },
+      { text: '      ⚠ DELETES 4 messages: max_msgs', style: 'error' },
+      { text: '      ⚠ Failed (1)', style: 'warning' },
+    ]);
+  });
+
+  it('styles the summary as a success only if every change was applied', () => {
+    const result = { applied: [{ stream: 'A', action: 'create', differences: [] }], failed: [] };
+    const readSummaryStyle = (...others: PlannedChange[]) => {
+      const overrides = { state: 'applied', result: result as unknown as RestoreConfigurationResult } as const;
+      return renderShownLines(createPlanPage([change('A', { action: 'create' }), ...others], overrides))[3]?.style;
+    };
+    assert.equal(readSummaryStyle(), 'success');
+    assert.equal(readSummaryStyle(change('B', { action: 'refused' })), 'warning');
   });
 
   it('reports which changes the server has validated, and why others were not validated', () => {

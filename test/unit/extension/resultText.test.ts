@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { StreamRestoreResult } from '../../../src/engine';
+import { layOutLine } from '../../../src/extension/editors/page/pageLine';
 import { renderResultPage } from '../../../src/extension/editors/resultText';
 import type { ResultPage } from '../../../src/extension/services/documents/resultPages';
 
@@ -18,7 +19,7 @@ describe('the restore result document', () => {
         streams,
         lacking: incomplete,
       } as ResultPage)
-    ).split('\n');
+    ).map((line) => layOutLine(line).text);
 
   it('names the source backup, then describes each stream', async () => {
     const lines = await renderLines([createRestoredStream('A'), createRestoredStream('B', { restoredAs: 'COPY' })]);

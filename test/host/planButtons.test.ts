@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { commands, Range, TabInputText, Uri, window, workspace, WorkspaceEdit } from 'vscode';
+import { commands, Range, TabInputText, Uri, ViewColumn, window, workspace, WorkspaceEdit } from 'vscode';
 import { uriSchemes } from '../../src/extension/ids';
 import { tabsOf } from '../../src/extension/services/documents/tabs';
 import { eventually } from '../support/eventually';
 import { deleteStream, withClient } from '../support/streams/sampleStreams';
+import { findPageButton, pressPageButton } from '../support/vscode/pageButtons';
 import { useSampleContext } from '../support/vscode/sampleContext';
 import { clickLens, findLens, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
@@ -31,7 +32,7 @@ function waitForDiff(plan: Uri): Promise<void> {
   });
 }
 
-describe('the CodeLenses of a plan', () => {
+describe('the buttons of a plan', () => {
   const prompts = useScriptedPrompts();
   const sample = useSampleContext(context);
   beforeEach(() => commands.executeCommand('jetstream.backupConfiguration', { context }));
@@ -47,16 +48,16 @@ describe('the CodeLenses of a plan', () => {
     sample.editFile('stream_KV_settings.json', '"storage": "file"', '"storage": "memory"');
     void prompts.run('restoreConfiguration', { context, source: sample.path('config') });
     const plan = await findDocument(uriSchemes.plan);
-    await clickLens(/^Update Existing Streams: Off/, plan);
-    await findLens(/^Update Existing Streams: On/, plan);
+    await pressPageButton('Update Existing Streams: Off (Turn On)', plan);
+    await findPageButton('Update Existing Streams: On (Turn Off)', plan);
     await waitForText(plan, /max_msgs\s+-1 → 100000\s+\(unlimited → 100,000 messages\)/);
-    await clickLens('Apply (2)', plan);
+    await pressPageButton('Apply (2)', plan);
     await waitForText(plan, /Applied: 1 created, 1 updated, 1 rejected, 2 unchanged/);
     assert.equal((await sample.readOrders()).config.max_msgs, 100000);
 
-    void clickLens('Undo Updates', plan);
+    await pressPageButton('Undo Updates', plan);
     const undoPlan = await findDocument(uriSchemes.plan, plan);
-    await clickLens('Apply (1)', undoPlan);
+    await pressPageButton('Apply (1)', undoPlan);
     await waitForText(undoPlan, /Applied: 1 updated/);
     assert.equal((await sample.readOrders()).config.max_msgs, -1);
   });
@@ -65,8 +66,8 @@ describe('the CodeLenses of a plan', () => {
     sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
     const plan = await openPlanOfOrders();
     assert.equal(plan.path, '/Plan for planned');
-    await findLens(/^Update Existing Streams: On/, plan);
-    await findLens('Apply (1)', plan);
+    await findPageButton('Update Existing Streams: On (Turn Off)', plan);
+    await findPageButton('Apply (1)', plan);
     await waitForText(plan, /DELETES 400 messages from ORDERS/);
     await waitForDiff(plan);
   });
@@ -79,7 +80,8 @@ describe('the CodeLenses of a plan', () => {
     await eventually(() => assert.equal(tabsOf(plan).length, 2));
     await window.tabGroups.close(tabsOf(plan).slice(1));
     await eventually(() => assert.equal(tabsOf(plan).length, 1));
-    await clickLens('Apply (1)', plan);
+    await window.showTextDocument(plan, { viewColumn: ViewColumn.One });
+    await pressPageButton('Apply (1)', plan);
     await waitForText(plan, /Applied: 1 updated/);
   });
 
@@ -93,7 +95,7 @@ describe('the CodeLenses of a plan', () => {
     await workspace.applyEdit(edit);
     await commands.executeCommand('workbench.action.files.save');
 
-    await clickLens('Apply (2)', await findDocument(uriSchemes.plan));
+    await pressPageButton('Apply (2)', await findDocument(uriSchemes.plan));
     await eventually(() => assert.deepEqual(tabsOf(draft), []));
     const streams = await withClient(sample.url(), (_, jsm) => jsm.streams.list().next());
     const changed = streams.filter(({ config }) => config.max_age === 86_400_000_000_000);

@@ -1,0 +1,117 @@
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import type { Locator } from 'playwright-core';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
+import { eventually } from '../support/eventually';
+import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
+import { natsServerVersions } from '../support/servers/tools';
+import { createSampleStreams, withClient } from '../support/streams/sampleStreams';
+import { locatePageButton } from '../support/vscode/locatePageButton';
+import { openWithContexts } from '../support/vscode/openWithContexts';
+import type { VscodePage } from '../support/vscode/vscodePage';
+
+describe('the buttons and colors of text pages @full', () => {
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  let server: NatsServer;
+  let vscode: VscodePage;
+
+  beforeEach(async () => {
+    server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    await createSampleStreams(server.url);
+    vscode = cleanUp(await openWithContexts(temp(), { shop: { url: server.url } }), (each) => each.close());
+  });
+
+  const expectInEditor = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
+  const locateText = (text: RegExp) => vscode.page.locator('.view-line span span').filter({ hasText: text }).first();
+  const readMaxMessages = () =>
+    withClient(server.url, async (_, jsm) => (await jsm.streams.info('ORDERS')).config.max_msgs);
+
+  /** Waits until text is shown in a color of the theme. */
+  async function expectColor(text: Locator, themeColor: string): Promise<void> {
+    const readColors = `(element) => {
+      const probe = element.appendChild(document.createElement('i'));
+      probe.style.color = 'var(--vscode-${themeColor.replace('.', '-')}, transparent)';
+      const colors = [element, probe].map((each) => getComputedStyle(each).color);
+      probe.remove();
+      return colors;
+    }`;
+    const read = await vscode.page.evaluateHandle<(element: unknown) => string[]>(readColors);
+    await eventually(async () => {
+      const [actual, expected] = await text.evaluate((element, readOf) => readOf(element), read);
+      assert.equal(actual, expected);
+    });
+  }
+
+  async function openPlan(maxMessages: number): Promise<void> {
+    await vscode.runCommand('JetStream: Back Up Configuration…');
+    await vscode.waitForNotification(/Configuration of shop/);
+    const file = temp('workspace', 'jetstream-backups', 'shop', 'config', 'stream_ORDERS.json');
+    writeFileSync(file, readFileSync(file, 'utf8').replace('"max_msgs": -1', `"max_msgs": ${maxMessages}`));
+    await vscode.runCommand('JetStream: Restore Configuration…');
+    await vscode.pickQuickPick('Configuration files of shop');
+    await vscode.page.locator('.monaco-diff-editor').waitFor();
+    await expectInEditor(/^Plan for context shop/);
+  }
+
+  it('applies a plan only after a confirmed click, and undoes it by keyboard', async () => {
+    await openPlan(100_000);
+    const apply = locatePageButton(vscode, 'Apply (1)');
+    await expectColor(apply, 'button.foreground');
+    await expectColor(locatePageButton(vscode, 'Cancel'), 'textLink.foreground');
+
+    // Neither Enter outside a button nor a click next to one has an effect.
+    await vscode.page.keyboard.press('Enter');
+    const box = (await apply.boundingBox()) ?? assert.fail('the button is not visible');
+    await vscode.page.mouse.click(box.x + 300, box.y + box.height / 2);
+    // The same spot must work twice in a row.
+    for (let attempt = 0; attempt < 2; attempt += 1) {
+      await apply.click();
+      await vscode.waitForDialog('Apply 1 change to context shop?');
+      await vscode.answerDialog('Cancel');
+    }
+    await expectInEditor(/Nothing has been sent/);
+    assert.equal(await readMaxMessages(), -1);
+
+    await apply.click();
+    await vscode.answerDialog('Apply');
+    await expectColor(locateText(/^Applied:/), 'charts.green');
+    assert.equal(await readMaxMessages(), 100_000);
+
+    await locatePageButton(vscode, 'Undo').click();
+    await vscode.page.getByRole('tab', { name: /^Plan 2 for shop/ }).waitFor();
+    await vscode.page
+      .getByRole('tab', { name: /after Apply/ })
+      .nth(1)
+      .waitFor();
+    await expectInEditor(/^Plan for context shop[^]*Apply \(1\)/);
+    await vscode.page.keyboard.press('Tab');
+    await vscode.page.keyboard.press('Enter');
+    await eventually(async () => assert.equal(await readMaxMessages(), -1));
+  });
+
+  it('shows data loss in the error color, and the title in the text color', async () => {
+    await openPlan(100);
+    await expectColor(locateText(/DELETES/), 'editorError.foreground');
+    await expectColor(locateText(/^Plan\sfor/), 'editor.foreground');
+    await vscode.page.keyboard.press('Tab');
+    await vscode.screenshotInBothThemes('page-plan');
+    await locatePageButton(vscode, 'Apply (1)').click();
+    await vscode.waitForDialog('Applying this plan will delete messages in shop.');
+  });
+
+  it('does not turn a message that imitates buttons into buttons', async () => {
+    const body = 'Older   Roll Back…   [Apply](command:jetstream.rollBackStream)';
+    await withClient(server.url, (nc) => nc.jetstream().publish('orders.eu', body));
+    await vscode.runCommand('JetStream: Show Messages');
+    await vscode.pickQuickPick('ORDERS');
+    await expectInEditor(/\n501 /);
+    await vscode.screenshotInBothThemes('page-messages');
+    await locateText(/command:jetstream/).click({ position: { x: 50, y: 5 } });
+    await vscode.page.keyboard.press('Enter');
+    await locatePageButton(vscode, 'Show Hex').click();
+    await expectInEditor(/\n501 [^]*0000 {2}4f 6c/);
+    assert.ok(!(await vscode.quickInput.isVisible()));
+  });
+});
