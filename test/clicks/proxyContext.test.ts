@@ -21,11 +21,9 @@ describe('a context with a proxy in the workbench @full', () => {
     await vscode.openContainer('JetStream');
 
     await vscode.runCommand('JetStream: Add Context…');
-    await vscode.waitForInputPrompt(/^Context name/);
-    await vscode.typeInput('edge');
     await vscode.waitForInputPrompt(/^Server URLs/);
     await vscode.typeInput(`wss://127.0.0.1:${webSocketPortOf(server)}/nats`);
-    await vscode.pickQuickPick('None');
+    await vscode.pickQuickPick('More Options…');
     await vscode.quickPickRow('SOCKS5 proxy').waitFor();
     await vscode.screenshot('contexts-add-settings');
     await vscode.pickMany(['SOCKS5 proxy']);
@@ -34,7 +32,10 @@ describe('a context with a proxy in the workbench @full', () => {
     await vscode.typeInput('http://proxy');
     await vscode.waitForInputPrompt(/has a scheme other than socks5/);
     await vscode.typeInput(proxyUrl);
-    await vscode.waitForNotification('Context "edge" was saved');
+    await vscode.pickQuickPick('None');
+    await vscode.waitForInputPrompt(/^Context name/);
+    await vscode.typeInput('edge');
+    await vscode.waitForNotification('Context "edge" was saved and works');
     const saved = JSON.parse(
       readFileSync(routes.temp('config', 'nats', 'context', 'edge.json'), 'utf8'),
     ) as ContextFile;

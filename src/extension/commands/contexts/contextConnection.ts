@@ -1,21 +1,15 @@
-import {
-  connectServer,
-  listCredentialCommands,
-  isCancelled,
-  JetStreamApi,
-  messageOf,
-  resolveContext,
-  type ContextFile,
-} from '../../../engine';
+import { BackupError, connectServer, listCredentialCommands, JetStreamApi, resolveContext } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import { viewIds } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Contexts } from '../../services/contexts/contexts';
+import { signalOf } from '../../services/runs/cancellation';
 import { confirm } from '../../ui/questions/ask';
 import { describeAccount } from '../../ui/describeAccount';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { withViewProgress } from '../../ui/progress';
+import { withCancelableIndicator, withViewProgress } from '../../ui/progress';
+import type { ContextDraft } from './contextDraft';
 
 /** Matches a server's public key. An unnamed server reports the key as its name, which is not useful to show. */
 const serverPublicKeyPattern = /^N[A-Z2-7]{55}$/;
@@ -34,18 +28,9 @@ export class ContextConnectionPrompts {
    * @returns Whether the context may connect.
    */
   async allowPrograms(context: string): Promise<boolean> {
-    return await this.confirmPrograms(context, await this.contexts.programsToAllow(context));
-  }
-
-  private async confirmPrograms(context: string, programs: readonly string[]): Promise<boolean> {
+    const programs = await this.contexts.programsToAllow(context);
     if (programs.length === 0) return true;
-    const question =
-      programs.length === 1
-        ? t('Allow context "{0}" to run a program to read its credentials?', context)
-        : t('Allow context "{0}" to run programs to read its credentials?', context);
-    const consentNote = t('You will be asked again only if the programs or their arguments change.');
-    const detail = `${programs.map(escapeInvisible).join('\n')}\n\n${consentNote}`;
-    if (!(await confirm(question, detail, t('Allow')))) return false;
+    if (!(await confirmPrograms(context, programs))) return false;
     await this.contexts.consent.allow(this.contexts.store.path(context), programs);
     return true;
   }
@@ -78,23 +63,42 @@ export class ContextConnectionPrompts {
     }
   }
 
-  /** Tests the connection with context settings that are not saved yet, and shows the result. */
-  async testUnsaved(context: string, file: ContextFile): Promise<void> {
-    try {
-      const programs = listCredentialCommands(file);
-      const isAllowed = this.contexts.consent.isAllowed(this.contexts.store.path(context), programs);
-      if (!isAllowed && !(await this.confirmPrograms(context, programs))) return;
-      const settings = await resolveContext(context, file, { allowPrograms: programs.length > 0 });
-      const connection = await connectServer(settings, { purpose: 'transfer' });
-      const serverDescription = await JetStreamApi.open(connection)
+  /**
+   * Connects with the settings of a draft, and returns a description of the server and the account. Stores nothing:
+   * consent for credential programs is recorded in the draft.
+   *
+   * @throws BackupError if the test fails, and `cancelled` if the user cancels it or does not allow a program.
+   */
+  async testDraft(draft: ContextDraft): Promise<string> {
+    const { name, allowedPrograms } = draft;
+    const { file, kept: storedSecrets } = draft.buildFileAndSecrets();
+    const fields = { ...file, ...storedSecrets };
+    const programs = listCredentialCommands(fields);
+    const newPrograms = programs.filter((program) => !allowedPrograms.has(program));
+    if (!this.contexts.consent.isAllowed(this.contexts.store.path(name), newPrograms)) {
+      if (!(await confirmPrograms(name, programs)))
+        throw new BackupError('cancelled', t('The credentials cannot be read unless you allow the program.'));
+      for (const program of programs) allowedPrograms.add(program);
+    }
+    return await withCancelableIndicator(t('Testing the connection to {0}', name), async (token) => {
+      const signal = signalOf(token);
+      const settings = await resolveContext(name, fields, { allowPrograms: programs.length > 0, signal });
+      const connection = await connectServer(settings, { purpose: 'transfer', signal });
+      return await JetStreamApi.open(connection)
         .then(describeServer)
         .finally(() => connection.close());
-      this.notifier.info(t('Context "{0}" connected successfully: {1}.', context, serverDescription));
-    } catch (error) {
-      // Show a plain warning without an action to edit the context, because the context form is still open.
-      if (!isCancelled(error)) this.notifier.warn(messageOf(error), this.notifier.showLogAction());
-    }
+    });
   }
+}
+
+async function confirmPrograms(context: string, programs: readonly string[]): Promise<boolean> {
+  const question =
+    programs.length === 1
+      ? t('Allow context "{0}" to run a program to read its credentials?', context)
+      : t('Allow context "{0}" to run programs to read its credentials?', context);
+  const consentNote = t('You will be asked again only if the programs or their arguments change.');
+  const detail = `${programs.map(escapeInvisible).join('\n')}\n\n${consentNote}`;
+  return await confirm(question, detail, t('Allow'));
 }
 
 async function describeServer(api: JetStreamApi): Promise<string> {

@@ -1,4 +1,5 @@
 import { type ContextFile } from '../../../engine';
+import type { Protection } from '../../services/contexts/contextGuard';
 import { secretFields, type StoredSecrets } from '../../services/contexts/secrets';
 
 /** Authentication method of a context. `other` is an nsc lookup, which the form does not prompt for. */
@@ -36,6 +37,10 @@ export class ContextDraft {
   optionalSettings: ReadonlySet<OptionalContextSetting>;
   /** Whether secrets are stored in the context file instead of VS Code's secret storage. */
   shouldKeepSecretsInFile: boolean;
+  /** Protection to add to the user settings when the context is saved. */
+  addedProtection: Protection = 'none';
+  /** Credential programs that the user allowed for a connection test. The consent is stored with the context. */
+  readonly allowedPrograms = new Set<string>();
 
   /**
    * Creates a draft from the fields of a context file.
@@ -59,11 +64,6 @@ export class ContextDraft {
   text(field: string): string {
     const value = this.file[field];
     return typeof value === 'string' ? value : '';
-  }
-
-  /** Whether the user entered a secret that needs to be stored securely. */
-  get hasSecret(): boolean {
-    return secretFields.some((field) => fieldsByCredentialsKind[this.kind].includes(field) && this.text(field) !== '');
   }
 
   /**

@@ -1,13 +1,14 @@
 import { commands, Uri } from 'vscode';
-import { BackupError } from '../../../engine';
+import { BackupError, listCredentialCommands } from '../../../engine';
 import type { ContextEditor } from '../../services/contexts/contextEditor';
 import type { Contexts } from '../../services/contexts/contexts';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import type { Command } from '../options/command';
+import { completeContextForm } from './completeContextForm';
 import type { ContextConnectionPrompts } from './contextConnection';
 import { ContextDraft } from './contextDraft';
-import { promptForContextSettings } from './contextForm';
+import { ContextForm } from './contextForm';
 import { readContextOptions } from '../options/contextOptions';
 import type { ContextPrompts } from './contextPrompts';
 import { getSingleContext } from '../options/selection';
@@ -21,12 +22,8 @@ export interface ContextCommandServices {
   notifier: Notifier;
 }
 
-export function createAddContextCommand({
-  contexts,
-  editor,
-  connection,
-  notifier,
-}: ContextCommandServices): Command<'addContext'> {
+export function createAddContextCommand(services: ContextCommandServices): Command<'addContext'> {
+  const { contexts, editor } = services;
   return {
     run: async (options) => {
       const { name, given: givenFields } = readContextOptions(options);
@@ -34,33 +31,19 @@ export function createAddContextCommand({
     },
     prompt: async () => {
       const { entries, selected } = await contexts.list();
-      const draft = new ContextDraft('');
+      // The form prompts for the name last. Until then, validation messages use this one.
+      const draft = new ContextDraft(t('new'));
       const existingNames = new Set(entries.map((entry) => entry.name));
-      if (
-        !(await promptForContextSettings(
-          t('Add Context'),
-          draft,
-          createConnectionTest(draft, connection),
-          existingNames,
-        ))
-      )
-        return;
-      const { file, kept: storedSecrets } = draft.buildFileAndSecrets();
-      await editor.save(draft.name, file, { mustBeNew: true, kept: storedSecrets });
+      const form = new ContextForm(t('Add Context'), draft, { existingNames });
+      const isSaved = await completeAndSave(form, services, { mustBeNew: true });
       // Select the new context if none is selected yet, as is the case for the first one.
-      if (selected === undefined) await editor.select(draft.name);
-      offerConnectionTest(notifier, connection, draft.name);
+      if (isSaved && selected === undefined) await editor.select(draft.name);
     },
   };
 }
 
-export function createEditContextCommand({
-  contexts,
-  editor,
-  prompts,
-  connection,
-  notifier,
-}: ContextCommandServices): Command<'editContext'> {
+export function createEditContextCommand(services: ContextCommandServices): Command<'editContext'> {
+  const { contexts, editor, prompts } = services;
   return {
     run: async (options) => {
       const { name, given: givenFields } = readContextOptions(options);
@@ -73,24 +56,33 @@ export function createEditContextCommand({
       if (entry === undefined) throw new BackupError('contextNotFound', t('Context "{0}" no longer exists.', name));
       if (entry.file === undefined) return void (await commands.executeCommand('vscode.open', Uri.file(entry.path)));
       const draft = new ContextDraft(name, entry.file, await editor.storedSecrets(name, entry.file));
-      if (
-        !(await promptForContextSettings(t('Edit Context {0}', name), draft, createConnectionTest(draft, connection)))
-      )
-        return;
-      const { file, kept: storedSecrets } = draft.buildFileAndSecrets();
-      await editor.save(name, file, { kept: storedSecrets });
-      offerConnectionTest(notifier, connection, name);
+      const protection = contexts.guard.protectionOf(name);
+      const form = new ContextForm(t('Edit Context {0}', name), draft, { protection });
+      await completeAndSave(form, services, { mustBeNew: false });
     },
   };
 }
 
-function createConnectionTest(draft: ContextDraft, connection: ContextConnectionPrompts): () => Promise<void> {
-  return async () => {
-    const { file, kept: storedSecrets } = draft.buildFileAndSecrets();
-    await connection.testUnsaved(draft.name, { ...file, ...storedSecrets });
-  };
-}
-
-function offerConnectionTest(notifier: Notifier, connection: ContextConnectionPrompts, name: string): void {
-  notifier.info(t('Context "{0}" was saved.', name), { title: t('Test Connection'), run: () => connection.test(name) });
+/** Shows the form, tests the connection and saves the context. Returns false if the user cancels. */
+async function completeAndSave(
+  form: ContextForm,
+  { contexts, editor, connection, notifier }: ContextCommandServices,
+  { mustBeNew }: { mustBeNew: boolean },
+): Promise<boolean> {
+  const outcome = await completeContextForm(form, connection);
+  if (outcome === undefined) return false;
+  const { name, addedProtection, allowedPrograms } = form.draft;
+  const { file, kept } = form.draft.buildFileAndSecrets();
+  // Protect the context first, so that it never exists without its protection.
+  if (addedProtection !== 'none') await contexts.guard.protect(name, addedProtection);
+  const programs = listCredentialCommands({ ...file, ...kept }).filter((program) => allowedPrograms.has(program));
+  if (programs.length > 0) await contexts.consent.allow(contexts.store.path(name), programs);
+  await editor.save(name, file, { mustBeNew, kept });
+  if (outcome.server === undefined) {
+    const testAction = { title: t('Test Connection'), run: () => connection.test(name) };
+    notifier.info(t('Context "{0}" was saved without a successful connection test.', name), testAction);
+  } else {
+    notifier.info(t('Context "{0}" was saved and works: {1}.', name, outcome.server));
+  }
+  return true;
 }

@@ -1,4 +1,4 @@
-import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
+import { ConfigurationTarget, EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import { BackupError, readOnlyContextError } from '../../../engine';
 import { t } from '../../ui/l10n';
 import { Disposables } from '../disposables';
@@ -39,6 +39,13 @@ export class ContextGuard implements Disposable {
   protectionOf(context: string): Protection {
     if (matchesAny(this.settings.readOnlyContexts(), context)) return 'readOnly';
     return matchesAny(this.settings.protectedContexts(), context) ? 'protected' : 'none';
+  }
+
+  /** Adds a context to the user setting that lists the protected or the read-only contexts. */
+  async protect(context: string, protection: Exclude<Protection, 'none'>): Promise<void> {
+    const setting = protection === 'readOnly' ? 'readOnlyContexts' : 'protectedContexts';
+    const names = new Set([...this.settings[setting](), context]);
+    await workspace.getConfiguration('jetstream').update(setting, [...names], ConfigurationTarget.Global);
   }
 
   /** Returns whether a connection may be opened without the user requesting it. */

@@ -49,7 +49,7 @@ export class Contexts implements Disposable {
     readonly store: ContextStore,
     readonly secrets: ContextSecrets,
     readonly consent: ProgramConsent,
-    private readonly guard: ContextGuard,
+    readonly guard: ContextGuard,
     log: Log,
   ) {
     this.owned.add(

@@ -9,23 +9,30 @@ import {
   rememberAnswer,
 } from './backNavigation';
 
-export type { Choice, Step, StepButton, TextStep } from './inputs';
+export type { Choice, PickStep, Step, TextStep } from './inputs';
 
 /**
  * Shows a sequence of prompts. Each has a Back button, except for the first if the command has shown no earlier prompt.
  *
  * @param steps Returns the full list of steps based on the answers so far. Each answer is passed to its step's `apply`.
  * An answer may change later steps but never earlier ones.
+ * @param options Set `hasCounter` to false if the answers add steps, so that the user does not see a growing total.
  * @returns Whether the user completed all steps.
  */
-export async function runPromptSteps(title: string, steps: () => readonly Step[]): Promise<boolean> {
+export async function runPromptSteps(
+  title: string,
+  steps: () => readonly Step[],
+  { hasCounter = true } = {},
+): Promise<boolean> {
   let index = 0;
   for (;;) {
     const currentSteps = steps();
     const step = currentSteps[index];
     if (step === undefined) return true;
     const question = [title, step.prompt].join('\n');
-    const position = { title, step: index + 1, total: currentSteps.length, hasBackButton: index > 0 || canGoBack() };
+    const totalSteps = currentSteps.length;
+    const counter = hasCounter && totalSteps > 1 ? { step: index + 1, totalSteps } : undefined;
+    const position = { title, counter, hasBackButton: index > 0 || canGoBack() };
     const answer = await showStep(step, position, {
       replayed: takeReplayedAnswer(question),
       prefilled: getPreviousAnswer(question),

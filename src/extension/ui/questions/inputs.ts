@@ -22,18 +22,8 @@ export interface Choice<T> extends QuickPickItem {
 /** The items of a quick pick. While a promise is pending, the quick pick is shown with a busy indicator. */
 export type Choices<T> = readonly Choice<T>[] | Promise<readonly Choice<T>[]>;
 
-/** A button in the title bar of a prompt. Clicking it leaves the prompt open with its current input. */
-export interface StepButton {
-  /** Name of a VS Code theme icon. */
-  icon: string;
-  title: string;
-  /** Runs the button's action. Never rejects. */
-  run(): Promise<void>;
-}
-
 interface BaseStep {
   prompt: string;
-  buttons?: readonly StepButton[];
 }
 
 /** A step that prompts for a line of text. */
@@ -74,8 +64,8 @@ export type Step = TextStep | PickStep<any> | MultiPickStep<any>;
 /** Position of a prompt within a sequence of prompts. */
 export interface StepPosition {
   title: string;
-  step: number;
-  total: number;
+  /** Number of the prompt and of all prompts. Undefined if no counter is shown. */
+  counter: { step: number; totalSteps: number } | undefined;
   hasBackButton: boolean;
 }
 
@@ -114,7 +104,7 @@ async function showInputBox(
     return { value: replayed };
   }
   const input = window.createInputBox();
-  Object.assign(input, buildCommonInputProperties(step, position), {
+  Object.assign(input, buildCommonInputProperties(position), {
     prompt: sanitizeLine(withLocalTimes(step.prompt)),
     value: typeof prefilled === 'string' ? prefilled : (step.value ?? ''),
     password: step.secret === true,
@@ -128,7 +118,7 @@ async function showInputBox(
     if (text === input.value) input.validationMessage = problem === undefined ? undefined : sanitizeLine(problem);
     return problem === undefined;
   };
-  return await waitForAnswer(input, step, (done, withFileDialog) => {
+  return await waitForAnswer(input, (done, withFileDialog) => {
     input.onDidChangeValue(() => void validateInput());
     input.onDidAccept(async () => {
       if (!(await validateInput())) return;
@@ -155,7 +145,7 @@ async function showQuickPick<T>(
   if (step.kind === 'tick' ? replayed !== undefined : replayedChoices.length > 0)
     return applySelection(step, replayedChoices);
   const picker = window.createQuickPick<Choice<T>>();
-  Object.assign(picker, buildCommonInputProperties(step, position), {
+  Object.assign(picker, buildCommonInputProperties(position), {
     placeholder: sanitizeLine(withLocalTimes(step.prompt)),
     matchOnDescription: true,
     matchOnDetail: true,
@@ -169,7 +159,7 @@ async function showQuickPick<T>(
   // If the items are already available, add and preselect them before the user can press Enter.
   if (!(choices instanceof Promise)) fillQuickPick(picker, step, choices.map(sanitizeItem), prefilled);
   let isFilled = !(choices instanceof Promise);
-  return await waitForAnswer(picker, step, async (done) => {
+  return await waitForAnswer(picker, async (done) => {
     picker.onDidAccept(() => {
       if (!isFilled || (step.kind === 'pick' && picker.selectedItems.length === 0)) return;
       done(applySelection(step, picker.selectedItems));
@@ -224,20 +214,17 @@ function itemKeyOf({ label, detail = '' }: QuickPickItem): string {
  * Returns the properties shared by all prompts. A prompt stays open when it loses focus, so that the user can copy an
  * address or password from another window.
  */
-function buildCommonInputProperties(
-  { buttons = [] }: BaseStep,
-  { title, step, total, hasBackButton }: StepPosition,
-): Partial<QuickInput> & { buttons: readonly QuickInputButton[] } {
+function buildCommonInputProperties({
+  title,
+  counter,
+  hasBackButton,
+}: StepPosition): Partial<QuickInput> & { buttons: readonly QuickInputButton[] } {
   return {
     title: sanitizeLine(title),
     ignoreFocusOut: true,
-    buttons: [...(hasBackButton ? [QuickInputButtons.Back] : []), ...buttons.map(toQuickInputButton)],
-    ...(total > 1 ? { step, totalSteps: total } : {}),
+    buttons: hasBackButton ? [QuickInputButtons.Back] : [],
+    ...counter,
   };
-}
-
-function toQuickInputButton({ icon, title }: StepButton): QuickInputButton {
-  return { iconPath: new ThemeIcon(icon), tooltip: title };
 }
 
 /**
@@ -249,7 +236,6 @@ type WithFileDialog = (work: () => Promise<void>) => Promise<void>;
 /** Shows an input until one of its events provides an answer. Closing the input cancels it. */
 async function waitForAnswer(
   input: QuickInput & Pick<QuickPick<QuickPickItem>, 'onDidTriggerButton'>,
-  { buttons = [] }: BaseStep,
   listen: (done: (answer: Answer) => void, withFileDialog: WithFileDialog) => unknown,
 ): Promise<Answer> {
   let isFileDialogOpen = false;
@@ -265,14 +251,7 @@ async function waitForAnswer(
   try {
     return await new Promise<Answer>((resolve, reject) => {
       input.onDidHide(() => isFileDialogOpen || resolve('cancel'));
-      input.onDidTriggerButton(async (button) => {
-        if (button === QuickInputButtons.Back) return resolve('back');
-        const pressed = buttons.find(({ title }) => title === button.tooltip);
-        if (pressed === undefined) return;
-        input.busy = true;
-        await pressed.run();
-        input.busy = false;
-      });
+      input.onDidTriggerButton((button) => button === QuickInputButtons.Back && resolve('back'));
       input.show();
       Promise.resolve(listen(resolve, withFileDialog)).catch(reject);
     });
