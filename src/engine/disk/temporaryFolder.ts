@@ -29,7 +29,7 @@ let nextFileNumber = 1;
 
 /**
  * Creates a temporary folder that is removed at the latest when the process exits. Also removes the folders of killed
- * processes.
+ * processes, and ends the programs that still work in them.
  *
  * @param action Verb phrase for error messages, such as "unpack backup.tgz".
  * @throws BackupError `fileAccess`
@@ -112,11 +112,8 @@ async function removeAbandonedFolders(): Promise<void> {
     const path = join(tmpdir(), name);
     if (!purposes.some((purpose) => isInTemporaryFolder(purpose, path)) || ownFolders.has(path)) continue;
     // The folder can belong to another user.
-    if (!(await isAbandoned(path).catch(() => false))) continue;
-    if (isInTemporaryFolder('drill', path)) {
-      if (await mayOwnerBeSuspended(path).catch(() => true)) continue;
-      await endOrphanedProcess(path);
-    }
+    if (!(await isAbandoned(path).catch(() => false)) || (await mayOwnerBeSuspended(path).catch(() => true))) continue;
+    await endOrphanedProcess(path);
     await rm(path, removeOptions).catch(() => undefined);
   }
 }
