@@ -33,6 +33,7 @@ export { parseJson, stringifyJson } from './util/json/losslessJson';
 export { stringifyRedacted } from './util/json/stringifyRedacted';
 export { RepeatedNameError } from './util/json/repeatedName';
 export { isServerTime } from './util/serverTime';
+export { isPlainVersion } from './util/serverVersion';
 export { isSubjectFilter } from './util/subjectFilter';
 export {
   hasPatternsOrExclusions,

@@ -11,6 +11,11 @@ export function isServerPatchAtLeast(version: string, older: [number, number], n
   return isServerVersionAtLeast(version, ...(isServerVersionAtLeast(version, newer[0]) ? newer : older));
 }
 
+/** Returns whether a text is a release number, and so is safe in a URL and as a folder name. */
+export function isPlainVersion(text: string): boolean {
+  return /^\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(text);
+}
+
 /** Returns the minor number of a 2.x server version, or 0 if the version cannot be parsed. */
 export function minorVersionOf(version: string): number {
   return Number(/^v?2\.(\d+)\./.exec(version)?.[1] ?? 0);

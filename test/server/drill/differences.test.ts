@@ -3,8 +3,11 @@ import { headers, AckPolicy, RetentionPolicy } from 'nats';
 import type { MessageRecord } from '../../../src/engine/archive/messages/messageRecord';
 import { readMessages } from '../../../src/engine/archive/messages/readSections';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
-import { drillBackup } from '../../../src/engine/jobs/drill/drillBackup';
+import { checkStreams } from '../../../src/engine/jobs/drill/checkStreams';
+import { planIsolatedRestore, runIsolatedRestore } from '../../../src/engine/jobs/drill/isolatedRestore';
 import { selectBackups } from '../../../src/engine/jobs/drill/selectBackups';
+import { withDrillServer } from '../../../src/engine/jobs/drill/server/drillServer';
+import { classifyFindings } from '../../../src/engine/jobs/drill/streamResult';
 import type { PlannedUpload } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { buildVerifyTask } from '../../../src/engine/jobs/verify/archiveStatistics';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
@@ -13,8 +16,9 @@ import { compareMessages } from '../../../src/engine/transfer/drill/compareMessa
 import { StreamReader } from '../../../src/engine/transfer/drill/streamReader';
 import { MessageReader } from '../../../src/engine/transfer/messageReader';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
-import { backUpAll, streamOf } from '../../support/engine/drillRun';
+import { backUpAll } from '../../support/engine/drillRun';
 import { plainSettings, workerFile } from '../../support/engine/engineRun';
+import { eventually } from '../../support/eventually';
 import { eachServer } from '../../support/servers/eachServer';
 import { hasArchiveV2, natsServerPath } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -42,8 +46,19 @@ eachServer('the comparison of a drill @full', (server, version) => {
       await jsm.consumers.add('LOG', { durable_name: 'reader', ack_policy: AckPolicy.Explicit });
       for await (const message of await (await js.consumers.get('LOG', 'reader')).fetch({ max_messages: 5 }))
         await message.ackAck();
+      for (const [name, retention] of [
+        ['QUEUE', RetentionPolicy.Workqueue] as const,
+        ['INTEREST', RetentionPolicy.Interest] as const,
+      ]) {
+        await jsm.streams.add({ name, retention });
+        await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+        for (let seq = 1; seq <= 20; seq++) await js.publish(name, `body ${seq}`);
+        for await (const message of await (await js.consumers.get(name, 'worker')).fetch({ max_messages: 10 }))
+          if (message.seq % 2 === 0) await message.ackAck();
+        await eventually(async () => assert.equal((await jsm.streams.info(name)).state.messages, 15));
+      }
       set = await backUpAll(server().url, folder('first'));
-      await jsm.streams.deleteMessage('LOG', 7, false);
+      for (const name of ['LOG', 'QUEUE', 'INTEREST']) await jsm.streams.deleteMessage(name, 7, false);
       laterSet = await backUpAll(server().url, folder('later'));
     });
   });
@@ -59,8 +74,8 @@ eachServer('the comparison of a drill @full', (server, version) => {
     const connection = await connectServer(plainSettings(server().url), { purpose: 'transfer', signal });
     try {
       const reader = await StreamReader.open(await JetStreamApi.open(connection), stream, true);
-      const expiry = { now: 0n, maxAge: 0n, appliesTtl: false };
-      const { differences, missing, extra } = await compareMessages(readChanged(), reader, { lastSeq: 600n, expiry });
+      const task = { lastSeq: 600n, expiry: { now: 0n, maxAge: 0n, appliesTtl: false } };
+      const { differences, missing, extra } = await compareMessages(readChanged(), reader, task, () => false);
       return { differences: differences.map(({ what }) => what), missing: missing.count, extra: extra.count };
     } finally {
       await connection.close();
@@ -86,25 +101,22 @@ eachServer('the comparison of a drill @full', (server, version) => {
     });
   }
 
-  /** Runs a drill of the later set in which the expectation about stream LOG is changed after the plan. */
-  async function drillChanged(source: string, change: (upload: PlannedUpload) => PlannedUpload) {
-    const request = { source, streams: ['LOG'], parallel: 1, workerFile };
-    const [backup] = (await selectBackups(request, signal)).backups;
-    const result = await drillBackup(
-      backup!,
-      { version, path: natsServerPath(version) },
-      {
-        ...{ parallel: 1, workerFile, signal, emit: () => undefined },
-        changePlan: (plan) => ({
-          ...plan,
-          streams: plan.streams.map((each) => {
-            const upload = change(each.upload!);
-            return { ...each, upload, expected: { ...each.expected, messages: upload.summary.messages } };
-          }),
-        }),
-      },
-    );
-    const { outcome, differences } = streamOf(result, 'LOG');
+  /** Runs the steps of a drill, but changes the expectation about the stream after the plan. */
+  async function drillChanged(source: string, change: (upload: PlannedUpload) => PlannedUpload, stream = 'LOG') {
+    const run = { parallel: 1, workerFile, signal, emit: () => undefined };
+    const backup = (await selectBackups({ ...run, source, streams: [stream] }, signal)).backups[0]!;
+    const [findings] = await withDrillServer(natsServerPath(version), signal, async (drillServer) => {
+      const original = await planIsolatedRestore(backup, drillServer, run);
+      const streams = original.streams.map((each) => {
+        const upload = change(each.upload!);
+        const { messages, consumers } = upload.summary;
+        return { ...each, upload, expected: { ...each.expected, messages, consumers: consumers.length } };
+      });
+      const plan = { ...original, streams };
+      const restored = await runIsolatedRestore(backup, plan, drillServer, run);
+      return await checkStreams(plan, restored, { server: drillServer, downloads: { toLocal: (task) => task } }, run);
+    });
+    const { outcome, differences } = classifyFindings(findings!, { isOtherVersion: false, serverFailure: undefined });
     return [outcome, ...differences.map(({ what }) => what)];
   }
 
@@ -122,8 +134,8 @@ eachServer('the comparison of a drill @full', (server, version) => {
     });
   }
 
-  for (const [outcome, threshold] of Object.entries({ failed: 3600e9, passed: 5e9 })) {
-    it(`has ${outcome} if a consumer with an inactive_threshold of ${threshold / 1e9} s is missing`, async () => {
+  for (const [outcome, threshold] of Object.entries({ failed: 3600e9, passed: 1 })) {
+    it(`has ${outcome} if a consumer with an inactive_threshold of ${threshold} ns is missing`, async () => {
       const [found] = await drillChanged(set, (upload) => {
         const [saved] = upload.summary.consumers;
         const missing = { ...saved!, name: 'watcher', config: { inactive_threshold: threshold } };
@@ -134,14 +146,21 @@ eachServer('the comparison of a drill @full', (server, version) => {
   }
 
   /** Uploads the later archive, which lacks message 7, but compares the stream with the earlier one. */
-  async function drillWithLostMessage(summary: Partial<PlannedUpload['summary']> = {}) {
-    const complete = (await inspectSource(set)).streams.find(({ name }) => name === 'LOG');
-    return await drillChanged(laterSet, (upload) => ({
+  async function drillWithLostMessage(summary: Partial<PlannedUpload['summary']> = {}, stream = 'LOG') {
+    const complete = (await inspectSource(set)).streams.find(({ name }) => name === stream);
+    const change = (upload: PlannedUpload) => ({
       ...upload,
       summary: { ...upload.summary, ...summary },
       download: { path: upload.source.archivePath, sha256: upload.sha256 },
       source: { ...upload.source, archivePath: complete?.archivePath ?? '', sha256: complete?.sha256 ?? '' },
-    }));
+    });
+    return await drillChanged(laterSet, change, stream);
+  }
+
+  for (const stream of ['QUEUE', 'INTEREST']) {
+    it(`does not attribute the loss of an unacknowledged message of ${stream} to its retention`, async () => {
+      assert.deepEqual(await drillWithLostMessage({ messages: 15 }, stream), ['failed', 'message 7']);
+    });
   }
 
   it('fails if the restored stream lacks a message of the archive', async () => {

@@ -150,7 +150,11 @@ for (const version of natsServerVersions.filter((each) => isServerVersionAtLeast
         each.close(),
       );
       const api = await JetStreamApi.open(connection);
-      const reply = { state: (await api.streamInfo('QUEUE')).state, clockAhead: 0 };
+      const reply = {
+        state: (await api.streamInfo('QUEUE')).state,
+        clockAhead: 0,
+        recoveryStartTime: performance.now(),
+      };
       const { differences, explained } = await compareRestoredStream(api, expected, upload ?? assert.fail(), reply);
       assert.deepEqual([differences, explained.length], [[], 1]);
     });

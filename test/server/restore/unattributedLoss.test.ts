@@ -44,7 +44,7 @@ eachServerTiered(
       });
       const summary = { ...saved.state, format: 'v1', exact: true, consumers: [] };
       const upload = { summary, config: saved.config, source: { missingConsumers: [], state: {} } };
-      const reply = { state: (await api.streamInfo(name)).state, clockAhead: 0 };
+      const reply = { state: (await api.streamInfo(name)).state, clockAhead: 0, recoveryStartTime: performance.now() };
       return await compareRestoredStream(
         api,
         statisticsOfState(saved.state),

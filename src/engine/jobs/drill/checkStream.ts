@@ -7,7 +7,6 @@ import { formatBytes } from '../../util/formatBytes';
 import type { PlannedUpload } from '../restore/plan/restorePlan';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import { evaluateComparison } from './evaluateComparison';
-import { explainConsumerDifferences } from './explainConsumerDifferences';
 import { probeWrite } from './probeWrite';
 import { createStreamResult, type StreamFindings } from './streamResult';
 
@@ -38,13 +37,10 @@ export async function checkStream(
       throw new BackupError('timeout', `Stream ${name} was restored, but not compared. ${notComparedBecause}`);
     const comparison = await compare(buildDrillTask(api, upload));
     const consumers = await api.listConsumers(name);
-    const saved = [...upload.summary.consumers, ...upload.source.missingConsumers];
-    const reported = explainConsumerDifferences(differences, saved, consumers);
     const evaluation = evaluateComparison(upload, actual, comparison, consumers, api.rules);
     const { compared, wouldExpire, bucket } = comparison;
     findings.comparedMessages = compared;
-    findings.differences = [...reported.differences, ...evaluation.differences];
-    findings.explained = [...explained, ...reported.explained];
+    findings.differences = [...differences, ...evaluation.differences];
     findings.notes.push(...evaluation.notes);
     if (wouldExpire.byMaxAge + wouldExpire.byTtl > 0) findings.wouldExpire = wouldExpire;
     if (bucket !== undefined) findings.readEntries = bucket.entries;
@@ -63,6 +59,8 @@ function buildDrillTask(api: JetStreamApi, { source, summary, rewritten }: Plann
     archive: buildVerifyTask(source),
     lastSeq: summary.lastSeq,
     hasOddMessages: summary.oddMessages !== undefined,
+    retention: config.retention ?? 'limits',
+    recreatedConsumers: source.missingConsumers,
     expiry: {
       now: BigInt(Date.now() + 1) * 1_000_000n,
       maxAge: BigInt(config.max_age ?? 0),

@@ -8,8 +8,8 @@ import type { PlannedUpload } from '../restore/plan/restorePlan';
 
 /**
  * Separates the real differences of a comparison from those that every restore of the backup has. The restore has
- * already checked that limits, retention or TTLs explain a different message count, so that many messages may be missing
- * or added, but no more.
+ * already checked that a different message count has a cause, so that many messages may be missing because of limits, or
+ * added, but no more.
  *
  * @param actual The stream's statistics right after the restore.
  * @param consumers The stream's consumers after the comparison.
@@ -17,24 +17,23 @@ import type { PlannedUpload } from '../restore/plan/restorePlan';
 export function evaluateComparison(
   upload: PlannedUpload,
   actual: StreamFigures,
-  { differences, missing, dropped, extra, bucket }: DrillTaskResult,
+  { differences, missing, dropped, unneeded, extra, bucket }: DrillTaskResult,
   consumers: readonly ConsumerInfo[],
   rules: ServerRules,
 ): { differences: Difference[]; notes: string[] } {
-  const { summary, config, source } = upload;
+  const { summary, config } = upload;
   const newMessages = Math.max(0, Number(BigInt(actual.lastSeq) - summary.lastSeq));
   const removed = summary.messages + newMessages - actual.messages;
-  // An interest stream removes the messages of a consumer that the server deletes for inactivity.
-  const hasLostInterest =
-    config.retention === 'interest' && consumers.length < summary.consumers.length + source.missingConsumers.length;
   // The restore's check allows for every message with a TTL, but `missing` already excludes the expired ones.
-  const maxMissing = Math.min(Math.max(0, removed - dropped), countRemovableMessages(upload, rules));
-  const isMissingExplained = missing.count <= maxMissing || hasLostInterest;
+  const removals = predictLimitRemovals({ summary, sent: config, now: Date.now(), rules });
+  const maxRemovedByLimits = removals.reduce((sum, { messages }) => sum + messages, 0);
+  const isMissingExplained = missing.count <= Math.min(Math.max(0, removed - dropped), maxRemovedByLimits);
   const isExtraExplained = extra.count <= Math.max(0, -removed);
   const notes = [
     ...(isMissingExplained && missing.count > 0
-      ? [`The server removed ${countOf(missing.count, 'message')} because of the stream's limits or retention.`]
+      ? [`The server removed ${countOf(missing.count, 'message')} because of the stream's limits.`]
       : []),
+    ...(unneeded > 0 ? [`The server removed ${countOf(unneeded, 'message')} that no consumer needs.`] : []),
     ...(isExtraExplained && extra.count > 0
       ? [`${countOf(extra.count, 'message')} that the original server had removed reappeared.`]
       : []),
@@ -50,13 +49,6 @@ export function evaluateComparison(
     ],
     notes,
   };
-}
-
-/** Returns the maximum number of messages that a stream's limits or retention can remove during its restore. */
-function countRemovableMessages({ summary, config }: PlannedUpload, rules: ServerRules): number {
-  if (config.retention === 'workqueue' || config.retention === 'interest') return Infinity;
-  const removals = predictLimitRemovals({ summary, sent: config, now: Date.now(), rules });
-  return removals.reduce((sum, { messages }) => sum + messages, 0);
 }
 
 function describeUnmatched({ count, firstSeq }: UnmatchedMessages, expected: string, actual: string): Difference {

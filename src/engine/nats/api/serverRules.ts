@@ -34,6 +34,11 @@ export interface ServerRules {
    * start of the block and cannot read past a gap. Compaction creates such blocks on 2.4 and on 2.10 and later.
    */
   readsPastSequenceGaps: boolean;
+  /**
+   * Whether the restore of a V2 archive keeps the messages of an interest stream if a consumer starts after the next
+   * sequence (2.15.3+). Older servers purge the stream and report success.
+   */
+  keepsMessagesBeforeLateConsumer: boolean;
   /** Newest `index.db` version that the server accepts in a V1 archive, or 0 if it accepts none (before 2.10). */
   streamIndexVersion: number;
   restoreWindow: RestoreWindow;
@@ -159,6 +164,7 @@ function buildRules(version: string): ServerRules {
     readsTombstones: isVersionAtLeast(10),
     snapshotSuspendsLimits: !isVersionAtLeast(10),
     readsPastSequenceGaps: isVersionAtLeast(9, 21),
+    keepsMessagesBeforeLateConsumer: isVersionAtLeast(15, 3),
     streamIndexVersion: indexVersionMinors.filter((minor) => isVersionAtLeast(minor)).length,
     discardNewKeepsAll: isVersionAtLeast(10),
     requiresExclusiveRestore: isVersionAtLeast(10),

@@ -14,15 +14,17 @@ export const maxDifferences = 10;
 /**
  * Compares every message of an archive with a stream, in one pass over both. Holds one batch of each in memory.
  *
+ * @param isUnneeded Returns whether the stream's retention policy allows the server to remove a message.
  * @throws BackupError of the archive or the reader
  */
 export async function compareMessages(
   archive: MessageBatches,
   reader: Pick<StreamReader, 'read'>,
   { lastSeq, expiry }: Pick<DrillTask<unknown>, 'lastSeq' | 'expiry'>,
+  isUnneeded: (message: MessageRecord) => boolean,
 ): Promise<MessageComparison> {
   const result: MessageComparison = {
-    ...{ compared: 0, differences: [], dropped: 0, missing: { count: 0 }, extra: { count: 0 } },
+    ...{ compared: 0, differences: [], dropped: 0, unneeded: 0, missing: { count: 0 }, extra: { count: 0 } },
     wouldExpire: { byMaxAge: 0, byTtl: 0 },
   };
   /** The messages that were read but not yet compared, last first. */
@@ -48,6 +50,7 @@ export async function compareMessages(
         result.compared += 1;
         if (result.differences.length < maxDifferences) result.differences.push(...findDifferences(saved, live));
       } else if (hasTtlPassed) result.dropped += 1;
+      else if (isUnneeded(saved)) result.unneeded += 1;
       else addUnmatched(result.missing, seq);
     }
   }

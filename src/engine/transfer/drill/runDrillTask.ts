@@ -9,6 +9,7 @@ import { trackProgress, type TaskContext } from '../buckets/taskContext';
 import type { DrillTask, DrillTaskResult } from '../threads/drillTask';
 import type { VerifyTask } from '../threads/transferTasks';
 import { compareMessages } from './compareMessages';
+import { createRetentionTest } from './createRetentionTest';
 import { readBucket } from './readBucket';
 import { StreamReader } from './streamReader';
 
@@ -16,18 +17,20 @@ import { StreamReader } from './streamReader';
 export async function runDrillTask(task: DrillTask<VerifyTask>, context: TaskContext): Promise<DrillTaskResult> {
   const { stream, settings } = task;
   const archive = await context.openArchive(task.archive);
+  const isUnneeded = await createRetentionTest(task, archive);
   const connection = await connectServer(settings, { purpose: 'transfer', signal: context.signal });
   try {
     const api = await JetStreamApi.open(connection);
     const reader = await StreamReader.open(api, stream, !task.hasOddMessages);
-    const comparison = await compareMessages(readWithProgress(archive, stream, context), reader, task);
+    const comparison = await compareMessages(readWithProgress(archive, stream, context), reader, task, isUnneeded);
     await reader.close();
     const bucket = bucketOf(stream);
     if (bucket === undefined) return comparison;
     const backup = await ArchivedBucket.open(bucket, task.archive.archivePath, archive);
     // A mirror or a renamed stream stores the subjects of another bucket.
     const server = await (await ServerBucket.open(api, bucket, true)).withStoredSubjects();
-    return { ...comparison, bucket: await readBucket(backup, server, comparison.missing.count + comparison.dropped) };
+    const { missing, dropped, unneeded } = comparison;
+    return { ...comparison, bucket: await readBucket(backup, server, missing.count + dropped + unneeded) };
   } finally {
     await connection.close();
   }

@@ -1,4 +1,4 @@
-import type { ConnectionSettings } from '../../model';
+import type { ConnectionSettings, ConsumerSnapshot } from '../../model';
 import type { ExpiredMessages } from '../../results/drillResults';
 import type { Difference } from '../../results/runResults';
 
@@ -27,6 +27,9 @@ export interface DrillTask<Verification> {
   lastSeq: bigint;
   /** Whether the archive has subjects or headers that could break the protocol if a consumer delivered them. */
   hasOddMessages: boolean;
+  retention: string;
+  /** The consumers that the restore created because the archive lacks them. */
+  recreatedConsumers: readonly ConsumerSnapshot[];
   expiry: ExpiryRules;
 }
 
@@ -41,10 +44,12 @@ export interface MessageComparison {
   compared: number;
   /** The first differences between such messages. */
   differences: Difference[];
-  /** Messages that the server lacks, except for those whose TTL has passed. */
+  /** Messages that the server lacks, except for the dropped and unneeded ones. */
   missing: UnmatchedMessages;
   /** Number of messages that the server lacks and whose TTL has passed. */
   dropped: number;
+  /** Number of messages that the server lacks and that the stream's retention policy allows it to remove. */
+  unneeded: number;
   /** Messages that the archive lacks. */
   extra: UnmatchedMessages;
   wouldExpire: ExpiredMessages;

@@ -78,6 +78,18 @@ describe('a stream that the server does not restore identically', () => {
     const reason = 'no consumer needs the removed messages';
     assert.deepEqual(explained?.[0], { what: 'messages', expected: '4', actual: '2', because: reason });
   });
+  it(`equals its backup on nats-server ${newestVersion} if a consumer starts after the last message @full`, async () => {
+    const start = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 100 };
+    await runRoundTrip(
+      newestVersion,
+      RetentionPolicy.Limits,
+      async (nc, jsm) => {
+        await publish(nc, 'odd.1', 5);
+        await jsm.consumers.add('ODD', { durable_name: 'LATER', ack_policy: AckPolicy.Explicit, ...start });
+      },
+      async (_, jsm) => assert.equal((await jsm.consumers.info('ODD', 'LATER')).delivered.stream_seq, 99),
+    );
+  });
   it(`resumes at an earlier sequence on nats-server ${oldestVersion} without consumers missing new messages`, async () => {
     const { backup, warnings, explained } = await runRoundTrip(
       oldestVersion,

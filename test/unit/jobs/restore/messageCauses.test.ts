@@ -3,7 +3,14 @@ import {
   explainMessageDifference,
   type RestoredStream,
 } from '../../../../src/engine/jobs/restore/upload/messageCauses';
-import type { ArchiveFormat, ConsumerInfo, MessagePart, StreamConfig, StreamState } from '../../../../src/engine/model';
+import type {
+  ArchiveFormat,
+  ConsumerInfo,
+  ConsumerSnapshot,
+  MessagePart,
+  StreamConfig,
+  StreamState,
+} from '../../../../src/engine/model';
 
 const now = Date.parse('2026-11-25T12:00:00Z');
 const minute = 60_000_000_000;
@@ -23,18 +30,21 @@ interface ExplainOptions {
   above?: number;
   bytes?: number;
   discardNewKeepsAll?: boolean;
+  /** Consumers that the archive and the restored stream both have. */
+  saved?: ConsumerSnapshot[];
 }
 
 describe('explaining message differences between a restored stream and its archive', () => {
   const explain = (sent: Partial<StreamConfig>, remaining: number, options: ExplainOptions = {}, exact = true) => {
     const { format = 'v1', lastSeq = 200n, delivered = 0, expiring = 0, above = 0, bytes = 100 * remaining } = options;
+    const { saved = [] } = options;
     const position = { ackFloor: { consumer: 0n, stream: 0n }, ackPending: 0, redelivered: 0 };
     const consumer = { name: 'C', position: { ...position, delivered: { consumer: BigInt(delivered), stream: 0n } } };
     const spread = { parts, abovePerSubject: { messages: above, exact: true } };
     const stream: RestoredStream = {
-      summary: { format, messages: 200, firstSeq: 1n, expiring, bytes: 20_000, exact, consumers: [], spread },
+      summary: { format, messages: 200, firstSeq: 1n, expiring, bytes: 20_000, exact, consumers: saved, spread },
       sent: { name: 'S', ...sent },
-      consumers: [consumer as ConsumerInfo],
+      consumers: [consumer, ...saved] as ConsumerInfo[],
       now,
       rules: { discardNewKeepsAll: options.discardNewKeepsAll ?? true },
     };
@@ -56,6 +66,20 @@ describe('explaining message differences between a restored stream and its archi
     assert.equal(explain({ max_age: 120 * minute }, 60), 'max_age is 2 h');
     assert.equal(explain({ max_age: 120 * minute }, 59), 'unexplained');
     assert.equal(explain({ max_age: 30 * minute }, 0), 'max_age is 30 min');
+  });
+
+  it('does not attribute the loss of messages that one consumer of an interest stream needs to another consumer', () => {
+    const createConsumer = (name: string, stream: bigint, config = {}) => {
+      const pair = { consumer: 0n, stream };
+      return { name, config, position: { delivered: pair, ackFloor: pair, ackPending: 0, redelivered: 0 } };
+    };
+    const explainFor = (config: object, remaining: number) => {
+      const saved = [createConsumer('AHEAD', 200n), createConsumer('BEHIND', 50n, config)];
+      return explain({ retention: 'interest' }, remaining, { saved });
+    };
+    assert.equal(explainFor({}, 150), 'no consumer needs the removed messages');
+    assert.equal(explainFor({}, 149), 'unexplained');
+    assert.equal(explainFor({ filter_subject: 'rare' }, 10), 'no consumer needs the removed messages');
   });
 
   it('attributes no missing messages to limits if discard is "new", except on the oldest servers', () => {

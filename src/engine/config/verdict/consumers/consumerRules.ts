@@ -20,7 +20,8 @@ import {
   checkConsumerReplicas,
   checkReplicasMatchStream,
 } from './consumerLimitRules';
-import { checkWorkQueueConsumerUpdate, filterSubjectsOf, checkWorkQueueConsumer } from './consumerWorkQueue';
+import { filterSubjectsOf } from '../../fields/consumerSettings';
+import { checkWorkQueueConsumerUpdate, checkWorkQueueConsumer } from './consumerWorkQueue';
 
 /**
  * Rules for creating or updating any consumer, applied if the server did not validate the configuration itself, as in

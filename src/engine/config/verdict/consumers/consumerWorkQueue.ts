@@ -1,3 +1,4 @@
+import { filterSubjectsOf } from '../../fields/consumerSettings';
 import { subjectsOverlap } from '../../names/subjects';
 import { isServerPatchAtLeast, isServerVersionAtLeast } from '../../../util/serverVersion';
 import { createViolation, type RuleInput, type RuleViolation } from '../server/ruleContext';
@@ -64,11 +65,4 @@ function checkFilterOverlap(
     );
   }
   return undefined;
-}
-
-/** Returns a consumer's filter subjects. An empty array means all subjects of the stream. */
-export function filterSubjectsOf(consumer: RuleInput['desired']): string[] {
-  const filterSubjects = stringArrayField(consumer, 'filter_subjects');
-  const filterSubject = stringField(consumer, 'filter_subject');
-  return filterSubjects.length > 0 ? filterSubjects : filterSubject === '' ? [] : [filterSubject];
 }

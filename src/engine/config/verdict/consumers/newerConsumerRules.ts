@@ -3,7 +3,7 @@ import { subjectsOverlap } from '../../names/subjects';
 import { integerField, objectField, stringArrayField, stringField } from '../server/normalForm';
 import { collectViolations, type ConfigurationRule, type RuleInput, type RuleViolation } from '../server/ruleContext';
 import { isSubjectSubset, isValidSubject } from '../server/subjectChecks';
-import { filterSubjectsOf } from './consumerWorkQueue';
+import { filterSubjectsOf } from '../../fields/consumerSettings';
 import { maxFlowControlHeartbeatNanos, minFlowControlHeartbeatNanos } from './storedConsumer';
 
 /**

@@ -1,4 +1,4 @@
-import { filterSubjectsOf } from '../../../config/verdict/consumers/consumerWorkQueue';
+import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import {
   integerField,
   objectField,

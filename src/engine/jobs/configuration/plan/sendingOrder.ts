@@ -1,6 +1,6 @@
 import { entityKey } from '../../../config/names/entityKey';
 import { sortByDependencies, originStreamNamesOf } from '../../../config/names/origins';
-import { filterSubjectsOf } from '../../../config/verdict/consumers/consumerWorkQueue';
+import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import { AccountStreams, reservationOf } from '../../../config/verdict/server/accountStreams';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';

@@ -1,5 +1,5 @@
 import { subjectsOverlap } from '../../../config/names/subjects';
-import { filterSubjectsOf } from '../../../config/verdict/consumers/consumerWorkQueue';
+import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import { predictStoredConsumer } from '../../../config/verdict/consumers/storedConsumer';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integerField } from '../../../config/verdict/server/normalForm';

@@ -8,6 +8,7 @@ import { renameWithRetry } from '../../../disk/renameWithRetry';
 import { createTemporaryFile } from '../../../disk/temporaryFolder';
 import { BackupError, isBackupError, messageOf } from '../../../errors';
 import { throwIfAborted } from '../../../util/abort';
+import { isPlainVersion } from '../../../util/serverVersion';
 import { readZipEntry } from './readZipEntry';
 
 const officialReleasesUrl = 'https://github.com/nats-io/nats-server/releases/download';
@@ -27,11 +28,6 @@ export interface Release {
   /** Path of the program in the file. */
   entry: string;
   programName: string;
-}
-
-/** Returns whether a text is a release number, and so is safe in a URL and as a folder name. */
-export function isPlainVersion(text: string): boolean {
-  return /^\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(text);
 }
 
 export function programNameOf(platform: string): string {

@@ -5,8 +5,8 @@ import { delimiter, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
 import { BackupError } from '../../../errors';
 import { raceWithAbort } from '../../../util/abort';
-import { minorVersionOf, olderVersionOf } from '../../../util/serverVersion';
-import { downloadRelease, isPlainVersion, locateRelease, programNameOf } from './downloadRelease';
+import { isPlainVersion, minorVersionOf, olderVersionOf } from '../../../util/serverVersion';
+import { downloadRelease, locateRelease, programNameOf } from './downloadRelease';
 
 const versionTimeoutMs = 30_000;
 

@@ -15,6 +15,7 @@ import { checkMessageIds } from './checkMessageIds';
 import { checkPlacement } from './checkPlacement';
 import { checkQuota } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
+import { checkConsumerStarts } from './checkConsumerStarts';
 import { describeLaterEffects } from './laterEffects';
 import { predictLimitRemovals, describeLimitRemovals } from './limitRemovals';
 import { checkMessages } from './messageChecks';
@@ -35,6 +36,7 @@ export async function checkAgainstServer(
   const { config, summary, state, missingConsumers } = stream;
   const consumers = [...summary.consumers, ...missingConsumers];
   checkArchive(config, summary, server.rules);
+  checkConsumerStarts(stream, server.rules);
   assertNoPublishedCommands(config, consumers, server.apiPrefix);
   assertNoRollupRisk(config, consumers, server);
   checkReplicas(config, server);

@@ -1,3 +1,4 @@
+import { configuredStartSequence, inactiveThresholdMsOf } from '../../../config/fields/consumerSettings';
 import { isServerOwnedConsumer, isSourcingConsumer } from '../../../config/names/serverOwned';
 import { isBackupError } from '../../../errors';
 import type {
@@ -14,7 +15,7 @@ import { toStreamState } from '../../../nats/api/replies';
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
 import { findRollup } from './findRollup';
 import { explainMessageDifference, type RestoredStream } from './messageCauses';
-import { configuredStartSequence, resumeAfterSequence, isWorkQueue } from './recreateConsumers';
+import { resumeAfterSequence, isWorkQueue } from './recreateConsumers';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { hasLostLastSequence } from '../../run/announcedState';
 import { hasNoConsumers } from '../../run/hasNoConsumers';
@@ -34,6 +35,8 @@ export interface RestoreSuccessReply {
   state: StreamState;
   /** Milliseconds by which the server's clock is ahead of this machine's. */
   clockAhead: number;
+  /** Value of `performance.now()` at which the upload ended. The server starts the consumers only after that. */
+  recoveryStartTime: number;
 }
 
 interface RestoreComparison {
@@ -117,23 +120,30 @@ async function readAndCompareOnce(
       `reports ${state.consumerCount}. ${listing.message}`;
     return { comparison: { ...comparison, notComparedBecause }, unsettled: 0 };
   }
-  const { differences, explained, earlyConsumers, unsettled } = compareConsumers(expected, upload, info, listed);
+  const ageMs = performance.now() - reply.recoveryStartTime;
+  const { differences, explained, earlyConsumers, unsettled } = compareConsumers(expected, upload, info, listed, ageMs);
   comparison.differences.push(...differences);
   comparison.explained.push(...explained);
   return { comparison: { ...comparison, earlyConsumers }, unsettled };
 }
 
+/** @param ageMs Longest time for which the restored consumers can have run. */
 function compareConsumers(
   expected: StreamFigures,
   { source, summary }: PlannedUpload,
   { state, config }: StreamInfo,
   consumers: readonly ConsumerInfo[],
+  ageMs: number,
 ) {
   const recreated = source.missingConsumers;
   const live = new Map(consumers.map((consumer) => [consumer.name, consumer]));
+  const hasExpired = ({ name, config }: ConsumerSnapshot) => !live.has(name) && inactiveThresholdMsOf(config) <= ageMs;
+  const expiredCount = summary.consumers.filter(hasExpired).length;
   const positions = summary.consumers.map((saved) => {
     const found = live.get(saved.name);
-    const because = found === undefined ? undefined : explainPositionChange(saved, found.position, state.firstSeq);
+    const because = hasExpired(saved)
+      ? 'the server deletes a consumer that has no client after its inactive_threshold'
+      : found && explainPositionChange(saved, found.position, state.firstSeq, summary.lastSeq);
     return { because, differences: compareConsumerPosition(saved, found, state.firstSeq) };
   });
   const compareStart = (saved: ConsumerSnapshot) =>
@@ -152,7 +162,7 @@ function compareConsumers(
     because === undefined ? [] : differences.map((each) => ({ ...each, because }));
   return {
     differences: [
-      ...diffValues('consumers', expected.consumers, consumers.length - automatic.length),
+      ...diffValues('consumers', expected.consumers - expiredCount, consumers.length - automatic.length),
       ...unsettled,
       ...added.filter((consumer) => !isAutomatic(consumer)).flatMap(describeAdded),
     ],
@@ -249,11 +259,17 @@ function explainPositionChange(
   { config, position: saved }: ConsumerSnapshot,
   live: ConsumerPosition,
   firstSeq: bigint,
+  lastSeq: bigint,
 ): string | undefined {
   // A standalone server resets a sourcing consumer to its ack floor when it loads the consumer (2.14+).
   if (isSourcingConsumer(config) && live.delivered.consumer === 0n && live.delivered.stream <= saved.delivered.stream)
     return 'the server resets its own sourcing consumers';
   if (live.delivered.consumer > saved.delivered.consumer) return 'the consumer has been used since the restore';
+  // A V2 archive records a position beyond the end of the stream as its last sequence. The server then starts an unused
+  // consumer from its configuration again (measured on 2.15.2).
+  const isUnused = saved.delivered.consumer === 0n && live.delivered.consumer === 0n;
+  const isAtStart = live.delivered.stream === configuredStartSequence(config) - 1n;
+  if (isUnused && isAtStart && live.delivered.stream > lastSeq) return 'its configured start is after the last message';
   // Measured on 2.15.2: the messages above the ack floor are redelivered.
   const isReset = live.delivered.consumer === 0n && live.delivered.stream < firstSeq;
   if (isReset && saved.ackFloor.stream < firstSeq - 1n) {

@@ -1,3 +1,4 @@
+import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import type { ArchiveSummary, ConsumerInfo, StreamState } from '../../../model';
 import type { StreamFigures } from '../../../results/runResults';
 import { predictLimitRemovals, type ArchiveWithLimits, type LimitRemoval } from '../checks/limitRemovals';
@@ -155,7 +156,8 @@ function explainExtraMessages({ summary }: RestoredStream): string | undefined {
  * are saved last and may have acknowledged messages that the archive still contains. Other messages precede the start
  * of every consumer.
  */
-function estimateConsumerRemovals({ summary, sent, consumers }: RestoredStream): RemovalCause {
+function estimateConsumerRemovals(stream: RestoredStream): RemovalCause {
+  const { summary, sent, consumers } = stream;
   const saved = new Map(summary.consumers.map(({ name, position }) => [name, position]));
   let [consumedSinceRestore, consumedBeforeBackup] = [0, 0];
   if (removesAckedMessages(sent)) {
@@ -172,5 +174,18 @@ function estimateConsumerRemovals({ summary, sent, consumers }: RestoredStream):
     consumedSinceRestore > 0
       ? 'messages have been consumed since the restore'
       : 'no consumer needs the removed messages';
-  return { maxRemoved: consumedSinceRestore + consumedBeforeBackup, cause };
+  const maxRemoved = Math.min(consumedSinceRestore + consumedBeforeBackup, countPassedByAll(stream));
+  return { maxRemoved, cause };
+}
+
+/** Returns the number of sequences that every unfiltered consumer of an interest stream has passed. It needs the rest. */
+function countPassedByAll({ summary, sent, consumers = [] }: RestoredStream): number {
+  if (sent.retention !== 'interest') return Infinity;
+  const live = new Map(consumers.map(({ name, position }) => [name, position]));
+  return summary.consumers.reduce((min, { name, config, position }) => {
+    const current = live.get(name);
+    if (current === undefined || filterSubjectsOf(config).length > 0) return min;
+    const passed = [position, current].map(({ delivered }) => Number(delivered.stream - summary.firstSeq) + 1);
+    return Math.min(min, Math.max(0, ...passed));
+  }, Infinity);
 }

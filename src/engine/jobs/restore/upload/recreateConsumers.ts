@@ -1,4 +1,5 @@
 import { adaptConsumer } from '../../../config/fields/adaptConsumer';
+import { configuredStartSequence } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { messageOf } from '../../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, JsonObject, JsonValue, StreamConfig } from '../../../model';
@@ -107,10 +108,4 @@ export function resumeAfterSequence({ config, position }: ConsumerSnapshot): big
   const beforeStart = configuredStartSequence(config) - 1n;
   const lastProcessedSeq = beforeStart > ackFloor.stream ? beforeStart : ackFloor.stream;
   return isUnused || lastProcessedSeq > delivered.stream ? delivered.stream : lastProcessedSeq;
-}
-
-/** Returns the start sequence of a consumer configuration, or 1 if it has none. */
-export function configuredStartSequence({ deliver_policy: policy, opt_start_seq: start }: ConsumerConfig): bigint {
-  const hasStartSequence = policy === 'by_start_sequence' && (typeof start === 'number' || typeof start === 'bigint');
-  return hasStartSequence ? BigInt(start) : 1n;
 }

@@ -68,15 +68,17 @@ export class StreamRestorer {
     if (uploadResult.error === undefined) {
       await lock.release();
       this.reportUpload(name, uploadResult);
-      return await this.compareWithBackup(planned, upload, uploadResult);
+      const recoveryStartTime = performance.now() - 1000 * uploadResult.recoverSeconds;
+      return await this.compareWithBackup(planned, upload, { ...uploadResult, recoveryStartTime });
     }
+    const recoveryStartTime = performance.now();
     const possibleLeftover = classifyLeftover(uploadResult, upload.summary.format, this.api.clustered);
     const completedState = possibleLeftover === 'all' ? await this.awaitCompletedRestore(planned, upload) : undefined;
     if (completedState !== undefined) {
       const text = `${uploadResult.error.message} However, the server had already received all of stream ${name} and restored it.`;
       this.emit({ kind: 'message', level: 'warning', text });
       await lock.release();
-      return await this.compareWithBackup(planned, upload, { state: completedState, clockAhead: 0 });
+      return await this.compareWithBackup(planned, upload, { state: completedState, clockAhead: 0, recoveryStartTime });
     }
     const confirmed = this.request.cleanUp.includes(name);
     const abortSignal = confirmed ? this.cleanupSignal : this.querySignal;

@@ -1,0 +1,23 @@
+import type { ConsumerConfig, JsonObject } from '../../model';
+
+/** The threshold of an ephemeral consumer that specifies none, in milliseconds. */
+const defaultThresholdMs = 5000;
+
+/** Returns the time in milliseconds after which a server deletes a consumer that has no client, or `Infinity`. */
+export function inactiveThresholdMsOf(config: ConsumerConfig): number {
+  const thresholdNs = Number(config['inactive_threshold'] ?? 0);
+  if (thresholdNs > 0) return thresholdNs / 1e6;
+  return config.durable_name === undefined ? defaultThresholdMs : Infinity;
+}
+
+/** Returns the start sequence of a consumer configuration, or 1 if it has none. */
+export function configuredStartSequence({ deliver_policy: policy, opt_start_seq: start }: ConsumerConfig): bigint {
+  const hasStartSequence = policy === 'by_start_sequence' && (typeof start === 'number' || typeof start === 'bigint');
+  return hasStartSequence ? BigInt(start) : 1n;
+}
+
+/** Returns a consumer's filter subjects. An empty array means all subjects of the stream. */
+export function filterSubjectsOf({ filter_subject: single, filter_subjects: list }: JsonObject): string[] {
+  const filters = Array.isArray(list) ? list.filter((filter) => typeof filter === 'string') : [];
+  return filters.length === 0 && typeof single === 'string' && single !== '' ? [single] : filters;
+}

@@ -1,0 +1,78 @@
+import { readFreeDiskBytes } from '../../disk/freeSpace';
+import { withPlannedCopies } from '../../disk/packed/sharedCopies';
+import { BackupError } from '../../errors';
+import type { StreamRestoreResult } from '../../results/runResults';
+import { formatBytes } from '../../util/formatBytes';
+import { planRestore } from '../restore/plan/planRestore';
+import { discardRestorePlan, type RestorePlan, type RestoreRequest } from '../restore/plan/restorePlan';
+import { uploadStreams } from '../restore/upload/uploadStreams';
+import { forwardRunEvents, type InterimRunEvent } from '../run/forwardRunEvents';
+import type { DrillRun } from './drillRequest';
+import { drillOverrides, isolatePlan } from './isolatePlan';
+import type { SelectedBackup } from './selectBackups';
+import type { DrillServer } from './server/drillServer';
+
+/** Verifies a backup and plans its restore into a drill's server. */
+export async function planIsolatedRestore(
+  backup: SelectedBackup,
+  server: DrillServer,
+  run: DrillRun,
+): Promise<RestorePlan> {
+  const planning = planRestore(buildRequest(backup, server, run), run.signal);
+  return isolatePlan(await forwardRunEvents(planning, forwardProgressTo(run)));
+}
+
+/**
+ * Runs a plan on a drill's server, and then discards the plan's temporary files.
+ *
+ * @throws BackupError `diskFull`, or an error that ends the whole restore.
+ */
+export async function runIsolatedRestore(
+  backup: SelectedBackup,
+  plan: RestorePlan,
+  server: DrillServer,
+  run: DrillRun,
+): Promise<StreamRestoreResult[]> {
+  const archives = plan.streams.flatMap(({ upload }) => upload?.source.archivePath ?? []);
+  const { streams } = await withPlannedCopies(archives, async () => {
+    await assertEnoughSpace(plan, server.folder);
+    const uploading = uploadStreams(buildRequest(backup, server, run), plan, run.signal);
+    return await forwardRunEvents(uploading, forwardProgressTo(run));
+  }).finally(() => discardRestorePlan(plan));
+  return streams;
+}
+
+function buildRequest(
+  { source, streams }: SelectedBackup,
+  { settings }: DrillServer,
+  { parallel, workerFile }: DrillRun,
+): RestoreRequest {
+  return {
+    ...{ settings, source, streams: streams.map(({ name }) => name), parallel, workerFile },
+    ...{ existing: 'fail', overrides: drillOverrides, inactive: true, cleanUp: [] },
+  };
+}
+
+/** Drops the restore's messages. The results repeat them, and their advice concerns a real server. */
+function forwardProgressTo({ emit }: DrillRun): (event: InterimRunEvent) => void {
+  return (event) => void (event.kind === 'progress' && emit(event));
+}
+
+/** @throws BackupError `diskFull` */
+async function assertEnoughSpace({ streams }: RestorePlan, folder: string): Promise<void> {
+  const summaries = streams.flatMap(({ upload }) =>
+    upload?.config.storage === 'memory' ? [] : (upload?.summary ?? []),
+  );
+  const stored = summaries.reduce(
+    (sum, { format, bytes, uncompressedBytes }) => sum + (format === 'v1' ? uncompressedBytes : bytes),
+    0,
+  );
+  // A server may save an archive to disk before it unpacks it.
+  const needed = stored + summaries.reduce((max, { archiveBytes }) => Math.max(max, archiveBytes), 0);
+  const free = await readFreeDiskBytes(folder);
+  if (needed <= free) return;
+  const text =
+    `Not enough disk space: the drill needs ${formatBytes(needed)}, but the temporary folder has only ` +
+    `${formatBytes(free)} free. Drill fewer streams, or set TMPDIR to a folder on a larger disk.`;
+  throw new BackupError('diskFull', text);
+}

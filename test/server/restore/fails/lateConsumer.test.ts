@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
+import { serverRules } from '../../../../src/engine/nats/api/serverRules';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { backUpAll } from '../../../support/engine/drillRun';
+import { plainSettings, restoreRequest, runRestore } from '../../../support/engine/engineRun';
+import { withNatsServer } from '../../../support/servers/natsServer';
+import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const newestVersion = natsServerVersions.at(-1) ?? '';
+
+describe('an interest stream with a consumer that starts after its last message @full', () => {
+  const folder = useTempDir();
+
+  const backUp = (version: string) =>
+    withNatsServer({ version }, async ({ url }) => {
+      await withClient(url, async (nc, jsm) => {
+        const start = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 100 };
+        await jsm.streams.add({ name: 'ODD', retention: RetentionPolicy.Interest });
+        await jsm.consumers.add('ODD', { durable_name: 'ALL', ack_policy: AckPolicy.Explicit });
+        await jsm.consumers.add('ODD', { durable_name: 'LATE', ack_policy: AckPolicy.Explicit, ...start });
+        for (let count = 0; count < 8; count++) await nc.jetstream().publish('ODD', 'body');
+      });
+      return await backUpAll(url, folder());
+    });
+  const countMessages = (url: string) =>
+    withClient(url, async (_, jsm) => (await jsm.streams.info('ODD')).state.messages);
+
+  it('is rejected as a V2 archive, and keeps its messages if the advice is followed', async function () {
+    if (serverRules(newestVersion).keepsMessagesBeforeLateConsumer) this.skip();
+    const source = await backUp(newestVersion);
+    await withNatsServer({ version: newestVersion }, async ({ url }) => {
+      const request = restoreRequest(plainSettings(url), source);
+      const { result } = await runRestore(request);
+      assert.match(result.streams[0]?.error?.message ?? '', /remove all of its messages.* consumer LATE /);
+      await runRestore({ ...request, overrides: { config: { retention: 'limits' } } });
+      await withClient(url, async (_, jsm) => {
+        await jsm.consumers.delete('ODD', 'LATE');
+        const { config } = await jsm.streams.info('ODD');
+        await jsm.streams.update('ODD', { ...config, retention: RetentionPolicy.Interest } as typeof config);
+      });
+      assert.equal(await countMessages(url), 8);
+    });
+  });
+
+  it('keeps its messages as a V1 archive', async () => {
+    const source = await backUp(natsServerVersions.findLast((version) => !hasArchiveV2(version)) ?? '');
+    await withNatsServer({ version: newestVersion }, async ({ url }) => {
+      const [restored] = (await runRestore(restoreRequest(plainSettings(url), source))).result.streams;
+      assert.deepEqual([await countMessages(url), restored?.outcome, restored?.differences], [8, 'restored', []]);
+    });
+  });
+});
