@@ -187,7 +187,7 @@ async function writeStreamsToSet(set: BackupSetWriter, run: BackupRun): Promise<
   const consumers = saved.reduce((sum, each) => sum + getDurableConsumerConfigs(each.consumers ?? []).length, 0);
   assertFilesFitManifest({ streams: saved.length, consumers, archives: pool === undefined ? 0 : saved.length });
   if (pool === undefined) return saved;
-  return await new BackupScheduler(set, server, api, request, pool, emit, signal).run(saved);
+  return await BackupScheduler.backUpAll({ set, server, api, request, pool, emit, signal }, saved);
 }
 
 /**

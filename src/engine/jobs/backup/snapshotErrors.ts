@@ -1,7 +1,13 @@
-import type { BackupError, ErrorCode } from '../../errors';
+import { BackupError, isBackupError, type ErrorCode } from '../../errors';
+import type { StreamInfo } from '../../model';
+import { serverCodes } from '../../nats/api/apiRequest';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 
 /** Error codes for an archive that is truncated, damaged or different from what the server announced. */
 const badArchiveErrorCodes = new Set<ErrorCode>(['archiveTruncated', 'archiveDamaged', 'archiveMismatch']);
+
+/** Error codes that a snapshot can fail with if its stream is deleted. */
+const deletedStreamErrorCodes = new Set<ErrorCode>([...badArchiveErrorCodes, 'stalled', 'serverError']);
 
 /**
  * Returns whether a failed snapshot is likely to succeed if retried. Servers up to 2.14 abort a snapshot if the stream
@@ -18,4 +24,38 @@ export function isRetryableSnapshotError({ code, serverCode }: BackupError): boo
  */
 export function isConsumerUnreachable({ message }: BackupError): boolean {
   return message.includes('failed to get consumer state');
+}
+
+/** Returns whether the server rejected a snapshot because another one of the same stream is in progress. */
+export function isSnapshotInProgress(error: unknown): boolean {
+  return (
+    isBackupError(error) &&
+    error.serverCode === serverCodes.snapshotFailed &&
+    error.message.includes('snapshot in progress')
+  );
+}
+
+/**
+ * Returns whether the server may reject a snapshot of a memory stream. In a cluster this depends on the stream's
+ * leader, which may be newer than the connected server.
+ */
+export function mayRejectSnapshot(api: JetStreamApi, info: StreamInfo): boolean {
+  return info.config.storage === 'memory' && !api.rules.supportsMemorySnapshots;
+}
+
+/**
+ * Returns a `streamNotFound` error if the snapshot stalled or was truncated because the stream was deleted. Otherwise
+ * returns the original error.
+ */
+export async function diagnoseSnapshotError(
+  api: JetStreamApi,
+  info: StreamInfo,
+  error: BackupError,
+): Promise<BackupError> {
+  if (!deletedStreamErrorCodes.has(error.code)) return error;
+  const name = info.config.name;
+  const after = await api.findStream(name).catch(() => info);
+  if (after?.created === info.created) return error;
+  const text = `Stream ${name} was deleted during the backup, so its incomplete snapshot was discarded.`;
+  return new BackupError('streamNotFound', text, { cause: error });
 }

@@ -1,0 +1,191 @@
+import type { BackupSetWriter } from '../../backupSet/write/writeSet';
+import { toBackupError } from '../../errors';
+import type { StreamInfo } from '../../model';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { RunEvent, TransferProgress } from '../../progress';
+import type { BackupResult } from '../../results/runResults';
+import type { BackupTask, BackupTaskResult } from '../../transfer/threads/transferTasks';
+import { maxSmallTransfersPerWorker, type WorkerPool } from '../../transfer/threads/workerPool';
+import { retry } from '../../util/retry';
+import { Semaphore } from '../../util/semaphore';
+import { InFlightLimiter, maxSmallStreamBytes } from '../run/inFlightLimiter';
+import type { RunMeter } from '../run/runMeter';
+import type { ServerWatch } from '../run/serverWatch';
+import { acceptSnapshot, type AcceptSnapshotContext } from './acceptSnapshot';
+import type { StartedBackupRequest } from './backupRequest';
+import type { ListedStream, StreamBackup } from './buildBackupManifest';
+import type { Snapshot } from './completeSnapshot';
+import {
+  diagnoseSnapshotError,
+  isConsumerUnreachable,
+  isRetryableSnapshotError,
+  isSnapshotInProgress,
+  mayRejectSnapshot,
+} from './snapshotErrors';
+import { SnapshotWindow, type SnapshotAttempt } from './snapshotWindow';
+
+/** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */
+const defaultIdleTimeoutMs = 30_000;
+
+/**
+ * Maximum message bytes and consumers (whose state can be large) of a small stream. Many small streams are backed up
+ * concurrently, because latency would otherwise dominate.
+ */
+const smallStreamLimits = { bytes: maxSmallStreamBytes, consumers: 50 };
+/** Maximum total bytes in flight for small streams. They are buffered in memory until they are written. */
+const maxInFlightBytes = 4 * 1024 * 1024;
+const maxConcurrentTailReads = 2;
+
+/** Poll interval and timeout for waiting on another client's snapshot. A server may never release a snapshot. */
+const [busyPollIntervalMs, busyTimeoutMs] = [1000, 15 * 60_000];
+
+/** The values that all data transfers of a backup share. */
+export interface DataBackupRun {
+  set: BackupSetWriter;
+  server: ServerWatch;
+  api: JetStreamApi;
+  /** Whether the JetStream API is imported from another account. */
+  isApiImported: boolean;
+  request: StartedBackupRequest;
+  pool: WorkerPool;
+  meter: RunMeter;
+  emit: (event: RunEvent<BackupResult>) => void;
+  signal: AbortSignal;
+}
+
+interface TakenSnapshot {
+  saved: StreamBackup;
+  /** Whether the stream's files are flushed. Otherwise the caller must flush them. */
+  isFlushed: boolean;
+}
+
+/** Takes the snapshots of a backup's streams and adds them to its set. */
+export class SnapshotTaker {
+  private readonly inFlightLimiter = new InFlightLimiter({
+    streams: maxSmallTransfersPerWorker,
+    bytes: maxInFlightBytes,
+  });
+  private readonly context: AcceptSnapshotContext;
+  private readonly window: SnapshotWindow;
+
+  constructor(private readonly run: DataBackupRun) {
+    const { set, server, api, request, pool, emit, signal } = run;
+    const { settings, encryption, consumers: withConsumers } = request;
+    this.window = new SnapshotWindow(api, request);
+    this.context = {
+      ...{ set, server, api, pool, settings, encryption, withConsumers, signal },
+      tailReadSemaphore: new Semaphore(maxConcurrentTailReads),
+      log: (level, text) => emit({ kind: 'message', level, text }),
+    };
+  }
+
+  /**
+   * Takes a snapshot and retries once after a transient failure, which is common for an active stream. If the retry
+   * fails because a consumer does not respond, takes a snapshot without consumers.
+   */
+  async take(backup: ListedStream): Promise<TakenSnapshot> {
+    const name = backup.info.config.name;
+    const { consumers } = this.run.request;
+    try {
+      return await this.attemptSnapshot(backup, consumers);
+    } catch (thrown) {
+      const error = await diagnoseSnapshotError(this.run.api, backup.info, toBackupError(thrown));
+      if (mayRejectSnapshot(this.run.api, backup.info) || !isRetryableSnapshotError(error)) throw error;
+      this.context.log(
+        'warning',
+        `Retrying the backup of stream ${name}, because the first attempt failed: ${error.message}`,
+      );
+    }
+    await this.run.set.discardStream(name);
+    try {
+      return await this.attemptSnapshot(backup, consumers);
+    } catch (error) {
+      if (!consumers || !isConsumerUnreachable(toBackupError(error))) throw error;
+      this.context.log(
+        'warning',
+        `A consumer of stream ${name} is not responding. Taking a snapshot without consumers instead.`,
+      );
+    }
+    await this.run.set.discardStream(name);
+    return await this.attemptSnapshot(backup, false);
+  }
+
+  /**
+   * Takes one snapshot and adds it to the set.
+   *
+   * @param consumers Whether the snapshot includes consumers. If they were requested but are excluded, they are stored
+   * in the manifest.
+   */
+  private async attemptSnapshot(backup: ListedStream, consumers: boolean): Promise<TakenSnapshot> {
+    const name = backup.info.config.name;
+    const transfer = (attempt: SnapshotAttempt) =>
+      this.retryWhileBusy(name, () => this.transferSnapshot(backup.info, consumers, attempt));
+    const snapshot = await this.window.run(backup.info, transfer, async (text) => {
+      this.run.emit({ kind: 'message', level: 'info', text });
+      await this.run.set.discardStream(name);
+      await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
+    });
+    return { saved: await acceptSnapshot(this.context, backup, snapshot), isFlushed: snapshot.isFlushed };
+  }
+
+  /**
+   * Runs the transfer, waiting for any snapshot by another run or client to finish. Servers before 2.15 allow only one
+   * snapshot per stream at a time.
+   */
+  private async retryWhileBusy<T>(stream: string, transfer: () => Promise<T>): Promise<T> {
+    const waitStartTime = performance.now();
+    const shouldRetry = (error: unknown, attempts: number) => {
+      if (!isSnapshotInProgress(error) || performance.now() - waitStartTime > busyTimeoutMs) return false;
+      const text = `The backup of stream ${stream} is waiting for another snapshot of the stream to finish.`;
+      if (attempts === 1) this.run.emit({ kind: 'message', level: 'info', text });
+      const emptyProgress = { bytes: 0, total: 0, archiveBytes: 0, chunks: 0 };
+      this.run.emit({ kind: 'progress', progress: this.run.meter.report({ stream, phase: 'wait', ...emptyProgress }) });
+      return true;
+    };
+    const abort = { signal: this.run.signal, what: `The backup of stream ${stream}` };
+    return await retry(transfer, { delayMs: busyPollIntervalMs, abort, shouldRetry });
+  }
+
+  private async transferSnapshot(info: StreamInfo, consumers: boolean, attempt: SnapshotAttempt): Promise<Snapshot> {
+    const { settings, encryption, checkMessages, idleTimeoutMs } = this.run.request;
+    const stream = info.config.name;
+    const folder = await this.run.set.createStreamFolder(stream);
+    // The first chunk immediately follows the snapshot response, so the first progress event marks the snapshot time.
+    let takenAt: Date | undefined;
+    const task: BackupTask = {
+      kind: 'backup',
+      settings,
+      serverVersion: this.run.api.rules.version,
+      stream,
+      folder,
+      expectedBytes: info.state.bytes,
+      noConsumers: !consumers,
+      checkMessages,
+      idleTimeoutMs: idleTimeoutMs ?? defaultIdleTimeoutMs,
+      imported: this.run.isApiImported,
+      isSmall: isSmallStream(info),
+      encryption,
+      ...attempt.sizes,
+    };
+    const progress = (value: TransferProgress) => {
+      takenAt ??= new Date();
+      attempt.onProgress(value);
+      this.run.server.recordActivity();
+      this.run.emit({ kind: 'progress', progress: this.run.meter.report(value) });
+    };
+    const receive = () => this.run.pool.run(task, progress, AbortSignal.any([this.run.signal, attempt.restartSignal]));
+    const transferredBytesOf = ({ summary }: BackupTaskResult) => summary.archiveBytes;
+    const result = await (isSmallStream(info)
+      ? this.inFlightLimiter.run(info.state.bytes, receive, transferredBytesOf)
+      : receive());
+    const { chunks, summary } = result;
+    const { archiveBytes, uncompressedBytes: bytes } = summary;
+    // A small stream reports no intermediate progress.
+    this.run.meter.report({ stream, phase: 'backup', bytes, total: info.state.bytes, archiveBytes, chunks });
+    return { ...result, folder, takenAt: takenAt ?? new Date() };
+  }
+}
+
+export function isSmallStream({ state }: StreamInfo): boolean {
+  return state.bytes <= smallStreamLimits.bytes && state.consumerCount <= smallStreamLimits.consumers;
+}
