@@ -1,7 +1,6 @@
-import { createHash } from 'node:crypto';
 import { toBackupError, type BackupError, type ErrorCode } from '../../errors';
 import { inParallel } from '../../util/inParallel';
-import { readChunks } from '../../disk/archiveFile';
+import { hashFile } from '../../disk/hashFile';
 import { assertInsideFolder } from '../../disk/assertInsideFolder';
 import { isConvertedText } from '../../disk/sha256OfText';
 import { statRegularFile } from '../../disk/readJson';
@@ -78,10 +77,6 @@ async function checkFile(
     if (await isConvertedText(file, { size, sha256 })) return onRead?.(size);
     throw sizeMismatchError(file, found.size, size);
   }
-  const hash = createHash('sha256');
-  for await (const chunk of readChunks(file, { inPlace: true, ...(signal === undefined ? {} : { signal }) })) {
-    hash.update(chunk);
-    onRead?.(chunk.length);
-  }
-  if (hash.digest('hex') !== sha256 && !(await isConvertedText(file, { size, sha256 }))) throw hashMismatchError(file);
+  if ((await hashFile(file, signal, onRead)) !== sha256 && !(await isConvertedText(file, { size, sha256 })))
+    throw hashMismatchError(file);
 }

@@ -7,19 +7,9 @@ import type { FileTransferOptions, TransferredFile } from '../../storage/storage
 import { storageOf } from '../../storage/storageOf';
 import { throwIfAborted } from '../../util/abort';
 import { formatBytes } from '../../util/formatBytes';
-import { sizeMismatchError, hashMismatchError } from '../layout/mismatchErrors';
 import { parentOf } from '../layout/storedFiles';
-import { fetchConfirmed } from './fetchConfirmed';
+import { downloadFile, type RemoteFile } from './downloadFile';
 import { assertNotDeleted, listPossibleSets } from './remoteSetState';
-
-/** An archive in object storage. */
-export interface RemoteArchive {
-  /** Address of the object. */
-  path: string;
-  size: number;
-  /** SHA-256 from the manifest. Undefined if the archive is not in a set. */
-  sha256?: string | undefined;
-}
 
 /** A local copy of a remote archive, in a private temporary folder. */
 export interface DownloadedArchive extends TransferredFile, TemporaryEntry {
@@ -35,23 +25,15 @@ export interface DownloadedArchive extends TransferredFile, TemporaryEntry {
  * `cancelled`
  */
 export async function downloadArchive(
-  archive: RemoteArchive,
+  archive: RemoteFile,
   options: FileTransferOptions = {},
 ): Promise<DownloadedArchive> {
-  const { path, size, sha256 } = archive;
-  throwIfAborted(options.signal, `The download of ${path}`);
+  throwIfAborted(options.signal, `The download of ${archive.path}`);
   let file: TemporaryEntry | undefined;
-  const download = async () => {
-    await file?.remove();
-    file = await createTemporaryFile('download', `download ${path}`);
-    return { ...file, ...(await storageOf(path).download(path, file.path, options)) };
-  };
   try {
-    // Without a manifest, only a second download can confirm the content.
-    const copy = await fetchConfirmed(path, download, (fetched) => fetched.sha256 === sha256);
-    if (sha256 !== undefined && copy.sha256 !== sha256)
-      throw copy.size === size ? hashMismatchError(path) : sizeMismatchError(path, copy.size, size);
-    return { ...copy, identity: await readFileIdentity(copy.path) };
+    file = await createTemporaryFile('download', `download ${archive.path}`);
+    const copy = await downloadFile(archive, file.path, options);
+    return { ...file, ...copy, identity: await readFileIdentity(file.path) };
   } catch (error) {
     await file?.remove();
     throw await classifyFailure(archive, toBackupError(error));
@@ -74,7 +56,7 @@ export async function assertDownloadSpace(bytes: number): Promise<void> {
 }
 
 /** Keeps `fileAccess`, which a verification reports as damage, only for an object that is missing from its backup. */
-async function classifyFailure({ path, sha256 }: RemoteArchive, error: BackupError): Promise<BackupError> {
+async function classifyFailure({ path, sha256 }: RemoteFile, error: BackupError): Promise<BackupError> {
   if (error.code !== 'fileAccess') return error;
   if ((await storageOf(path).stat(path)) !== undefined)
     return new BackupError('storageUnavailable', error.message, { cause: error });

@@ -8,7 +8,8 @@ import { CopyCache, type TemporaryCopy } from '../../disk/copyCache';
 import type { FileTransferOptions } from '../../storage/storage';
 import { raceWithAbort } from '../../util/abort';
 import { readStoredFingerprint } from '../layout/storedFiles';
-import { assertDownloadSpace, downloadArchive, type DownloadedArchive, type RemoteArchive } from './downloadArchive';
+import { assertDownloadSpace, downloadArchive, type DownloadedArchive } from './downloadArchive';
+import type { RemoteFile } from './downloadFile';
 
 const copies = new CopyCache<DownloadedArchive & TemporaryCopy>();
 /** The latest request for each address. It settles when that request and all earlier ones have finished. */
@@ -20,7 +21,7 @@ const latestRequests = new Map<string, Promise<unknown>>();
  *
  * @throws BackupError An error of {@link downloadArchive}.
  */
-export function getSharedDownload(archive: RemoteArchive, options: FileTransferOptions): Promise<DownloadedArchive> {
+export function getSharedDownload(archive: RemoteFile, options: FileTransferOptions): Promise<DownloadedArchive> {
   const { path } = archive;
   const previous = latestRequests.get(path) ?? Promise.resolve();
   const request = raceWithAbort(previous, options.signal, `The download of ${path}`).then(async () => {
@@ -38,7 +39,7 @@ export function getSharedDownload(archive: RemoteArchive, options: FileTransferO
 }
 
 /** Returns an earlier copy that still has the archive's content. */
-export async function findSharedDownload({ path, sha256 }: RemoteArchive): Promise<DownloadedArchive | undefined> {
+export async function findSharedDownload({ path, sha256 }: RemoteFile): Promise<DownloadedArchive | undefined> {
   for (const copy of copies.list(path)) {
     const isCurrent =
       sha256 === undefined ? copy.version === (await readStoredFingerprint(path)) : copy.sha256 === sha256;

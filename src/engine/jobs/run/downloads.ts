@@ -1,5 +1,6 @@
 import { encryptedSuffix } from '../../backupSet/layout/layout';
-import type { DownloadedArchive, RemoteArchive } from '../../backupSet/remote/downloadArchive';
+import type { DownloadedArchive } from '../../backupSet/remote/downloadArchive';
+import type { RemoteFile } from '../../backupSet/remote/downloadFile';
 import {
   discardDownloads,
   findSharedDownload,
@@ -141,7 +142,7 @@ function toArchiveProblem(thrown: unknown): BackupError {
   throw error;
 }
 
-function noKeyError({ path }: RemoteArchive): BackupError {
+function noKeyError({ path }: RemoteFile): BackupError {
   return new BackupError(
     'keyRequired',
     `${path} is encrypted, and no private key is available. ${getKeyring().missingKeyHint}`,

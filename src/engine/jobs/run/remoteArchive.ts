@@ -1,14 +1,14 @@
 import type { SourceStream } from '../../backupSet/read/source';
-import type { RemoteArchive } from '../../backupSet/remote/downloadArchive';
+import type { RemoteFile } from '../../backupSet/remote/downloadFile';
 import { BackupError } from '../../errors';
 import type { TransferProgress } from '../../progress';
 import { isRemote } from '../../storage/address';
 
 /** The fields of a stream that describe its archive. */
 export type StreamArchive = Pick<SourceStream, 'name' | 'archivePath' | 'archiveBytes' | 'problem'> &
-  Pick<RemoteArchive, 'sha256'>;
+  Pick<RemoteFile, 'sha256'>;
 
-export type NamedArchive = RemoteArchive & { stream: string };
+export type NamedArchive = RemoteFile & { stream: string };
 
 /** Returns a stream's archive if it must be downloaded to be read. A stream with a known problem is not read. */
 export function toRemoteArchive(stream: StreamArchive): NamedArchive | undefined {

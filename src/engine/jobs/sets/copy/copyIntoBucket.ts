@@ -1,9 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { extname, join } from 'node:path';
 import { manifestName } from '../../../backupSet/layout/layout';
 import { assertCopyMatches } from '../../../backupSet/manifest/assertCopyMatches';
 import { assertDownloadSpace } from '../../../backupSet/remote/downloadArchive';
+import { downloadFile } from '../../../backupSet/remote/downloadFile';
 import { SetUpload } from '../../../backupSet/remote/setUpload';
 import { readUploadMarker } from '../../../backupSet/remote/uploadMarker';
 import { assertInsideFolder } from '../../../disk/assertInsideFolder';
@@ -13,7 +14,7 @@ import { isRemote, joinPath } from '../../../storage/address';
 import type { FileTransferOptions } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
-import { downloadFile, maxBytesInFlight, transferFiles, type SetCopy } from './setCopy';
+import { maxBytesInFlight, transferFiles, type SetCopy } from './setCopy';
 
 /**
  * Uploads a copy to object storage. After a failure, the uploaded objects remain until a retry overwrites them or they
@@ -40,8 +41,8 @@ export async function copyIntoBucket(copy: SetCopy): Promise<void> {
         await assertInsideFolder(source, join(source, file.path));
         return await uploadFile(join(source, file.path), file, options);
       }
-      const localFile = join(scratch.path, randomUUID());
-      await downloadFile(source, file, localFile, { signal });
+      const localFile = join(scratch.path, randomUUID() + extname(file.path));
+      await downloadFile({ ...file, path: joinPath(source, file.path) }, localFile, { signal });
       await uploadFile(localFile, file, options);
       await rm(localFile, { force: true });
     });

@@ -2,16 +2,17 @@ import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { formatSetFolderName, partialFolderName } from '../../../backupSet/layout/layout';
+import { downloadFile } from '../../../backupSet/remote/downloadFile';
 import { moveUnlessExists, removeWithEmptyParents } from '../../../backupSet/write/moveIntoPlace';
 import { withFileErrors } from '../../../disk/fileError';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
 import { claimFolder, ownerFile } from '../../../disk/owner';
 import { createPrivateFolder, flush } from '../../../disk/privateFile';
 import { BackupError } from '../../../errors';
-import { isRemote } from '../../../storage/address';
+import { isRemote, joinPath } from '../../../storage/address';
 import { withWorkers } from '../../../transfer/threads/workerPool';
 import { formatBytes } from '../../../util/formatBytes';
-import { alreadyExistsError, downloadFile, transferFiles, type SetCopy } from './setCopy';
+import { alreadyExistsError, transferFiles, type SetCopy } from './setCopy';
 
 /**
  * Writes a copy into a temporary folder next to its final path, and renames it.
@@ -53,7 +54,7 @@ async function downloadFiles(copy: SetCopy, folder: string): Promise<void> {
   const folders = new Set(copy.files.map(({ path }) => dirname(join(folder, path))));
   for (const each of folders) await createPrivateFolder(each);
   await transferFiles(copy, async (file, options) => {
-    await downloadFile(copy.source, file, join(folder, file.path), options);
+    await downloadFile({ ...file, path: joinPath(copy.source, file.path) }, join(folder, file.path), options);
     await flush(join(folder, file.path), 'file');
   });
   for (const each of folders) await flush(each, 'folder');

@@ -9,9 +9,10 @@ import { detectSetChanges } from '../../../backupSet/manifest/detectSetChanges';
 import type { Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { withReadLock } from '../../../backupSet/manifest/readLocks';
+import { assertNotDeleted } from '../../../backupSet/remote/remoteSetState';
 import { withFileErrors } from '../../../disk/fileError';
 import { ifExists } from '../../../disk/readJson';
-import { BackupError } from '../../../errors';
+import { BackupError, toBackupError } from '../../../errors';
 import type { RunEvent } from '../../../progress';
 import type { CopyBackupResult } from '../../../results/runResults';
 import { isRemote, joinPath } from '../../../storage/address';
@@ -80,13 +81,17 @@ async function copy(
     bytes,
     seconds: (performance.now() - startTime) / 1000,
   });
+  const explainMissingFile = async (error: unknown) => {
+    if (toBackupError(error).code === 'fileAccess') await assertNotDeleted(source);
+    throw error;
+  };
   if (await isTaken(directory)) {
     if (!acceptsExistingCopy || (await isSameSet(directory, source))) throw alreadyExistsError(directory);
-    await withReadLock(directory, () => assertIntactCopy(setCopy), signal);
+    await withReadLock(directory, () => assertIntactCopy(setCopy), signal).catch(explainMissingFile);
     return { ...buildResult(), wasAlreadyCopied: true };
   }
   if (removesLeftovers) await removeLeftovers(dirname(directory), emit, signal);
-  await (isRemote(directory) ? copyIntoBucket : copyIntoFolder)(setCopy);
+  await (isRemote(directory) ? copyIntoBucket : copyIntoFolder)(setCopy).catch(explainMissingFile);
   emit({ kind: 'progress', progress: meter.end(name) });
   const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
   emit({ kind: 'message', level: 'info', text });

@@ -1,13 +1,7 @@
-import { rm } from 'node:fs/promises';
 import { manifestName } from '../../../backupSet/layout/layout';
-import { assertCopyMatches } from '../../../backupSet/manifest/assertCopyMatches';
-import { fetchConfirmed } from '../../../backupSet/remote/fetchConfirmed';
-import { assertNotDeleted } from '../../../backupSet/remote/remoteSetState';
 import { maxConcurrentUploads } from '../../../backupSet/remote/setUpload';
-import { BackupError, toBackupError } from '../../../errors';
-import { joinPath } from '../../../storage/address';
+import { BackupError } from '../../../errors';
 import type { FileTransferOptions } from '../../../storage/storage';
-import { storageOf } from '../../../storage/storageOf';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
 import { inParallel } from '../../../util/inParallel';
 import { Semaphore } from '../../../util/semaphore';
@@ -54,34 +48,6 @@ export async function transferFiles(
     transferWithProgress,
   );
   for (const manifest of files.filter(isManifest)) await transferWithProgress(manifest);
-}
-
-/**
- * Downloads a file of a remote set and checks it against the manifest. A file that the manifest does not list is
- * downloaded twice, to detect corruption in transit.
- *
- * @returns The SHA-256 of the file.
- * @throws BackupError `archiveMismatch`; `changedMeanwhile` if the set was deleted; an error of the storage.
- */
-export async function downloadFile(
-  set: string,
-  file: CopiedFile,
-  localFile: string,
-  options: FileTransferOptions,
-): Promise<string> {
-  const path = joinPath(set, file.path);
-  const download = async () => {
-    await rm(localFile, { force: true });
-    return await storageOf(path).download(path, localFile, options);
-  };
-  const { sha256 } = await fetchConfirmed(path, download, (fetched) => fetched.sha256 === file.sha256).catch(
-    async (error: unknown) => {
-      if (toBackupError(error).code === 'fileAccess') await assertNotDeleted(set);
-      throw error;
-    },
-  );
-  await assertCopyMatches(path, file, { path: localFile, sha256 });
-  return sha256;
 }
 
 export function alreadyExistsError(directory: string): BackupError {
