@@ -164,6 +164,14 @@ describe('S3 storage behind a faulty proxy @full', () => {
     await assert.rejects(storage().upload(local('large'), `${root}/file`), { code: 'storageUnavailable' });
   });
 
+  it('starts an upload again if its ID was changed in transit', async () => {
+    const changeId = editBody((text) => text.replace(/<UploadId>\w/, '<UploadId>z'));
+    proxy().inject(({ number }) => (number === 1 ? changeId : undefined));
+    const { sha256 } = await storage().upload(local('large'), `${root}/file`);
+    assert.deepEqual([sha256, sha256Of(await s3.get(`${root}/file`))], [sha256Of(large), sha256Of(large)]);
+    assert.equal(proxy().requests.filter(({ method, query }) => method === 'POST' && query.has('uploads')).length, 2);
+  });
+
   it('aborts the unfinished uploads of a removed folder, and no others', async () => {
     const { bucket, key } = parseS3Address(root);
     for (const name of ['set/data/a b+%.s2', 'set-2/a']) {

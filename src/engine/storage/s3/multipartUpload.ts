@@ -12,6 +12,9 @@ import { abortUpload } from './removeObjects';
 /** Time in milliseconds for aborting a failed upload. It is short, because a cancellation waits for it. */
 const abortTimeoutMs = 1500;
 
+/** Error for an upload that the service does not know. Its ID was corrupted in transit, or a cleanup has aborted it. */
+export class UnknownUploadError extends BackupError {}
+
 /**
  * Uploads an object in concurrent parts, and returns its version. Aborts the upload after a failure.
  *
@@ -73,9 +76,9 @@ async function uploadParts(
   return etags;
 }
 
-function uploadPart(call: S3Call, UploadId: string, PartNumber: number, Body: Buffer): Promise<string> {
+async function uploadPart(call: S3Call, UploadId: string, PartNumber: number, Body: Buffer): Promise<string> {
   const ContentMD5 = createHash('md5').update(Body).digest('base64');
-  return call.bucket.request(call, 'PutObject', async (client, options) => {
+  const etag = await call.bucket.request(call, 'PutObject', async (client, options) => {
     const command = new UploadPartCommand({
       Bucket: call.bucket.name,
       Key: call.key,
@@ -92,27 +95,33 @@ function uploadPart(call: S3Call, UploadId: string, PartNumber: number, Body: Bu
       },
       { step: 'build' },
     );
-    const { ETag } = await client.send(command, options);
+    return await readEtag(client.send(command, options));
+  });
+  if (etag !== undefined) return etag;
+  const text = `Could not write ${call.path}: the service has discarded the unfinished upload. Try again.`;
+  throw new UnknownUploadError('storageUnavailable', text);
+}
+
+/** Returns the ETag of a reply, or undefined if the service does not know the upload. */
+async function readEtag(reply: Promise<{ ETag?: string | undefined }>): Promise<string | undefined> {
+  try {
+    const { ETag } = await reply;
     if (ETag === undefined) throw new InvalidReplyError('the service did not confirm the upload');
     return ETag;
-  });
+  } catch (error) {
+    if (serviceCodeOf(error) === 'NoSuchUpload') return undefined;
+    throw error;
+  }
 }
 
 /** Joins the parts, and returns the version of the object. */
 async function completeUpload(call: S3Call, UploadId: string, etags: string[], size: number): Promise<string> {
   const MultipartUpload = { Parts: etags.map((ETag, index) => ({ ETag, PartNumber: index + 1 })) };
   const input = { Bucket: call.bucket.name, Key: call.key, UploadId, MultipartUpload };
-  const reportedEtag = await call.bucket.request(call, 'PutObject', async (client, options) => {
-    try {
-      const { ETag } = await client.send(new CompleteMultipartUploadCommand(input), options);
-      if (ETag === undefined) throw new InvalidReplyError('the service did not confirm the upload');
-      return ETag;
-    } catch (error) {
-      // An earlier attempt may have succeeded although its reply was lost.
-      if (serviceCodeOf(error) === 'NoSuchUpload') return undefined;
-      throw error;
-    }
-  });
+  // If the upload is unknown, an earlier attempt may have succeeded although its reply was lost.
+  const reportedEtag = await call.bucket.request(call, 'PutObject', (client, options) =>
+    readEtag(client.send(new CompleteMultipartUploadCommand(input), options)),
+  );
   const partHashes = Buffer.concat(etags.map((etag) => Buffer.from(versionOf(etag), 'hex')));
   const computedVersion = `${createHash('md5').update(partHashes).digest('hex')}-${etags.length}`;
   const stored = await statObject(call);

@@ -4,10 +4,11 @@ import { open } from 'node:fs/promises';
 import { withFileErrors } from '../../disk/fileError';
 import { statRegularFile } from '../../disk/readJson';
 import { BackupError } from '../../errors';
+import { retry } from '../../util/retry';
 import type { TransferredFile } from '../storage';
 import type { S3Call } from './bucket';
 import { InvalidReplyError } from './diagnoseFailure';
-import { uploadInParts } from './multipartUpload';
+import { UnknownUploadError, uploadInParts } from './multipartUpload';
 import { md5MetadataName, versionOf } from './objectChecksum';
 import { leaseBuffer, standardPartBytes } from './partBuffers';
 
@@ -15,7 +16,19 @@ export async function writeObject(call: S3Call, text: string): Promise<void> {
   await putObject(call, Buffer.from(text));
 }
 
+/** Uploads a file. Starts again once if the service does not know the upload. */
 export async function uploadFile(
+  call: S3Call,
+  localFile: string,
+  onProgress: (bytes: number) => void,
+): Promise<TransferredFile> {
+  let reportedBytes = 0;
+  const report = (bytes: number) => onProgress((reportedBytes = Math.max(reportedBytes, bytes)));
+  const shouldRetry = (error: unknown, attempts: number) => error instanceof UnknownUploadError && attempts === 1;
+  return await retry(() => uploadFileOnce(call, localFile, report), { shouldRetry, delayMs: 0 });
+}
+
+async function uploadFileOnce(
   call: S3Call,
   localFile: string,
   onProgress: (bytes: number) => void,
