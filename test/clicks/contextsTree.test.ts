@@ -7,6 +7,7 @@ import { startNatsServer, type NatsServer } from '../support/servers/natsServer'
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { createManyStreams, createStreamsOfEveryKind } from '../support/streams/streamsOfEveryKind';
+import { locatePageButton } from '../support/vscode/locatePageButton';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
@@ -61,11 +62,6 @@ describe('Contexts view in the workbench', () => {
     await vscode.page.keyboard.press('Escape');
 
     await vscode.runCommand('JetStream: Add Context…');
-    await vscode.typeInput('shop');
-    await vscode.waitForInputPrompt(/^Context "shop" already exists\.$/);
-    await vscode.typeInput('a/b');
-    await vscode.waitForInputPrompt(/^The name contains a slash/);
-    await vscode.typeInput('clicked');
     await vscode.waitForInputPrompt(/Server URLs/);
     await vscode.typeInput('http://x');
     await vscode.waitForInputPrompt(/has a scheme other than nats/);
@@ -79,26 +75,26 @@ describe('Contexts view in the workbench', () => {
     await vscode.quickPickRow('..').waitFor();
     await vscode.page.keyboard.press('Escape');
     // The file dialog replaces the form. Closing the dialog must restore the form with its input.
-    await vscode.waitForInputPrompt(/^"creds" in context "clicked" cannot be used/);
+    await vscode.waitForInputPrompt(/^"creds" in context "new" cannot be used/);
     assert.equal(await vscode.quickInput.locator('input.input').inputValue(), '/typed/so/far');
     await vscode.screenshotInBothThemes('contexts-add-file');
     await vscode.clickQuickInputButton('Back');
+    await vscode.pickQuickPick('More Options…');
+    await vscode.pickMany(['Description']);
+    await vscode.waitForInputPrompt(/^Description/);
+    await vscode.typeInput('By hand');
     await vscode.pickQuickPick('User and password');
     await vscode.waitForInputPrompt(/^User/);
     await vscode.typeInput('shop');
     await vscode.waitForInputPrompt(/^Password/);
     await vscode.typeInput('shop');
-    await vscode.quickPickRow('In the context file').waitFor();
-    await vscode.pickQuickPick('In the context file');
-    await vscode.quickPickRow('TLS handshake first').waitFor();
-    await vscode.clickQuickInputButton('Test Connection');
-    await vscode.waitForNotification(/Context "clicked" connected successfully: nats-server/);
-    await vscode.screenshotInBothThemes('contexts-add-test');
-    await vscode.pickMany(['Description']);
-    await vscode.waitForInputPrompt(/^Description/);
-    await vscode.typeInput('By hand');
-    await vscode.clickNotification('Context "clicked" was saved.', 'Test Connection');
-    await vscode.waitForNotification(/Context "clicked" works: nats-server/);
+    await vscode.waitForInputPrompt(/^Context name/);
+    await vscode.typeInput('shop');
+    await vscode.waitForInputPrompt(/^Context "shop" already exists\.$/);
+    await vscode.typeInput('a/b');
+    await vscode.waitForInputPrompt(/^The name contains a slash/);
+    await vscode.typeInput('clicked');
+    await vscode.waitForNotification(/Context "clicked" was saved and works: nats-server/);
 
     const entries = [
       'Back Up Account…',
@@ -126,10 +122,6 @@ describe('Contexts view in the workbench', () => {
     await vscode.waitForInputPrompt(/Server URLs/);
     await vscode.typeInput(other.url);
     await vscode.pickQuickPick('None');
-    await vscode.quickPickRow('Description').waitFor();
-    await vscode.page.keyboard.press('Enter');
-    await vscode.waitForInputPrompt(/^Description/);
-    await vscode.page.keyboard.press('Enter');
     await vscode.treeRow('Contexts', `clickedselected · ${other.url}`);
     const edited = JSON.parse(readFileSync(temp('config', 'nats', 'context', 'clicked.json'), 'utf8')) as object;
     assert.deepEqual({ ...edited, user: '', password: '', url: other.url, description: 'By hand' }, edited);
@@ -144,8 +136,6 @@ describe('Contexts view in the workbench', () => {
   it("shows a stream's details and messages, then deletes a message, a consumer and the stream after typed confirmations @full", async () => {
     await createStreamsOfEveryKind(server.url, shopUser);
     const vscode = await openWorkbench();
-    const findCodeLens = (title: string) =>
-      vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();
     const expectInEditor = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
     await vscode.expandTreeRow('Contexts', /^shop/);
     await vscode.expandTreeRow('Contexts', /^ORDERS1/);
@@ -162,26 +152,24 @@ describe('Contexts view in the workbench', () => {
     }
 
     await vscode.runContextMenuEntry('Contexts', /^ORDERS1/, 'Show Messages');
-    await expectInEditor(/^Messages of Stream ORDERS in shop\s+1200 /);
+    await expectInEditor(/^Messages of Stream ORDERS in shop\D+1200 /);
     await vscode.screenshotInBothThemes('messages');
-    await findCodeLens('Older').click();
-    await expectInEditor(/in shop\s+1180 /);
-    await findCodeLens('Newer').click();
-    await expectInEditor(/in shop\s+1200 /);
-    await findCodeLens('Go to Sequence or Time').click();
+    await locatePageButton(vscode, 'Older').click();
+    await expectInEditor(/in shop\D+1180 /);
+    await locatePageButton(vscode, 'Newer').click();
+    await expectInEditor(/in shop\D+1200 /);
+    await locatePageButton(vscode, 'Go to Sequence or Time').click();
     await vscode.typeInput('7');
-    await expectInEditor(/in shop\s+26 /);
-    await findCodeLens('Show Hex').click();
+    await expectInEditor(/in shop\D+26 /);
+    await locatePageButton(vscode, 'Show Hex').click();
     await expectInEditor(/0000 {2}([0-9a-f]{2} )+/);
     await vscode.screenshotInBothThemes('messages-bytes');
-    await findCodeLens('Subject: All').click();
+    await locatePageButton(vscode, 'Subject: All').click();
     await vscode.typeInput('orders.none');
     await expectInEditor(/Subject filter: orders\.none\s+No messages found/);
     await vscode.runCommand('View: Close All Editors');
 
     await vscode.runContextMenuEntry('Contexts', /^ORDERS1/, 'Show Messages');
-    // Wait for the code lenses before clicking a line, because they shift the lines when they appear.
-    await findCodeLens('Subject: All').waitFor();
     await vscode.page.locator('.editor-instance .view-line').filter({ hasText: /^1199/ }).click();
     await vscode.runCommand('JetStream: Delete Message…');
     await vscode.page.locator('.quick-input-list .monaco-list-row.focused').filter({ hasText: '1199' }).waitFor();

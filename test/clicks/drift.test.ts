@@ -7,6 +7,7 @@ import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams, withClient } from '../support/streams/sampleStreams';
+import { locatePageButton } from '../support/vscode/locatePageButton';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
@@ -91,7 +92,8 @@ describe('configuration drift @full', () => {
     ]);
     await vscode.clickRowButton('Contexts', /^RETURNSnot/, 'Restore Configuration…');
     await eventually(async () => assert.match(await vscode.editorText(), /stream RETURNS/));
-    await vscode.page.locator('.codelens-decoration a').filter({ hasText: 'Apply (1)' }).click();
+    await locatePageButton(vscode, 'Apply (1)').click();
+    await vscode.answerDialog('Apply');
     await vscode.treeRow('Contexts', /^Configuration files1 differs · 2 without a file · 1 not on the server/);
     await vscode.treeRow('Contexts', /^RETURNS0 messages/);
     await withClient(server.url, (_, jsm) => jsm.streams.info('RETURNS'));

@@ -29,7 +29,7 @@ describe('a new installation @full', () => {
     // A command that needs a context offers to add the first one.
     await vscode.runCommand('JetStream: Back Up Account…');
     await vscode.clickNotification('There are no contexts yet', 'Add Context');
-    await vscode.waitForInputPrompt(/^Context name/);
+    await vscode.waitForInputPrompt(/^Server URLs/);
     await vscode.page.keyboard.press('Escape');
 
     const { page } = vscode;
@@ -55,14 +55,12 @@ describe('a new installation @full', () => {
     await vscode.view('Contexts').getByText('Open the walkthrough').click();
 
     await startStep('Add a context');
-    await vscode.waitForInputPrompt(/^Context name/);
-    await vscode.typeInput('shop');
     await vscode.waitForInputPrompt(/^Server URLs/);
     await vscode.typeInput(server.url);
     await vscode.pickQuickPick('None');
-    await vscode.quickPickRow('Inbox prefix').waitFor();
+    await vscode.waitForInputPrompt(/^Context name/);
     await expectCompletedSteps(0);
-    await vscode.pickMany([]);
+    await vscode.typeInput('shop');
     await vscode.waitForNotification('Context "shop" was saved');
 
     await startStep('Back up the account');

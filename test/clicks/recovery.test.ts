@@ -6,6 +6,7 @@ import { eventually } from '../support/eventually';
 import { startCluster, type Cluster } from '../support/servers/cluster';
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
+import { locatePageButton } from '../support/vscode/locatePageButton';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
@@ -97,11 +98,9 @@ describe('Recovery view in the workbench', () => {
     await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
     const expectInRunbook = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
     await expectInRunbook(/Start n3 if its disk is intact/);
-    const findCodeLens = (text: string) =>
-      vscode.page.locator('.codelens-decoration a').filter({ hasText: text }).first();
-    await findCodeLens('Back Up ORDERS').waitFor();
+    await locatePageButton(vscode, 'Back Up ORDERS').waitFor();
     await vscode.screenshotInBothThemes('runbook-lost');
-    await findCodeLens('Back Up ORDERS').click();
+    await locatePageButton(vscode, 'Back Up ORDERS').click();
 
     await vscode.clickRowButton('Recovery', /^SAVED/, 'Restore Streams…');
     await vscode.review.waitFor(/SAVED.*No response/);
@@ -118,7 +117,7 @@ describe('Recovery view in the workbench', () => {
     await expectInRunbook(/✓ \d\. ORDERS has a verified backup/);
     await expectInRunbook(/✓ \d\. SAVED is available again/);
     await vscode.treeRow('Recovery', /^shopunrecoverable: 1 · no spare server: 1.* · healthy: 1/);
-    await findCodeLens('Restore SAVED').waitFor({ state: 'detached' });
+    await locatePageButton(vscode, 'Restore SAVED…').waitFor({ state: 'detached' });
     await vscode.screenshotInBothThemes('runbook-restored');
 
     await vscode.clickRowButton('Recovery', /^shop/, 'Open Recovery Report…');

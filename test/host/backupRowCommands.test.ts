@@ -11,6 +11,7 @@ import { startNatsServer, withNatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2, natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
+import { findPageButton } from '../support/vscode/pageButtons';
 import { readLensTitles, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const [, olderVersion = '', newestVersion = ''] = natsServerVersions;
@@ -57,12 +58,12 @@ describe('commands on the rows of the Backups view', () => {
   it('show the messages of a stream in a backup', async () => {
     const { set } = await backUpSampleServer();
     await prompts.run('showMessages', streamRow(set, 'EVENTS'));
-    await eventually(async () => {
+    await eventually(() => {
       const document = window.activeTextEditor?.document;
       assert.ok(document, 'no editor is active');
-      assert.match(document.getText(), /EVENTS in Backup\s+\S+\s+59 /);
-      assert.ok((await readLensTitles(document.uri)).includes('Subject: All'));
+      assert.match(document.getText(), /EVENTS in Backup \S+\n\D+^59 /m);
     });
+    await findPageButton('Subject: All');
   });
 
   it('open the configuration of a stream with only the code lenses that compare and restore it', async () => {

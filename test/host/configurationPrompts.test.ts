@@ -6,8 +6,9 @@ import { findNewestSet } from '../../src/engine';
 import type { BackupResult } from '../../src/extension/api';
 import { eventually } from '../support/eventually';
 import { deleteStream } from '../support/streams/sampleStreams';
+import { pressPageButton } from '../support/vscode/pageButtons';
 import { useSampleContext } from '../support/vscode/sampleContext';
-import { clickLens, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
+import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const context = 'prompted';
 
@@ -75,8 +76,8 @@ describe('interactive configuration commands', () => {
       sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
       const running = prompts.run('restoreConfiguration', { context });
       await prompts.pick('Configuration files of prompted');
-      await clickLens(/^Update Existing Streams: Off/);
-      await clickLens('Apply (2)');
+      await pressPageButton('Update Existing Streams: Off (Turn On)');
+      await pressPageButton('Apply (2)');
       await prompts.notification(/Configuration of prompted: 1 created, 1 updated/);
       await running;
     });
@@ -90,10 +91,10 @@ describe('interactive configuration commands', () => {
       await writeFiles();
       sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
       const running = prompts.run('restoreConfiguration', { context, source: sample.path('config') });
-      await clickLens('Apply (1)');
+      await pressPageButton('Apply (1)');
       await prompts.answerDialog(warning);
 
-      await clickLens('Apply (1)');
+      await pressPageButton('Apply (1)');
       await prompts.answerDialog(warning, 'Back Up First');
       const confirmation = /ORDERS will lose 400 messages\. Type the name of the stream/;
       await prompts.typeInvalid(confirmation, 'orders', /^Type ORDERS to confirm/);
@@ -108,7 +109,7 @@ describe('interactive configuration commands', () => {
 
       // Undo restores the limit, but not the messages.
       await prompts.notification(summary, 'Undo');
-      await clickLens('Apply (1)');
+      await pressPageButton('Apply (1)');
       await prompts.notification(/Configuration of prompted: 1 updated/);
       assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 100 });
     });
@@ -136,7 +137,7 @@ describe('interactive configuration commands', () => {
       const review = await prompts.review('Restore ORDERS into prompted');
       review.choose('ORDERS', 'Update configuration only');
       await review.press('Preview Changes');
-      await clickLens('Apply (1)');
+      await pressPageButton('Apply (1)');
       await prompts.notification(/Configuration of prompted: 1 updated/);
       await running;
       const { config, state } = await sample.readOrders();

@@ -8,7 +8,8 @@ import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
-import { clickLens, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
+import { pressPageButton } from '../support/vscode/pageButtons';
+import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 describe('the prompts of a mirror promotion', () => {
   const backups = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
@@ -43,7 +44,7 @@ describe('the prompts of a mirror promotion', () => {
     );
 
     await prompts.pick('1. Remove the subjects from MIRROR.');
-    await clickLens('Apply (1)');
+    await pressPageButton('Apply (1)');
     await prompts.notification(/Fail back from MIRROR to LOST: step 1 of \d is done/, 'Next Step…');
     await prompts.pick('2. Copy MIRROR as LOST.');
     await (await prompts.review('Restore MIRROR into failback')).press('Restore');

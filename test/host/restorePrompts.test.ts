@@ -10,7 +10,8 @@ import { natsServerVersions } from '../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import { createTwoDaysOfBackups } from '../support/streams/twoDaysOfBackups';
 import { writeContext } from '../support/vscode/hostContext';
-import { clickLens, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
+import { pressPageButton } from '../support/vscode/pageButtons';
+import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const [, olderVersion = '', newestVersion = ''] = natsServerVersions;
 
@@ -198,7 +199,7 @@ describe('the prompts of a restore', () => {
       /From the backup of origin taken at 2026-11-24 \d\d:00:00 \(KV_CONF\); the backup of origin taken at 2026-11-23 \d\d:00:00 \(CACHE\)/,
     );
     assert.match(text, /2 to create\. Nothing has been sent/);
-    await clickLens('Cancel');
+    await pressPageButton('Cancel');
     await command;
   });
 

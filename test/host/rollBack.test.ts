@@ -9,7 +9,8 @@ import { natsServerVersions } from '../support/servers/tools';
 import { createOrdersWithGarbage } from '../support/streams/ordersWithGarbage';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
-import { findLens, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
+import { pressPageButton } from '../support/vscode/pageButtons';
+import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const [context, stream] = ['roll-back-host', 'ORDERS'];
 const run = async (command: string, options: object) =>
@@ -61,8 +62,7 @@ describe('Roll Back Stream', () => {
 
   it('starts from a message, and prompts again if another message arrives after the plan @full', async () => {
     await run('showMessages', { context, stream });
-    const lens = await findLens('Roll Back…');
-    void commands.executeCommand(lens.command, ...((lens.arguments ?? []) as unknown[]));
+    await pressPageButton('Roll Back…');
     await prompts.pick('11');
     await prompts.answerDialog(/to sequence 10\?[^]*Keeps 9 messages and drops 5 messages/, 'Roll Back');
     await withClient(server.url, (nc) => nc.jetstream().publish('orders.eu', 'late'));

@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { locatePageButton } from './locatePageButton';
 import { retryInputUntil } from './retryInputUntil';
 import type { VscodePage } from './vscodePage';
 import { inputTimeoutMs } from './vscodeWindow';
@@ -22,7 +23,7 @@ export async function planOrdersLimitChange(vscode: VscodePage, workspace: strin
   );
   await lens('Apply to shop').click();
   await vscode.page.locator('.monaco-diff-editor').waitFor();
-  await lens('Apply (1)').waitFor();
+  await locatePageButton(vscode, 'Apply (1)').waitFor();
 }
 
 /** Restores only ORDERS from the open review screen, under a new name because the stream still exists. */
