@@ -12,6 +12,7 @@ export type ResultOf<V extends ApiCommandName> = Awaited<ReturnType<JetStreamVer
 /** Commands that act on a row of a view. They are not part of the API. */
 export type RowCommandName =
   | 'allowProgram'
+  | 'backupAccountConfiguration'
   | 'connectContext'
   | 'planChange'
   | 'retry'
@@ -74,14 +75,17 @@ export const recoveryRowCommandNames = [
 ] as const;
 export type RecoveryRowCommandName = (typeof recoveryRowCommandNames)[number];
 
-/** Commands of the rows in the Backups view. */
+/** Commands of the Backups view and its rows. */
 export type BackupRowCommandName =
   | 'closeBackupFolder'
   | 'copyBackupPath'
+  | 'hideBackupFiles'
   | 'openBackupConfiguration'
+  | 'openBackupFile'
   | 'removeAbandonedBackup'
   | 'revealBackup'
-  | 'revealBackupInOS';
+  | 'revealBackupInOS'
+  | 'showBackupFiles';
 
 /** Commands of the rows and documents that show keys and objects. */
 export type BucketRowCommandName =
@@ -112,6 +116,7 @@ export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | O
   applyPlanCreations: 'writes',
   assessRecovery: 'reads',
   backupAccount: 'reads',
+  backupAccountConfiguration: 'reads',
   backupConfiguration: 'reads',
   backupStream: 'reads',
   cancel: 'local',
@@ -143,8 +148,10 @@ export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | O
   getEntry: 'reads',
   getEntryHistory: 'local',
   goToMessage: 'reads',
+  hideBackupFiles: 'local',
   listEntries: 'reads',
   openBackupConfiguration: 'local',
+  openBackupFile: 'local',
   openBackupFolder: 'local',
   openEntry: 'reads',
   openRecoveryReport: 'local',
@@ -175,6 +182,7 @@ export const commandEffects: Readonly<Record<ApiCommandName | RowCommandName | O
   scheduleBackups: 'reads',
   selectContext: 'local',
   setUpEncryption: 'local',
+  showBackupFiles: 'local',
   showBackupHistory: 'local',
   showConfiguration: 'reads',
   showEntryHistory: 'local',
@@ -212,6 +220,7 @@ export const titleCommandNames = [
   'openBackupFolder',
   'pruneBackups',
   'refresh',
+  'showBackupHistory',
   'showLog',
 ] as const satisfies readonly (ApiCommandName | RowCommandName)[];
 
@@ -268,6 +277,8 @@ export interface CommandTarget {
   readonly source?: string;
   /** Absolute path or remote address of the file or folder that the row represents. */
   readonly path?: string;
+  /** Set for a row that groups the backups of a context. It is never selected together with other kinds of rows. */
+  readonly isGroup?: true;
   /** URI of a plan document. */
   readonly plan?: string;
   /** URI of a draft document, in which the user edits a requested configuration. */

@@ -76,7 +76,8 @@ async function measureManySets(steps: MeasurementRecorder, folder: string): Prom
   const disposables = new Disposables();
   const { sets, tree } = await createTestBackupsTree(disposables, manySetsFolder);
   await steps.measure(`folder of ${setsInFolder} backups`, async () => {
-    const rows = await tree.getChildren((await tree.getChildren()).find((row) => row.path === manySetsFolder));
+    const [group] = await tree.getChildren((await tree.getChildren()).find((row) => row.path === manySetsFolder));
+    const rows = await tree.getChildren(group);
     assert.equal((await Promise.all(rows.map((row) => tree.getTreeItem(row)))).length, setsInFolder);
   });
   assert.ok((await sets.list(manySetsFolder)).every(({ condition }) => condition.state !== 'damaged'));
@@ -90,7 +91,8 @@ async function measureManySets(steps: MeasurementRecorder, folder: string): Prom
 async function measureLargeSet(steps: MeasurementRecorder, folder: string): Promise<void> {
   const disposables = new Disposables();
   const { sets, tree } = await createTestBackupsTree(disposables, folder);
-  const [set] = await tree.getChildren((await tree.getChildren()).find((row) => row.path === folder));
+  const [group] = await tree.getChildren((await tree.getChildren()).find((row) => row.path === folder));
+  const [set] = await tree.getChildren(group);
   assert.ok(set);
   await waitUntilIdle();
   await steps.measure('its backup: opened', () => tree.getChildren(set));

@@ -31,9 +31,8 @@ describe('backup and restore in the workbench', () => {
       await vscode.pickNewestBackup();
     };
 
-    await vscode.runCommand('JetStream: Back Up Account…');
+    await vscode.runCommand('JetStream: Back Up Account');
     await vscode.pickQuickPick('local');
-    await vscode.pickQuickPick('Configuration and data');
     await vscode.waitForNotification(/Backed up and verified 3 streams/);
     await vscode.screenshotInBothThemes('backup-done');
 

@@ -14,22 +14,20 @@ import { eventually } from '../support/eventually';
 import { runNatsCliOrThrow, backUpWithOldNatsCli } from '../support/servers/natsCli';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { createSampleStreams } from '../support/streams/sampleStreams';
+import { createSampleStreams, deleteStream, readStream } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 import { startSampleSet } from '../unit/backupSet/sampleSet';
 
-const dataMenu = [
-  'Verify Backup…',
-  'Restore Streams…',
-  'Export as .tgz…',
-  'Extract to Server Data Directory…',
-  'Run Restore Drill…',
-];
-const configurationMenu = ['Compare with Server', 'Restore Configuration…', 'Compare Backup Configurations…'];
-const backupMenu = [...dataMenu, ...configurationMenu];
+const dataMenu = ['Restore Streams…', 'Verify Backup…', 'Run Restore Drill…'];
+const configurationMenu = ['Compare with Server', 'Compare Backup Configurations…', 'Restore Configuration…'];
+const exportMenu = ['Export as .tgz…', 'Extract to Server Data Directory…'];
+const backupMenu = [...dataMenu, ...configurationMenu, ...exportMenu, 'Open File…'];
 const fileMenu = ['Reveal in Explorer View', 'Copy Path'];
-const setMenu = ['Copy Backup to…', 'Rename Backup…', 'Delete Backup…', 'Prune Backups…'];
+const setMenu = [
+  ...[...dataMenu, ...configurationMenu, 'Copy Backup to…', ...exportMenu],
+  ...['Open File…', ...fileMenu, 'Rename Backup…', 'Delete Backup…'],
+];
 
 describe('the Backups view in the workbench @full', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
@@ -70,15 +68,15 @@ describe('the Backups view in the workbench @full', () => {
     await runNatsCliOrThrow(['--server', url, 'account', 'backup', account, '--force']);
     const vscode = await openBackupsView();
     const menuOf = (row: RegExp) => vscode.readMenuEntries('Backups', row);
-    const [setRow, oldRow, accountRow] = [/^local.* · 3 streams/, /^old.* · data/, /^account.* · 3 streams/];
+    const [setRow, oldRow, accountRow] = [/^\d{4}-.* · 3 streams/, /^old.* · data/, /^account.* · 3 streams/];
 
-    assert.deepEqual(await menuOf(setRow), [...backupMenu, ...fileMenu, ...setMenu]);
-    assert.deepEqual(await menuOf(/^localbeing written$/), fileMenu);
+    assert.deepEqual(await menuOf(setRow), setMenu);
+    assert.deepEqual(await menuOf(/being written$/), fileMenu);
     await writing.discard();
     await vscode.waitForTreeRowRemoval('Backups', /being written/);
     assert.deepEqual(await menuOf(oldRow), [...backupMenu, ...fileMenu]);
     await vscode.expandTreeRow('Backups', oldRow);
-    assert.deepEqual(await menuOf(/^EVENTSconfiguration only/), [...configurationMenu, ...fileMenu]);
+    assert.deepEqual(await menuOf(/^EVENTSconfiguration only/), [...configurationMenu, 'Open File…', ...fileMenu]);
     await vscode.screenshotInBothThemes('backups-old');
     await vscode.collapseTreeRow('Backups', oldRow);
 
@@ -87,9 +85,18 @@ describe('the Backups view in the workbench @full', () => {
     await vscode.chooseFolder(set);
     await vscode.view('Backups').locator('.monaco-list-row.focused').filter({ hasText: setRow }).waitFor();
     assert.equal(await vscode.view('Backups').locator('.monaco-list-row').filter({ hasText: setRow }).count(), 1);
-    await vscode.expandTreeRow('Backups', /^ORDERS500 messages · \d+ KiB$/);
     const streamMenu = await menuOf(/^ORDERS500/);
     for (const entry of [...backupMenu, 'Show Messages']) assert.ok(streamMenu.includes(entry), `no ${entry}`);
+    await vscode.runContextMenuEntry('Backups', /^ORDERS500/, 'Open File…');
+    await vscode.pickQuickPick('stream_ORDERS_consumer_NEW.json');
+    await eventually(async () => assert.match(await vscode.editorText(), /"durable_name": "NEW"/));
+    await vscode.clickTitleButton('Backups', 'More Actions');
+    await vscode.chooseMenuEntry('Show Files in Backups View');
+    await vscode
+      .view('Backups')
+      .getByRole('treeitem', { name: /^ORDERS,/, expanded: false })
+      .waitFor();
+    await vscode.expandTreeRow('Backups', /^ORDERS500 messages · \d+ KiB$/);
     await (await vscode.treeRow('Backups', /^stream_ORDERS\.json/)).click();
     await eventually(async () => assert.match(await vscode.editorText(), /"name": "ORDERS"/));
     await vscode.screenshotInBothThemes('backups');
@@ -133,10 +140,10 @@ describe('the Backups view in the workbench @full', () => {
     truncateSync(join(damaged, 'data', 'EVENTS', 'stream.tar.s2'), 5);
     const kept = await createSampleSet(backups(), ['A', 'B', 'C'], ['C']);
     const abandoned = await createAbandonedSet(backups(), temp('staging'));
-    const [damagedRow, keptRow] = [/^local\d+ days ago · 1 stream/, /^local.* · 2 of 3 streams/];
+    const [damagedRow, keptRow] = [/^2026-01-0.* days ago · 1 stream/, / · 2 of 3 streams/];
     await vscode
       .view('Backups')
-      .getByRole('treeitem', { name: /^local, damaged, .* · 1 stream/ })
+      .getByRole('treeitem', { name: /^2026-01-0.*, damaged, .* · 1 stream/ })
       .waitFor();
     await vscode.page
       .locator('.activitybar')
@@ -144,7 +151,7 @@ describe('the Backups view in the workbench @full', () => {
       .waitFor();
     await vscode.screenshotInBothThemes('backups-damaged');
 
-    await vscode.clickRowButton('Backups', /^localabandoned, can be removed$/, 'Remove Abandoned Backup…');
+    await vscode.clickRowButton('Backups', /abandoned, can be removed$/, 'Remove Abandoned Backup…');
     await vscode.waitForDialog('Remove this abandoned backup?');
     await vscode.answerDialog('Remove');
     await vscode.waitForTreeRowRemoval('Backups', /abandoned/);
@@ -169,6 +176,28 @@ describe('the Backups view in the workbench @full', () => {
     await vscode.treeRow('Backups', /^before-migration.* · 2 of 3 streams/);
   });
 
+  it('restores a missing stream from its latest backup in three clicks', async () => {
+    const url = await startSampleServer();
+    await createBackup(url, 'local', backups());
+    await createBackup(url, 'unknown', backups());
+    const orders = await readStream(url, 'ORDERS');
+    await deleteStream(url, 'ORDERS');
+    const vscode = cleanUp(await openWithContexts(temp(), { local: { url } }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    const groupMenu = ['Show Backup History', 'Prune Backups…', ...fileMenu];
+    assert.deepEqual(await vscode.readMenuEntries('Backups', /^unknown1 backup/), groupMenu);
+
+    await vscode.clickRowButton('Backups', /^local1 backup/, 'Restore Streams…');
+    await vscode.quickInput.locator('.monaco-list-row').filter({ hasText: 'local · 3 streams' }).click();
+    await vscode.review.waitFor(/ORDERS will be restored/);
+    await vscode.review.press('Restore');
+    await vscode.waitForNotification(/Restored .* into local/);
+    assert.deepEqual(await readStream(url, 'ORDERS'), orders);
+
+    await vscode.runContextMenuEntry('Backups', /^unknown1 backup/, 'Prune Backups…');
+    await vscode.page.locator('.quick-input-title').getByText('Prune the backups of unknown').waitFor();
+  });
+
   it('lists a backup that is created in a window without a workspace', async () => {
     const url = await startSampleServer();
     const chosen = temp('chosen');
@@ -177,13 +206,12 @@ describe('the Backups view in the workbench @full', () => {
     await vscode.openWithoutFolder();
     await vscode.openContainer('JetStream');
 
-    await vscode.runContextMenuEntry('Contexts', /^local/, 'Back Up Account…');
-    await vscode.pickQuickPick('Configuration and data');
+    await vscode.runContextMenuEntry('Contexts', /^local/, 'Back Up Account');
     await vscode.chooseFolder(chosen);
     await vscode.waitForNotification(
       new RegExp(`Backed up and verified 3 streams.* Written to ${join(chosen, 'local')}/`),
     );
-    const setRow = /^local.* · 3 streams/;
+    const setRow = / · 3 streams/;
     await vscode.treeRow('Backups', setRow);
     await vscode.clickNotification(/Backed up and verified 3 streams/, 'Open Folder');
     await vscode.view('Backups').locator('.monaco-list-row.focused').filter({ hasText: setRow }).waitFor();

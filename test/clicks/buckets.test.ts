@@ -10,6 +10,7 @@ import { acrossLeafNode } from '../support/servers/acrossLeafNode';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { openWithContexts } from '../support/vscode/openWithContexts';
+import { anySetRow } from '../support/vscode/rowText';
 import type { VscodeOptions } from '../support/vscode/servedVscode';
 
 const [goodFlags, badFlags] = ['{"checkout":true,"limit":100}', '{"checkout":false}'];
@@ -59,7 +60,8 @@ describe('Keys and objects in the workbench @full', () => {
     await vscode.treeRow('Contexts', new RegExp(`^feature\\.flags${goodFlags.length} B`));
     await vscode.screenshot('bucket-key-restored');
     const menu = await vscode.readMenuEntries('Backups', /^Overwritten values/);
-    assert.deepEqual(menu, ['Reveal in Explorer View', 'Copy Path'], 'the saved values are not a backup of the bucket');
+    const fileEntries = ['Open File…', 'Reveal in Explorer View', 'Copy Path'];
+    assert.deepEqual(menu, fileEntries, 'the saved values are not a backup of the bucket');
   });
 
   it('restores a deleted object in five steps', async () => {
@@ -67,7 +69,7 @@ describe('Keys and objects in the workbench @full', () => {
       nats.run('object', 'del', 'files', 'reports/q3.pdf', '--force'),
     );
 
-    await vscode.expandTreeRow('Backups', /^shop/);
+    await vscode.expandTreeRow('Backups', anySetRow);
     await vscode.expandTreeRow('Backups', /^OBJ_files/);
     await vscode.clickRowButton('Backups', /^reports\/q3\.pdf/, 'Restore…');
     await vscode.pickQuickPick('shop');
@@ -81,7 +83,7 @@ describe('Keys and objects in the workbench @full', () => {
 
   it('opens an object on a click, and saves it under its last path segment', async () => {
     const { vscode } = await startScenario(() => Promise.resolve());
-    await vscode.expandTreeRow('Backups', /^shop/);
+    await vscode.expandTreeRow('Backups', anySetRow);
     await vscode.expandTreeRow('Backups', /^OBJ_files/);
     assert.match(
       await vscode.readRowTooltip('Backups', /notes/, 'bucket-tooltip'),
@@ -121,7 +123,7 @@ describe('Keys and objects in the workbench @full', () => {
         await nats.run('kv', 'del', 'config', 'db.host', '--force');
       }, theme);
       const view = 'Bucket Comparison';
-      await vscode.expandTreeRow('Backups', /^shop/);
+      await vscode.expandTreeRow('Backups', anySetRow);
       await vscode.expandTreeRow('Backups', /^KV_config/);
       await vscode.clickRowButton('Backups', /^Keys/, 'Compare Bucket with Server…');
       await (await vscode.treeRow(view, /^feature\.flags/)).locator('.label-name').click();

@@ -97,21 +97,17 @@ describe('Contexts view in the workbench', () => {
     await vscode.waitForNotification(/Context "clicked" was saved and works: nats-server/);
 
     const entries = [
-      'Back Up Account…',
+      'Back Up Account',
       'Restore Streams…',
       'Schedule Backups…',
-      'Back Up Configuration…',
-      'Compare with Server',
-      'Assess Recovery…',
-      'Open Runbook',
-      'Select Context',
-      'Edit Context…',
-      'Test Connection',
-      'Remove Context…',
-      'Refresh',
+      'Show Backup History',
+      'Show Recovery Map',
+      ...['Back Up Configuration…', 'Compare with Server', 'Back Up Account (Configuration Only)'],
+      ...['Assess Recovery…', 'Open Runbook'],
+      ...['Select Context', 'Edit Context…', 'Test Connection', 'Refresh', 'Remove Context…'],
     ];
     assert.deepEqual(await vscode.readMenuEntries('Contexts', /^clicked/), entries);
-    const damagedEntries = entries.slice(7).filter((entry) => entry !== 'Test Connection');
+    const damagedEntries = ['Select Context', 'Edit Context…', 'Remove Context…', 'Refresh'];
     assert.deepEqual(await vscode.readMenuEntries('Contexts', /^damaged/), damagedEntries);
 
     await vscode.runContextMenuEntry('Contexts', /^clicked/, 'Select Context');

@@ -40,15 +40,15 @@ describe('configuration drift @full', () => {
   async function backUpConfiguration(): Promise<void> {
     await vscode.runCommand('JetStream: Back Up Configuration…');
     await vscode.waitForNotification(/Configuration of local: 5 files written/);
-    await vscode.treeRow('Backups', /^localconfiguration of 3 streams, 2 consumers/);
-    const menu = await vscode.readMenuEntries('Backups', /^localconfiguration/);
+    await vscode.treeRow('Backups', /^Configuration files3 streams, 2 consumers/);
+    const menu = await vscode.readMenuEntries('Backups', /^Configuration files/);
     for (const entry of ['Compare with Server', 'Restore Configuration…', 'Reveal in Explorer View', 'Copy Path']) {
       assert.ok(menu.includes(entry), `"${entry}" is not among: ${menu.join(', ')}`);
     }
   }
 
   async function compareFromBackupsView(): Promise<void> {
-    await vscode.expandTreeRow('Backups', /^localconfiguration/);
+    await vscode.expandTreeRow('Backups', /^Configuration files/);
     await (await vscode.treeRow('Backups', /^stream_ORDERS\.json/)).click();
     await eventually(async () => assert.match(await vscode.editorText(), /"ORDERS"/));
     await vscode.screenshotInBothThemes('backups-configuration');

@@ -27,7 +27,7 @@ describe('a new installation @full', () => {
     assert.equal(await row.count(), 1);
 
     // A command that needs a context offers to add the first one.
-    await vscode.runCommand('JetStream: Back Up Account…');
+    await vscode.runCommand('JetStream: Back Up Account');
     await vscode.clickNotification('There are no contexts yet', 'Add Context');
     await vscode.waitForInputPrompt(/^Server URLs/);
     await vscode.page.keyboard.press('Escape');
@@ -62,11 +62,9 @@ describe('a new installation @full', () => {
     await expectCompletedSteps(0);
     await vscode.typeInput('shop');
     await vscode.waitForNotification('Context "shop" was saved');
+    await expectCompletedSteps(1);
 
     await startStep('Back up the account');
-    await vscode.quickPickRow('Configuration and data').waitFor();
-    await expectCompletedSteps(1);
-    await vscode.pickQuickPick('Configuration and data');
     await expectCompletedSteps(2);
 
     await startStep('Change a file and review the plan');

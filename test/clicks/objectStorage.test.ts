@@ -58,13 +58,13 @@ describe('an encrypted backup in a bucket @full', () => {
     await answer(/Secret access key/, s3.credentials.secretAccessKey);
     await vscode.waitForNotification(/Connected to s3:/);
 
-    await vscode.runContextMenuEntry('Backups', /^shop(?!.*encrypted)/, 'Delete Backup…');
+    await vscode.runContextMenuEntry('Backups', / streams · (?!.*encrypted)/, 'Delete Backup…');
     await vscode.waitForDialog(/last good backup of .*ORDERS from before the encryption keys changed/);
     await vscode.answerDialog('Cancel');
 
-    const set = /^shop.*encrypted/;
-    await vscode.expandTreeRow('Backups', set);
-    await (await vscode.treeRow('Backups', /^manifest\.json/)).click();
+    const set = / streams · .*encrypted/;
+    await vscode.runContextMenuEntry('Backups', set, 'Open File…');
+    await vscode.pickQuickPick('manifest.json');
     await eventually(async () => assert.match(await vscode.editorText(), /jetstream-backup-set/));
     const entries = await vscode.readMenuEntries('Backups', set);
     assert.deepEqual(

@@ -41,8 +41,7 @@ describe('a context with a proxy in the workbench @full', () => {
     ) as ContextFile;
     assert.equal(saved.socks_proxy, proxyUrl);
 
-    await vscode.runCommand('JetStream: Back Up Account…');
-    await vscode.pickQuickPick('Configuration and data');
+    await vscode.runCommand('JetStream: Back Up Account');
     await vscode.waitForNotification(/Backed up and verified 3 streams/);
     // One connection is from the extension host, and the others are from its workers.
     assert.ok(proxy.log().split('connected to').length > 2, proxy.log());

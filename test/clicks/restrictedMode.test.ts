@@ -36,9 +36,10 @@ describe('Restricted Mode @full', () => {
 
   it('does not let an untrusted workspace choose the context or the backup folder', async () => {
     await eventually(async () => assert.deepEqual(await vscode.treeRows('Contexts'), [`mine | ${url}`]));
-    await vscode.treeRow('Backups', /^local.* · 2 streams · /);
-    // The second row is the configuration folder of "mine".
-    await eventually(async () => assert.equal((await vscode.treeRows('Backups')).length, 2));
+    await vscode.treeRow('Backups', / · 2 streams · /);
+    // The view has the set and the configuration folder of "mine", each in the group of its context.
+    await eventually(async () => assert.equal((await vscode.treeRows('Backups')).length, 4));
+    assert.ok(!(await vscode.readMenuEntries('Backups', /^mine/)).includes('Restore Streams…'));
 
     // The CodeLens must prompt for a context. In a trusted workspace, the folder name would make it "Apply to mine".
     await vscode.page.keyboard.press('F1');
@@ -49,8 +50,8 @@ describe('Restricted Mode @full', () => {
 
     await vscode.runCommand('Workspaces: Manage Workspace Trust');
     await vscode.page.locator('.workspace-trust-editor').getByRole('button', { name: 'Trust', exact: true }).click();
-    await vscode.treeRow('Backups', /^local.* · 1 stream · /);
-    await eventually(async () => assert.equal((await vscode.treeRows('Backups')).length, 1));
+    await vscode.treeRow('Backups', / · 1 stream · /);
+    await eventually(async () => assert.equal((await vscode.treeRows('Backups')).length, 2));
   });
 });
 

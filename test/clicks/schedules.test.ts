@@ -41,8 +41,7 @@ describe('a failed scheduled backup @full', () => {
     await vscode.readRowTooltip('Contexts', /^prod/, 'schedule-failed');
 
     await createSampleStreams(url);
-    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Back Up Account…');
-    await vscode.pickQuickPick('Configuration and data');
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Back Up Account');
     await vscode.treeRow('Contexts', /^prod.*next backup .*02:30/);
     await Promise.all([icon.waitFor({ state: 'hidden' }), badge.waitFor({ state: 'hidden' })]);
   });

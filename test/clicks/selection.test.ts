@@ -21,7 +21,7 @@ describe('row selection in the workbench @full', () => {
     await vscode.openContainer('JetStream');
     for (const day of ['2026-11-23', '2026-11-24']) {
       const age = describeAge(Date.parse(`${day}T12:00:00Z`), Date.now());
-      await vscode.expandTreeRow('Backups', new RegExp(`^local${age} · 2 streams`));
+      await vscode.expandTreeRow('Backups', new RegExp(`:\\d\\d${age} · 2 streams`));
     }
 
     // Refreshing the rows keeps them selected.
@@ -34,7 +34,7 @@ describe('row selection in the workbench @full', () => {
     await vscode.chooseMenuEntry('Back Up Streams…');
     await vscode.waitForNotification(/Backed up and verified 2 streams/);
     // VS Code forgets the rows of a view while it reloads them, so wait for the new set before selecting any.
-    await vscode.treeRow('Backups', /^local.*(just now|min ago) · 2 streams/);
+    await vscode.treeRow('Backups', /(just now|min ago) · 2 streams/);
 
     for (const name of ['CACHE', 'KV_CONF']) await deleteStream(url, name);
     await vscode.selectTreeRows('Backups', [/^CACHE2 messages/, /^KV_CONF2 messages/]);

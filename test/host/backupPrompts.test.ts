@@ -33,7 +33,6 @@ describe('the prompts of a backup', () => {
     const command = prompts.run('backupAccount');
     await prompts.pick('Several contexts…');
     await prompts.pick('east', 'west');
-    await prompts.pick('Configuration and data');
     await prompts.notification(/Backed up and verified 3 streams/);
     await command;
   });

@@ -25,7 +25,17 @@ import type { RowTree } from '../../src/extension/views/rowTree';
 import { createAbandonedSet, createBackup, createSampleSet } from '../support/disk/backupSetFixtures';
 import { eventually } from '../support/eventually';
 import { createInMemoryMemento } from '../support/vscode/extensionState';
-import { accessibleLabelOf, readRowTexts, row, textOf, tooltipOf, withoutAge } from '../support/vscode/rowText';
+import {
+  accessibleLabelOf,
+  anySetRow,
+  readRows,
+  readRowTexts,
+  row,
+  textOf,
+  tooltipOf,
+  withoutTime,
+} from '../support/vscode/rowText';
+import { setUserSetting } from '../support/vscode/remoteLocation';
 import { runNatsCliOrThrow, backUpWithOldNatsCli } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
 import { createSampleStreams } from '../support/streams/sampleStreams';
@@ -48,37 +58,43 @@ describe('the rows of the Backups view', () => {
     sets = new BackupSets(new Settings(), openedFolders, requests);
     tree = createBackupsTree(sets);
   });
-  afterEach(() => {
+  afterEach(async () => {
+    if (sets.showsFiles) await setUserSetting('showBackupFiles', undefined);
     for (const each of [tree, sets, openedFolders, requests]) each.dispose();
     for (const folder of [outsideFolder, backupFolder]) rmSync(folder, { recursive: true, force: true });
   });
+
+  const showFiles = () => setUserSetting('showBackupFiles', true);
+  /** Returns the rows at a path in the group of the context `local`. */
+  const readLocalRows = (...path: RegExp[]) => readRows(tree, /^local/, ...path);
+  const readLocalTexts = async (...path: RegExp[]) => (await readLocalRows(...path)).map(textOf).map(withoutTime);
 
   it('are empty if there is no backup, so that the welcome view appears', async () => {
     assert.deepEqual(await tree.getChildren(), []);
   });
 
   it('show a new set with its streams and files until it is deleted', async () => {
+    await showFiles();
     assert.deepEqual(await readRowTexts(tree), []);
     const set = await startSampleSet(backupFolder, ['ORDERS', 'EVENTS']);
-    await eventually(async () => assert.match((await readRowTexts(tree)).join(), /^local \| being written$/));
+    await eventually(async () => assert.deepEqual(await readLocalTexts(), ['TIME | being written']));
     await set.writeConfiguration('ORDERS', { name: 'ORDERS' }, [{ durable_name: 'NEW' }]);
     await writeStreamData(set, 'ORDERS');
     const path = await set.finish(buildManifestContent(['ORDERS', 'EVENTS'], { EVENTS: 'failed' }));
 
     await eventually(async () => {
-      const [row, ...others] = await readRowTexts(tree);
-      assert.match(row ?? '', /^local \| \d+ (h|days) ago · 1 of 2 streams · 120 B$/);
-      assert.deepEqual(others, []);
+      assert.deepEqual(await readRowTexts(tree), ['local | 1 backup']);
+      assert.deepEqual(await readLocalTexts(), ['TIME | 1 of 2 streams · 120 B']);
     });
-    assert.deepEqual(await readRowTexts(tree, /local/), [
+    assert.deepEqual(await readLocalTexts(anySetRow), [
       'ORDERS | 3 messages · 120 B',
       'EVENTS | The server sent nothing.',
     ]);
     assert.match(
-      accessibleLabelOf(row(await tree.getChildren(), /local/)),
-      /^local, incomplete, verified, \d+ (h|days) ago · 1 of 2 streams · /,
+      accessibleLabelOf(row(await readLocalRows(), anySetRow)),
+      /^2026-11-2\d \d\d:\d\d, incomplete, verified, \d+ (h|days) ago · 1 of 2 streams · /,
     );
-    assert.deepEqual(await readRowTexts(tree, /local/, /ORDERS/), [
+    assert.deepEqual(await readLocalTexts(anySetRow, /ORDERS/), [
       'backup.json | 79 B',
       'stream.tar.s2 | 10 B',
       'stream_ORDERS.json | 23 B',
@@ -89,10 +105,7 @@ describe('the rows of the Backups view', () => {
     const named = join(backupFolder, 'before-upgrade');
     renameSync(path, named);
     await eventually(async () =>
-      assert.match(
-        (await readRowTexts(tree)).join(),
-        /^before-upgrade \| \d+ (h|days) ago · local · 1 of 2 streams · 120 B$/,
-      ),
+      assert.deepEqual(await readLocalTexts(), ['before-upgrade | TIME · 1 of 2 streams · 120 B']),
     );
     rmSync(named, { recursive: true });
     await eventually(async () => assert.deepEqual(await readRowTexts(tree), []));
@@ -102,7 +115,7 @@ describe('the rows of the Backups view', () => {
     const set = await startSampleSet(backupFolder, ['\u202eSREDRO']);
     await writeStreamData(set, '\u202eSREDRO');
     const path = await set.finish(buildManifestContent(['\u202eSREDRO']));
-    const readStreamRows = async () => await tree.getChildren(row(await tree.getChildren(), /local/));
+    const readStreamRows = async () => await tree.getChildren(row(await readLocalRows(), anySetRow));
     await eventually(async () => {
       assert.deepEqual(
         await Promise.all((await readStreamRows()).map(async (each) => (await tree.getTreeItem(each)).label)),
@@ -125,36 +138,38 @@ describe('the rows of the Backups view', () => {
       await writeStreamData(set, stream);
     }
     const path = await set.finish(buildManifestContent(['ORDERS', 'EVENTS']));
-    const readLabels = async (...patterns: RegExp[]) => {
-      let rows = await tree.getChildren();
-      for (const pattern of patterns) rows = await tree.getChildren(row(rows, pattern));
-      return rows.map((each) => withoutAge(accessibleLabelOf(each)));
-    };
+    const readLabels = async (...path: RegExp[]) =>
+      (await readLocalRows(...path)).map(accessibleLabelOf).map(withoutTime);
     const expectLabels = async (setLabel: string, ...streams: string[]) =>
       await eventually(async () => {
         assert.deepEqual(await readLabels(), [setLabel]);
-        assert.deepEqual(await readLabels(/local/), streams);
+        assert.deepEqual(await readLabels(anySetRow), streams);
       });
     const [orders, events] = ['ORDERS, verified, 3 messages · 120 B', 'EVENTS, verified, 3 messages · 120 B'];
-    await expectLabels('local, verified, 2 streams · 240 B', orders, events);
+    await expectLabels('TIME, verified, 2 streams · 240 B', orders, events);
 
     // The row must report the damage even though the set has not been expanded or verified.
     writeFileSync(join(path, 'data', 'ORDERS', 'stream.tar.s2'), archiveBytes.subarray(1));
-    await eventually(async () => assert.deepEqual(await readLabels(), ['local, damaged, 2 streams · 240 B']));
-    await expectLabels('local, damaged, 2 streams · 240 B', 'ORDERS, damaged, 3 messages · 120 B', events);
-    assert.match((await readRowTexts(tree, /local/, /ORDERS/)).join(), /stream\.tar\.s2 \| changed · 9 B/);
+    await eventually(async () => assert.deepEqual(await readLabels(), ['TIME, damaged, 2 streams · 240 B']));
+    await expectLabels('TIME, damaged, 2 streams · 240 B', 'ORDERS, damaged, 3 messages · 120 B', events);
+    // The changed file is listed although files are hidden.
+    assert.deepEqual(await readLocalTexts(anySetRow, /ORDERS/), ['stream.tar.s2 | changed · 9 B']);
+    assert.deepEqual(
+      (await readLocalRows(anySetRow)).map((each) => each.item().collapsibleState),
+      [TreeItemCollapsibleState.Collapsed, TreeItemCollapsibleState.None],
+    );
     writeFileSync(join(path, 'data', 'ORDERS', 'stream.tar.s2'), archiveBytes);
-    await expectLabels('local, verified, 2 streams · 240 B', orders, events);
+    await expectLabels('TIME, verified, 2 streams · 240 B', orders, events);
 
     rmSync(join(path, 'config', 'stream_EVENTS.json'));
-    await expectLabels('local, damaged, 2 streams · 240 B', orders, 'EVENTS, damaged, 3 messages · 120 B');
+    await expectLabels('TIME, damaged, 2 streams · 240 B', orders, 'EVENTS, damaged, 3 messages · 120 B');
     writeFileSync(join(path, 'config', 'stream_EVENTS.json'), '{"name":"OTHER!"}\n');
-    await expectLabels('local, damaged, 2 streams · 240 B', orders, 'EVENTS, damaged, 3 messages · 120 B');
+    await expectLabels('TIME, damaged, 2 streams · 240 B', orders, 'EVENTS, damaged, 3 messages · 120 B');
 
     writeFileSync(join(path, 'manifest.json'), '{');
     await eventually(async () => {
       assert.match((await readLabels()).join(), /^2026-11-23T12-00-00Z, damaged/);
-      const [problem, stream] = await readRowTexts(tree, /2026/);
+      const [problem, stream] = await readLocalTexts(/2026/);
       assert.match(problem ?? '', /manifest\.json is damaged/);
       assert.match(stream ?? '', /^EVENTS \| /);
     });
@@ -193,22 +208,22 @@ describe('the rows of the Backups view', () => {
     const file = join(path, 'data', 'ORDERS', 'backup.json');
     const original = readFileSync(file);
     alterBackupJson(path);
-    const readLabels = async () => (await tree.getChildren()).map((each) => withoutAge(accessibleLabelOf(each))).sort();
+    const readLabels = async () => (await readLocalRows()).map(accessibleLabelOf).map(withoutTime).sort();
     await eventually(async () => {
-      await readRowTexts(tree, /local/);
-      assert.deepEqual(await readLabels(), ['local, damaged, 1 stream · 120 B']);
+      await readLocalRows(anySetRow);
+      assert.deepEqual(await readLabels(), ['TIME, damaged, 1 stream · 120 B']);
     });
-    const collapsedRow = row(await tree.getChildren(), /local/);
+    const collapsedRow = row(await readLocalRows(), anySetRow);
     await collapsedRow.children();
     collapsedRow.isCollapsed = true;
     await createOrdersSet();
     await eventually(async () => assert.equal((await sets.listAll()).filter(({ kind }) => kind === 'set').length, 2));
     await tree.reload();
-    assert.ok(!(await tree.getChildren()).some(({ isLoaded }) => isLoaded));
+    assert.ok(!(await readLocalRows()).some(({ isLoaded }) => isLoaded));
 
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
     await eventually(async () =>
-      assert.match((await readLabels()).join(), /local, damaged, [^·]*· 1 stream · 120 B · 1 file added/),
+      assert.match((await readLabels()).join(), /TIME, damaged, 1 stream · 120 B · 1 file added/),
     );
     writeFileSync(file, original);
     await eventually(async () => assert.doesNotMatch((await readLabels()).join(), /damaged/));
@@ -218,7 +233,7 @@ describe('the rows of the Backups view', () => {
     const manifest = join(await createOrdersSet(), 'manifest.json');
     writeFileSync(manifest, `{"extra":"${'x'.repeat(5_000_000)}",${readFileSync(manifest, 'utf8').slice(1)}`);
     await eventually(async () => {
-      const [shown] = await tree.getChildren();
+      const [shown] = await readLocalRows();
       assert.match(shown === undefined ? '' : accessibleLabelOf(shown), /, not verified/);
       assert.match(shown?.tooltip()?.value ?? '', /exceeds&nbsp;a&nbsp;limit/);
     });
@@ -230,11 +245,11 @@ describe('the rows of the Backups view', () => {
     const time = new Date('2026-11-23T12:00:00Z');
     utimesSync(manifest, time, time);
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
-    await eventually(async () => assert.match((await readRowTexts(tree)).join(), / · 1 file added$/));
+    await eventually(async () => assert.match((await readLocalTexts()).join(), / · 1 file added$/));
     writeFileSync(manifest, ' '.repeat(statSync(manifest).size));
     utimesSync(manifest, time, time);
     await eventually(async () => {
-      const [shown] = await tree.getChildren();
+      const [shown] = await readLocalRows();
       assert.match(shown?.tooltip()?.value ?? '', /manifest\.json is damaged/);
     });
   });
@@ -244,31 +259,31 @@ describe('the rows of the Backups view', () => {
     symlinkSync(outsideFolder, join(backupFolder, 'local'), 'junction');
     assert.deepEqual(await readRowTexts(tree), []);
     const path = await createOrdersSet();
-    await eventually(async () =>
-      assert.deepEqual(await readRowTexts(tree, /1 stream/), ['ORDERS | 3 messages · 120 B']),
-    );
+    await eventually(async () => assert.deepEqual(await readLocalTexts(/1 stream/), ['ORDERS | 3 messages · 120 B']));
     rmSync(path, { recursive: true });
     await eventually(async () => assert.deepEqual(await readRowTexts(tree), []));
   });
 
   it('report a file that was added to a set', async () => {
+    await showFiles();
     const path = await createOrdersSet();
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
-    await eventually(async () => assert.match((await readRowTexts(tree)).join(), / · 1 file added$/));
-    assert.deepEqual(await readRowTexts(tree, /local/), [
+    await eventually(async () => assert.match((await readLocalTexts()).join(), / · 1 file added$/));
+    assert.deepEqual(await readLocalTexts(anySetRow), [
       'ORDERS | 3 messages · 120 B',
       'notes.txt | added since the backup',
     ]);
     // The file is also listed under its stream, and VS Code shows an empty view if two rows have the same ID.
     writeFileSync(join(path, 'data', 'ORDERS', 'more.txt'), 'of this stream');
-    await eventually(async () => assert.match((await readRowTexts(tree)).join(), / · 2 files added$/));
-    const [stream, ...added] = await tree.getChildren(row(await tree.getChildren(), /local/));
+    await eventually(async () => assert.match((await readLocalTexts()).join(), / · 2 files added$/));
+    const [stream, ...added] = await tree.getChildren(row(await readLocalRows(), anySetRow));
     const idsOf = (rows: Row[]) => rows.map((each) => each.item().id);
     const shown = [...idsOf(added), ...idsOf(await tree.getChildren(stream))];
     assert.deepEqual([added.length, new Set(shown).size], [2, shown.length]);
   });
 
   it('have unique IDs if one listed folder contains another', async () => {
+    await showFiles();
     const path = await createOrdersSet();
     // The folder contains the same stream twice, and both rows list its configuration file.
     const flat = join(backupFolder, 'flat');
@@ -312,7 +327,7 @@ describe('the rows of the Backups view', () => {
     assert.deepEqual(await tree.getChildren(), []);
   });
 
-  it('show a configuration folder above the sets, with its undo folders as children', async () => {
+  it('show a configuration folder in the group of its context, with its undo folders as children', async () => {
     const context = join(backupFolder, 'prod%3Aeu');
     const write = (folder: string, ...names: string[]) => {
       mkdirSync(join(context, folder), { recursive: true });
@@ -323,26 +338,30 @@ describe('the rows of the Backups view', () => {
     await set.finish(buildManifestContent(['ORDERS']));
     write('config', 'stream_A_consumer_C.json', 'stream_A.json', 'stream_B.json', 'README.md');
     write(join('undo', '2026-11-23T12-00-00Z'), 'stream_A.json');
-    const [first = '', second = ''] = await eventually(async () => {
-      const rows = await readRowTexts(tree);
-      assert.equal(rows.length, 2, rows.join(' and '));
-      return rows;
+    await eventually(async () => {
+      assert.deepEqual(await readRowTexts(tree), ['local | 1 backup', 'prod:eu']);
+      assert.deepEqual(await readRowTexts(tree, /prod/), ['Configuration files | 2 streams, 1 consumer']);
     });
-    assert.equal(first, 'prod:eu | configuration of 2 streams, 1 consumer');
-    assert.match(second, /^local \| .* · 1 stream · /);
-    assert.deepEqual(await readRowTexts(tree, /prod/), [
+    assert.deepEqual(await readRowTexts(tree, /prod/, /Configuration files/), [
       'stream_A.json | 12 B',
       'stream_A_consumer_C.json | 12 B',
       'stream_B.json | 12 B',
       'Previous configurations | saved 1 time',
     ]);
-    const [saved = ''] = await readRowTexts(tree, /prod/, /Previous configurations/);
+    const [saved = ''] = await readRowTexts(tree, /prod/, /Configuration files/, /Previous configurations/);
     assert.match(saved, /^Before the change at 2026-11-2\d \d\d:\d\d:00$/);
-    assert.deepEqual(await readRowTexts(tree, /prod/, /Previous configurations/, /Before/), ['stream_A.json | 12 B']);
+    assert.deepEqual(await readRowTexts(tree, /prod/, /Configuration files/, /Previous configurations/, /Before/), [
+      'stream_A.json | 12 B',
+    ]);
     rmSync(join(context, 'config'), { recursive: true });
     await eventually(async () => {
-      assert.equal((await readRowTexts(tree))[0], 'Previous configurations | prod:eu · saved 1 time');
+      assert.deepEqual(await readRowTexts(tree, /prod/), ['Previous configurations | saved 1 time']);
     });
+  });
+
+  it('show the context of an opened set, which has no group', async () => {
+    await sets.openFolder(await createSampleSet(outsideFolder, ['ORDERS']));
+    assert.equal((await readRowTexts(tree)).map(withoutTime).at(-1), 'TIME | local · 1 stream · 120 B');
   });
 
   it('show an opened account folder as a backup with its streams', async () => {
@@ -404,7 +423,7 @@ describe('the rows of the Backups view', () => {
     await eventually(async () => {
       const rows = await tree.getChildren();
       row(rows, /^by-cli \| just now · ORDERS · 500 messages · \d+ KiB$/);
-      const set = row(rows, /^local \| just now · 3 streams · 154 KiB$/);
+      const set = row(await readLocalRows(), /^[\d :-]+ \| just now · 3 streams · 154 KiB$/);
       const orders = row(await tree.getChildren(set), /^ORDERS \| 500 messages · \d+ KiB$/);
       assert.match(tooltipOf(orders), /State: Fully verified during the backup\.\s.*Consumers: 2\s/s);
     });
@@ -413,15 +432,13 @@ describe('the rows of the Backups view', () => {
   it('show how many streams a large set contains if some streams failed to back up', async () => {
     const names = Array.from({ length: 500 }, (_, index) => `S${String(index).padStart(3, '0')}`);
     await createSampleSet(backupFolder, names, ['S007', 'S123']);
-    await eventually(async () =>
-      assert.match((await readRowTexts(tree)).join(), /^local \| .* · 498 of 500 streams · /),
-    );
+    await eventually(async () => assert.match((await readLocalTexts()).join(), /^TIME \| 498 of 500 streams · /));
   });
 
   it('explain a truncated archive in the tooltip of its stream', async () => {
     truncateSync(join(await createOrdersSet(), 'data', 'ORDERS', 'stream.tar.s2'), 5);
     await eventually(async () => {
-      const orders = row(await tree.getChildren(row(await tree.getChildren(), /^local/)), /^ORDERS/);
+      const orders = row(await tree.getChildren(row(await readLocalRows(), anySetRow)), /^ORDERS/);
       assert.match(accessibleLabelOf(orders), /^ORDERS, damaged, 3 messages/);
       assert.match(tooltipOf(orders), /5 bytes long, but the manifest lists 10\./);
     });
@@ -429,6 +446,6 @@ describe('the rows of the Backups view', () => {
 
   it('mark a partial set as abandoned if its process has exited', async () => {
     await createAbandonedSet(backupFolder, outsideFolder);
-    await eventually(async () => assert.deepEqual(await readRowTexts(tree), ['local | abandoned, can be removed']));
+    await eventually(async () => assert.deepEqual(await readLocalTexts(), ['TIME | abandoned, can be removed']));
   });
 });

@@ -8,7 +8,7 @@ import { useBucketServer } from '../support/buckets/useBucketServer';
 import { useTempDir } from '../support/disk/tempDir';
 import { watchRequests } from '../support/servers/watchRequests';
 import { withClient } from '../support/streams/sampleStreams';
-import { readRowTexts, row } from '../support/vscode/rowText';
+import { anySetRow, readRowTexts, row } from '../support/vscode/rowText';
 
 const context = 'bucket-rows';
 const bucket = { kind: 'kv', name: 'config' } as const;
@@ -40,9 +40,11 @@ describe('the rows of buckets @full', () => {
       });
       await backUp();
       const tree = createTrees()[treeName];
-      const readKeys = () => readRows(tree, ...keysPath);
+      const streamsPath = treeName === 'contextsTree' ? [/^bucket-rows/] : [/^bucket-rows/, anySetRow];
+      const path = [...streamsPath, ...keysPath.slice(1)];
+      const readKeys = () => readRows(tree, ...path);
       assert.deepEqual((await readKeys()).slice(99), ['user.199 | 1 B', 'Show More | 100 of 150 shown']);
-      const keysRow = await findRow(tree, ...keysPath);
+      const keysRow = await findRow(tree, ...path);
       assert.ok(keysRow instanceof EntriesRow);
       await keysRow.showMore();
       assert.deepEqual((await readKeys()).slice(149), ['user.249 | 1 B']);
@@ -50,7 +52,7 @@ describe('the rows of buckets @full', () => {
       assert.deepEqual(await readKeys(), ['user.123 | 1 B']);
       await keysRow.setFilter('admin');
       assert.deepEqual(await readKeys(), ['No keys match the filter']);
-      assert.deepEqual(await readRows(tree, /^bucket-rows/, /^OBJ_files/, /^Objects/), ['No objects']);
+      assert.deepEqual(await readRows(tree, ...streamsPath, /^OBJ_files/, /^Objects/), ['No objects']);
     });
   }
 

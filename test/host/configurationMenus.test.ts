@@ -1,30 +1,16 @@
 import assert from 'node:assert/strict';
-import { commands, extensions } from 'vscode';
-import { commandId, viewIds, type RowCommandName, type ApiCommandName } from '../../src/extension/ids';
+import { commands } from 'vscode';
+import { viewIds, type RowCommandName, type ApiCommandName } from '../../src/extension/ids';
 import { Disposables } from '../../src/extension/services/disposables';
 import type { Row } from '../../src/extension/views/row';
 import type { BackupResult } from '../../src/extension/api';
 import { eventually } from '../support/eventually';
 import { createTestBackupsTree } from '../support/vscode/backupsTree';
 import { createContextsTree } from '../support/vscode/contextsTree';
+import { buildRowMenu, listCommands } from '../support/vscode/rowMenu';
 import { useSampleContext } from '../support/vscode/sampleContext';
 
-interface Manifest {
-  contributes: { menus: { 'view/item/context': { command: string; when: string; group: string }[] } };
-}
-
 const context = 'menus';
-
-/** Evaluates a `when` clause of the form `a == b && c =~ /d/ && !(e =~ /f/)`. Fails on any other syntax. */
-function matchesWhenClause(when: string, keys: Record<string, string>): boolean {
-  return when.split(' && ').every((term) => {
-    const negated = /^!\((.*)\)$/.exec(term)?.[1];
-    if (negated !== undefined) return !matchesWhenClause(negated, keys);
-    const [, key = '', operator, operand = ''] = /^(\w+) (==|=~) (.*)$/.exec(term) ?? [];
-    const value = keys[key] ?? assert.fail(`unsupported condition: ${term}`);
-    return operator === '==' ? value === operand.replaceAll("'", '') : new RegExp(operand.slice(1, -1)).test(value);
-  });
-}
 
 /** Asserts that the context menu of a row contains each of the commands. */
 function assertMenuContains(
@@ -32,14 +18,11 @@ function assertMenuContains(
   row: Row | undefined,
   commandNames: (ApiCommandName | RowCommandName)[],
 ): void {
-  const manifest = extensions.getExtension('jetstream-backup.jetstream-backup')?.packageJSON as Manifest;
-  const entries = manifest.contributes.menus['view/item/context'].filter(({ group }) => !group.startsWith('inline'));
-  const viewItem = row?.item().contextValue ?? assert.fail('the row does not exist');
-  const isOffered = (commandName: ApiCommandName | RowCommandName) =>
-    entries.some(
-      ({ command, when }) => command === commandId(commandName) && matchesWhenClause(when, { view, viewItem }),
-    );
-  assert.deepEqual(commandNames.filter(isOffered), commandNames);
+  const offered = listCommands(buildRowMenu(view, row?.item().contextValue ?? assert.fail('the row does not exist')));
+  assert.deepEqual(
+    commandNames.filter((name) => offered.includes(name)),
+    commandNames,
+  );
 }
 
 describe('context menus', () => {

@@ -203,10 +203,9 @@ describe('interactive configuration commands', () => {
     });
   });
 
-  describe('backupAccount', () => {
-    it('writes a backup set without messages if the user picks "Configuration only"', async () => {
-      const running = prompts.run('backupAccount', { context });
-      await prompts.pick('Configuration only');
+  describe('backupAccountConfiguration', () => {
+    it('writes a backup set without messages', async () => {
+      const running = prompts.run('backupAccountConfiguration', { context });
       await prompts.notification(/Saved the configuration/);
       await running;
       const [set = ''] = readdirSync(sample.path()).filter((name) => !name.startsWith('.'));

@@ -1,16 +1,22 @@
 import assert from 'node:assert/strict';
 import { commands, window, workspace } from 'vscode';
 import type { BackupResult, DrillResult } from '../../src/extension/api';
+import { Disposables } from '../../src/extension/services/disposables';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { makeUnrestorable } from '../support/engine/drillRun';
 import { eventually } from '../support/eventually';
 import { natsServerPath, natsServerVersions } from '../support/servers/tools';
+import { createTestBackupsTree } from '../support/vscode/backupsTree';
 import { runCommand, setUserSetting } from '../support/vscode/remoteLocation';
+import { readRows, textOf, tooltipOf } from '../support/vscode/rowText';
 import { useSampleContext } from '../support/vscode/sampleContext';
 import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const context = 'drill-host';
 
 describe('a drill in VS Code @full', () => {
-  useSampleContext(context);
+  const sample = useSampleContext(context);
+  const cleanUp = useCleanUp();
   const prompts = useScriptedPrompts();
   const backUp = async () =>
     (await runCommand<BackupResult>('backupStream', { context, streams: 'ORDERS' })).directory ?? '';
@@ -42,6 +48,26 @@ describe('a drill in VS Code @full', () => {
       const report = workspace.textDocuments.find(({ uri }) => uri.scheme === 'jetstream-report');
       assert.match(report?.getText() ?? '', /\| ORDERS \| passed \|/);
     });
+  });
+
+  it('shows a failure on its restore point in the Backups view, and a pass in the tooltip of its set', async () => {
+    const good = await backUp();
+    await makeUnrestorable(sample.url(), 'ORDERS');
+    const bad = (await runCommand<BackupResult>('backupStream', { context, streams: ['EVENTS', 'ORDERS'] })).directory;
+    for (const source of [good, bad]) await runCommand('runDrill', { source });
+    const disposables = cleanUp(new Disposables(), (each) => Promise.resolve(each.dispose()));
+    const { tree } = await createTestBackupsTree(disposables, sample.path());
+    const sets = await readRows(tree, /^drill-host/, /^drill-host/);
+    const setAt = (path?: string) => sets.find((each) => each.path === path) ?? assert.fail(`no row for ${path}`);
+    assert.match(tooltipOf(setAt(good)), /Last passed drill: .* The drill passed \(1 stream passed/);
+    assert.doesNotMatch(textOf(setAt(good)), /drill/);
+    assert.match(textOf(setAt(bad)), / \| drill failed · /);
+    assert.match(tooltipOf(setAt(bad)), /ORDERS failed a restore drill\. \S/);
+    const failedStreams = (await setAt(bad).children()).filter((each) => textOf(each).includes('drill failed'));
+    assert.deepEqual(
+      failedStreams.map(({ stream }) => stream),
+      ['ORDERS'],
+    );
   });
 
   it('prompts before it downloads another version', async () => {

@@ -67,6 +67,18 @@ describe('encryption in VS Code', () => {
     assert.ok(await isDecrypted(source));
   });
 
+  it('reports in the notification whether a backup is encrypted @full', async () => {
+    const expectNotification = async (command: 'backupAccount' | 'backupAccountConfiguration', text: RegExp) => {
+      const running = prompts.run(command, { context });
+      await prompts.notification(text);
+      await running;
+    };
+    await expectNotification('backupAccount', /^Backed up and verified (?!.*encrypted)/);
+    await setUserSetting('encryptionRecipients', [(await generateKey(workerFile)).recipient]);
+    await expectNotification('backupAccount', /^Backed up and verified .* The backup is encrypted\./);
+    await expectNotification('backupAccountConfiguration', /^Saved the configuration (?!.*is encrypted)/);
+  });
+
   describe('with several keys @full', () => {
     it('keeps the older private key until the user forgets it', async () => {
       const keys = [await generateKey(workerFile), await generateKey(workerFile)];

@@ -8,6 +8,7 @@ import { writeUnflushedSet } from '../support/disk/backupSetFixtures';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
 import { createTestBackupsTree } from '../support/vscode/backupsTree';
+import { setUserSetting } from '../support/vscode/remoteLocation';
 
 const streams = Array.from({ length: 1200 }, (_, index) => `S${index}`);
 
@@ -15,7 +16,8 @@ describe('the Backups view with many streams or sets', () => {
   const temp = useTempDir();
   let disposables: Disposables;
   beforeEach(() => (disposables = new Disposables()));
-  afterEach(() => {
+  afterEach(async () => {
+    await setUserSetting('showBackupFiles', undefined);
     disposables.dispose();
     mock.restoreAll();
   });
@@ -71,6 +73,7 @@ describe('the Backups view with many streams or sets', () => {
   });
 
   it('reports an altered backup.json in a large set when its stream is expanded', async () => {
+    await setUserSetting('showBackupFiles', true);
     const { path, findSet } = await showLargeSet();
     const file = join(path, 'data', 'S7', 'backup.json');
     const { mtime } = fs.statSync(file);
@@ -89,7 +92,8 @@ describe('the Backups view with many streams or sets', () => {
     const opened = recordOpenedFiles();
     const { tree, sets } = await createTestBackupsTree(disposables, temp('location'));
     const folder = (await tree.getChildren()).find((row) => row.path === temp('location'));
-    assert.equal((await folder?.children())?.length, paths.length);
+    const [group] = (await folder?.children()) ?? [];
+    assert.equal((await group?.children())?.length, paths.length);
     await eventually(async () => assert.ok((await sets.list(temp('location'))).every(({ added }) => added === 1)));
     const names = new Set(opened().map((path) => basename(path)));
     assert.deepEqual([names.has('manifest.json'), names.has('stream.tar.s2')], [true, false]);

@@ -8,7 +8,7 @@ import { startRelay, type Relay } from '../support/servers/relay';
 import { useS3Server } from '../support/storage/s3Server';
 import { createTestBackupsTree } from '../support/vscode/backupsTree';
 import { setUserSetting } from '../support/vscode/remoteLocation';
-import { accessibleLabelOf, readRowTexts, row } from '../support/vscode/rowText';
+import { accessibleLabelOf, anySetRow, readRows, readRowTexts, row } from '../support/vscode/rowText';
 import { useSampleContext } from '../support/vscode/sampleContext';
 
 const context = 'remote-rows';
@@ -18,6 +18,7 @@ describe('the rows of a remote location @full', () => {
   const sample = useSampleContext(context);
   const temp = useTempDir();
   const location = /127\.0\.0\.1/;
+  const group = [location, /^remote-rows/];
   let disposables: Disposables;
   let relay: Relay;
   let url: string;
@@ -43,18 +44,20 @@ describe('the rows of a remote location @full', () => {
   afterEach(async () => {
     disposables.dispose();
     await setUserSetting('backupLocations', undefined);
+    await setUserSetting('showBackupFiles', undefined);
     await relay.cut();
   });
 
   it('send no request until the location is expanded, and none when local backups are refreshed', async () => {
+    await setUserSetting('showBackupFiles', true);
     const sentBefore = relay.sent;
     const { tree, sets } = await createTestBackupsTree(disposables, temp());
     await sets.listAll();
     await tree.getChildren();
     assert.equal(relay.sent, sentBefore);
     const readEverything = async () => {
-      await waitForRows(tree, /^ORDERS \| 500 messages.*\nmanifest\.json$/, location, /remote-rows/);
-      await waitForRows(tree, /stream_ORDERS\.json/, location, /remote-rows/, /ORDERS/);
+      await waitForRows(tree, /^ORDERS \| 500 messages.*\nmanifest\.json$/, ...group, anySetRow);
+      await waitForRows(tree, /stream_ORDERS\.json/, ...group, anySetRow, /ORDERS/);
       await eventually(async () => assert.deepEqual((await sets.readCatalog(context)).unread, []));
     };
     await readEverything();
@@ -66,18 +69,17 @@ describe('the rows of a remote location @full', () => {
 
   it('show a new set after a reload', async () => {
     const { tree, sets } = await createTestBackupsTree(disposables, temp());
-    await waitForRows(tree, /^remote-rows[^\n]*$/, location);
+    await waitForRows(tree, /^remote-rows \| 1 backup$/, location);
     await backUp(url);
     sets.refresh([url]);
-    await waitForRows(tree, /^remote-rows.*\nremote-rows/, location);
+    await waitForRows(tree, /^remote-rows \| 2 backups$/, location);
   });
 
   it('mark a set as damaged once it is expanded, if an archive is missing', async () => {
     await s3.delete(`${set}/${(await s3.keys(set)).find((key) => key.endsWith('.s2'))}`);
     const { tree } = await createTestBackupsTree(disposables, temp());
-    await waitForRows(tree, /ORDERS/, location, /remote-rows/);
-    const rows = await tree.getChildren(row(await tree.getChildren(), location));
-    assert.match(accessibleLabelOf(row(rows, /remote-rows/)), /damaged/);
+    await waitForRows(tree, /ORDERS/, ...group, anySetRow);
+    assert.match(accessibleLabelOf(row(await readRows(tree, ...group), anySetRow)), /damaged/);
   });
 
   it('show an error instead of an empty location if the service is unreachable', async () => {

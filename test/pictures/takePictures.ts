@@ -38,9 +38,8 @@ export async function takePictures(version: string, target: string): Promise<voi
 
 async function showRestore(vscode: VscodePage): Promise<void> {
   await vscode.widenSideBar(480);
-  await vscode.runContextMenuEntry('Contexts', /^shop/, 'Back Up Account…');
-  await vscode.pickQuickPick('Configuration and data');
-  await vscode.expandTreeRow('Backups', /3 streams/);
+  await vscode.runContextMenuEntry('Contexts', /^shop/, 'Back Up Account');
+  await vscode.expandTreeRow('Backups', / · 3 streams/);
   await vscode.runContextMenuEntry('Backups', /^ORDERS/, 'Restore Streams…');
   await restoreOrdersUnderNewName(vscode);
   await vscode.expandTreeRow('Contexts', /^shop/);

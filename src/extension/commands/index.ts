@@ -39,7 +39,7 @@ import type { Log } from '../ui/log';
 import type { MarkdownReports } from '../ui/markdownReports';
 import type { Notifier } from '../ui/notify';
 import { createAllowProgramCommand } from './contexts/allowProgram';
-import { createBackupAccountCommand } from './backup/backupAccount';
+import { createBackupAccountCommand, createBackupAccountConfigurationCommand } from './backup/backupAccount';
 import { BackupPrompts } from './backup/backupPrompts';
 import { createBackupConfigurationCommand } from './backup/backupConfiguration';
 import { createBackupRowCommands } from './backup/rowCommands';
@@ -264,13 +264,14 @@ export function createCommands(services: CommandServices): {
   const retry: RowCommand = async (selection) => void (await table.refresh.prompt(selection));
   const rows = {
     ...bucketCommands.rows,
-    ...createBackupRowCommands(services.backupSets),
+    ...createBackupRowCommands(services.backupSets, services.settings),
     ...createPlanCommands(plans, configurationPrompts),
     ...createMessagesCommands(services.messages),
     ...createRecoveryRowCommands(services, systemContexts),
     ...createStorageCommands(services),
     showBackupHistory: createShowBackupHistoryCommand(services),
     showRecoveryMap: createShowRecoveryMapCommand(services, contextPrompts),
+    backupAccountConfiguration: createBackupAccountConfigurationCommand(backupPrompts),
     planChange: createPlanChangeCommand(drafts, createStreamChangePlanner(configurationPrompts)),
     allowProgram: createAllowProgramCommand(connection, retry),
     connectContext: createConnectContextCommand(connection, retry),

@@ -48,7 +48,7 @@ export function registerCommands(
   }
   for (const commandName of titleCommandNames) {
     const run = () =>
-      commandName === 'addBackupLocation'
+      commandName === 'addBackupLocation' || commandName === 'showBackupHistory'
         ? rows[commandName](emptySelection)
         : table[commandName].prompt(emptySelection);
     const handler = () => runInteractively(commandName, ui.notifier, run);
@@ -59,7 +59,10 @@ export function registerCommands(
     ...messagesCommandNames,
     ...screenCommandNames,
     ...storageCommandNames,
+    'backupAccountConfiguration',
+    'hideBackupFiles',
     'resolveOperation',
+    'showBackupFiles',
   ];
   for (const [commandName, run] of Object.entries(rows) as [RowCommandName, RowCommand][]) {
     const handler = (...args: unknown[]) =>

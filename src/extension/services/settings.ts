@@ -96,6 +96,15 @@ export class Settings {
     return typeof value === 'number' && value > 0 ? value : 0;
   }
 
+  /** Returns whether the Backups view lists the intact files of each stream. */
+  showBackupFiles(): boolean {
+    return getConfigurationSection().get<unknown>('showBackupFiles') === true;
+  }
+
+  async setShowBackupFiles(isShown: boolean): Promise<void> {
+    await getConfigurationSection().update('showBackupFiles', isShown || undefined, ConfigurationTarget.Global);
+  }
+
   /** Returns the refresh interval, in seconds, for expanded items in the Contexts view. 0 disables the refresh. */
   liveRefreshSeconds(): number {
     const value = getConfigurationSection().get<unknown>('liveRefreshSeconds');

@@ -16,6 +16,7 @@ export abstract class Row implements CommandTarget {
   declare readonly server?: string;
   declare readonly source?: string;
   declare readonly path?: string;
+  declare readonly isGroup?: true;
   declare readonly entries?: readonly EntryTarget[];
   declare readonly entryList?: EntryListTarget;
   /** Returns the view's selection. Set by the view that renders the row. */
@@ -23,7 +24,7 @@ export abstract class Row implements CommandTarget {
   /** Renders the row again. Set by the view that renders the row. */
   redraw?: () => void;
   private loaded: Promise<readonly Row[]> | undefined;
-  /** Serialized label, description, icon, context value and resource URI that were last passed to VS Code. */
+  /** The serialized appearance that was last passed to VS Code. */
   private lastRendered: string | undefined;
   /** The tooltip text and when it was created. VS Code keeps showing that text until the row is rendered again. */
   private shownTooltip: { text: string; at: number } | undefined;
@@ -110,8 +111,8 @@ export abstract class Row implements CommandTarget {
 
   /** Serializes the visible parts of the row. */
   protected appearance(item = this.item()): string {
-    const { label, description, iconPath, contextValue, resourceUri } = item;
-    return JSON.stringify([label, description, iconPath, contextValue, resourceUri?.toString()]);
+    const { label, description, iconPath, contextValue, resourceUri, collapsibleState } = item;
+    return JSON.stringify([label, description, iconPath, contextValue, resourceUri?.toString(), collapsibleState]);
   }
 
   /** Serializes the visible parts of the row and its tooltip. */

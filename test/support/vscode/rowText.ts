@@ -2,11 +2,19 @@ import assert from 'node:assert/strict';
 import type { Row } from '../../../src/extension/views/row';
 import type { RowTree } from '../../../src/extension/views/rowTree';
 
-/** Returns the visible text of the rows at a path in the tree. */
-export async function readRowTexts(tree: RowTree, ...path: RegExp[]): Promise<string[]> {
+/** Matches the row of a set in the Backups view, which starts with its time. */
+export const anySetRow = /^\d{4}-\d\d-\d\d \d\d:\d\d/;
+
+/** Returns the rows at a path in the tree. */
+export async function readRows(tree: RowTree, ...path: RegExp[]): Promise<Row[]> {
   let rows = await tree.getChildren();
   for (const pattern of path) rows = await tree.getChildren(row(rows, pattern));
-  return rows.map(textOf);
+  return rows;
+}
+
+/** Returns the visible text of the rows at a path in the tree. */
+export async function readRowTexts(tree: RowTree, ...path: RegExp[]): Promise<string[]> {
+  return (await readRows(tree, ...path)).map(textOf);
 }
 
 export function row(rows: Row[], pattern: RegExp): Row {
@@ -23,7 +31,7 @@ export function textOf(each: Row): string {
   return text.replace(/\d+ min ago/, 'just now');
 }
 
-/** Returns the screen reader label of a row, such as `local, verified, 3 streams`. */
+/** Returns the screen reader label of a row, such as `2026-11-23 12:00, verified, 3 streams`. */
 export function accessibleLabelOf(each: Row): string {
   return each.item().accessibilityInformation?.label ?? '';
 }
@@ -33,7 +41,7 @@ export function tooltipOf(each: Row): string {
   return (each.tooltip()?.value ?? '').replaceAll('&nbsp;', ' ').replace(/[*\\]/g, '');
 }
 
-/** Removes the age from a row's text, because the sample set has a fixed date. */
-export function withoutAge(text: string): string {
-  return text.replace(/\d+ (h|days) ago · /, '');
+/** Replaces the time in a set's text with `TIME` and removes its age, which depend on the time zone and the date. */
+export function withoutTime(text: string): string {
+  return text.replace(/\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?/, 'TIME').replace(/(\d+ (h|days) ago|just now) · /, '');
 }

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Locator } from 'playwright-core';
+import { ContextMenu } from './contextMenu';
 import { RowCommands } from './rowCommands';
 import { retryInputUntil } from './retryInputUntil';
 import { VscodePrompts } from './vscodePrompts';
@@ -20,6 +21,7 @@ interface RowElement {
  * their rows, menus and tooltips. {@link VscodeWindow} covers the window, and {@link VscodePrompts} covers prompts.
  */
 export class VscodePage extends VscodePrompts {
+  readonly menu = new ContextMenu(this.page);
   private readonly rowCommands = new RowCommands(this.page);
 
   /** Locates a side bar view by its title. */
@@ -83,7 +85,7 @@ export class VscodePage extends VscodePrompts {
     await selected.nth(texts.length - 1).waitFor();
   }
 
-  /** Chooses an entry of a tree row's context menu. */
+  /** Chooses an entry of a tree row's context menu or of one of its submenus. */
   async runContextMenuEntry(viewTitle: string, text: string | RegExp, entry: string): Promise<void> {
     await this.rowCommands.invoke(async () => {
       await this.openContextMenu(await this.treeRow(viewTitle, text));
@@ -96,7 +98,7 @@ export class VscodePage extends VscodePrompts {
     await this.waitForStableRows();
     await retryInputUntil(
       () => row.click({ button: 'right', timeout: inputTimeoutMs }),
-      () => this.menu.isVisible(),
+      () => this.menu.isOpen(),
     );
   }
 
@@ -114,33 +116,16 @@ export class VscodePage extends VscodePrompts {
     }
   }
 
-  /** Chooses an entry of the open menu with the keyboard, because a menu ignores clicks for its first 100 ms. */
+  /** Chooses an entry of the open menu or of one of its submenus. */
   async chooseMenuEntry(entry: string): Promise<void> {
-    const item = this.menu.locator('.action-item').filter({ has: this.page.getByText(entry, { exact: true }) });
-    await item.waitFor();
-    await retryInputUntil(
-      async () => {
-        await item.hover({ timeout: inputTimeoutMs });
-        await this.page.keyboard.press('Enter');
-      },
-      async () => !(await this.menu.isVisible()),
-    );
+    await this.menu.choose(entry);
   }
 
-  private get menu(): Locator {
-    return this.page.locator('.monaco-menu').first();
-  }
-
-  /** Returns the entries of a tree row's context menu from top to bottom. */
+  /** Returns the entries of a tree row's context menu from top to bottom. Each submenu is replaced with its entries. */
   async readMenuEntries(viewTitle: string, text: string | RegExp): Promise<string[]> {
     await this.openContextMenu(await this.treeRow(viewTitle, text));
-    const entries = this.page.locator('.monaco-menu .action-label:not(.separator)');
-    await entries.first().waitFor();
-    const titles = await entries.allInnerTexts();
-    await retryInputUntil(
-      () => this.page.keyboard.press('Escape'),
-      async () => !(await this.menu.isVisible()),
-    );
+    const titles = await this.menu.readEntries();
+    await this.menu.close();
     return titles;
   }
 

@@ -1,28 +1,98 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { repositoryRoot } from '../../support/servers/tools';
+import { viewIds } from '../../../src/extension/ids';
+import { allRowCommands, buildRowMenu, listCommands, type RowMenu } from '../../support/vscode/rowMenu';
 
-interface MenuEntry {
-  command: string;
-  when: string;
-  group: string;
+const maxTopLevelCommands = 6;
+const maxTopLevelEntries = 8;
+const maxButtons = 5;
+
+/** Returns every context value that has one alternative of each part. An empty alternative omits the part. */
+function combine(...parts: string[][]): string[] {
+  return parts.reduce((values, part) => values.flatMap((value) => part.map((each) => `${value} ${each}`.trim())));
 }
 
+const optional = (flag: string) => ['', flag];
+const places = ['remote', 'onDisk', 'onDisk inside'];
+const bucketRows = [
+  'entry open compare history restore',
+  'entryGroup restore',
+  'bucketList filter compare refresh close',
+];
+
+/** The context values that the rows of each view can have. */
+const contextValuesByView = {
+  [viewIds.contexts]: [
+    ...combine(['context'], optional('damaged'), optional('selected')),
+    ...combine(['stream file'], ...['reset', 'left', 'clustered', 'mirror'].map(optional)),
+    ...combine(['consumer durable', 'consumer ephemeral'], optional('clustered')),
+    ...['stream unanswered', 'files', 'file differs', 'file only', 'file unusable'],
+    ...['error', 'error consent', 'connect', ...bucketRows],
+  ],
+  [viewIds.backups]: [
+    ...combine(['backup set', 'backup damaged', 'backup accountFolder'], optional('opened'), places),
+    ...combine(['folder', 'configuration', 'overwritten streamFolder'], optional('opened'), places),
+    ...combine(['contextGroup'], optional('configured'), places),
+    ...combine(['stream verified'], optional('bucket'), places),
+    ...combine(['streamWithoutData configurationOnly', 'streamWithoutData failed', 'overwritten'], places),
+    ...combine(['configuration saved', 'configurationFile', 'file', 'undo', 'partial', 'partial abandoned'], places),
+    ...['location remote', 'error storageUnavailable', 'error storageDenied', 'error keyRequired', ...bucketRows],
+  ],
+  [viewIds.bucket]: bucketRows,
+  [viewIds.recovery]: [
+    ...combine(
+      ['recovery stream'],
+      ['', 'restoreStream', 'promoteMirror', 'removePeer'],
+      ...['reset', 'left'].map(optional),
+    ),
+    ...['recovery', 'recovery supposed', 'savedStream', 'savedStream reset'],
+    ...['server offline', 'peer offline', 'unfinishedOperation'],
+  ],
+};
+
 describe('the context menus of rows', () => {
-  const manifest = JSON.parse(readFileSync(join(repositoryRoot, 'package.json'), 'utf8')) as {
-    contributes: { menus: { 'view/item/context': MenuEntry[] } };
-  };
-  const entries = manifest.contributes.menus['view/item/context'];
-  const menuKeyOf = ({ command, when }: MenuEntry) => `${command} in ${/view == (\S+)/.exec(when)?.[1]}`;
-  const isButton = ({ group }: MenuEntry) => group.startsWith('inline');
+  const rows = Object.entries(contextValuesByView).flatMap(([view, values]) =>
+    values.flatMap((value) =>
+      [false, true].map((isWeb) => ({ name: `${view}: ${value}`, menu: buildRowMenu(view, value, { isWeb }) })),
+    ),
+  );
+  const assertEveryMenu = (isValid: (menu: RowMenu) => boolean) =>
+    assert.deepEqual([...new Set(rows.filter(({ menu }) => !isValid(menu)).map(({ name }) => name))], []);
+
+  it(`have at most ${maxTopLevelCommands} top-level commands, and ${maxTopLevelEntries} entries with the submenus`, () => {
+    assertEveryMenu(({ commands }) => commands.length <= maxTopLevelCommands);
+    assertEveryMenu(({ commands, submenus }) => commands.length + submenus.size <= maxTopLevelEntries);
+  });
+
+  it('have no submenu with fewer than two commands', () => {
+    assertEveryMenu(({ submenus }) => [...submenus.values()].every((commands) => commands.length >= 2));
+  });
+
+  it('list each command once', () => {
+    assertEveryMenu((menu) => new Set(listCommands(menu)).size === listCommands(menu).length);
+  });
+
+  it(`come with at most ${maxButtons} inline actions`, () => {
+    assertEveryMenu(({ buttons }) => buttons.length <= maxButtons);
+  });
 
   it('include every inline action, so that each is reachable by keyboard', () => {
-    const inMenus = new Set(entries.filter((entry) => !isButton(entry)).map(menuKeyOf));
-    const onlyButtons = entries.filter(isButton).map(menuKeyOf);
+    assertEveryMenu(({ buttons, commands }) => buttons.every((button) => commands.includes(button)));
+  });
+
+  it('offer every contributed command on some row', () => {
+    const offered = new Set(rows.flatMap(({ menu }) => listCommands(menu)));
     assert.deepEqual(
-      onlyButtons.filter((key) => !inMenus.has(key)),
+      allRowCommands.filter((command) => !offered.has(command)),
       [],
     );
+  });
+
+  it('come with inline actions to back up and restore', () => {
+    const buttonsOf = (view: string, value: string) => buildRowMenu(view, value).buttons;
+    assert.deepEqual(buttonsOf(viewIds.contexts, 'context selected'), ['backupAccount', 'restoreStream']);
+    assert.deepEqual(buttonsOf(viewIds.contexts, 'stream file'), ['backupStream', 'restoreStream']);
+    assert.deepEqual(buttonsOf(viewIds.contexts, 'context damaged'), []);
+    assert.deepEqual(buttonsOf(viewIds.backups, 'stream verified remote'), ['restoreStream']);
+    assert.deepEqual(buttonsOf(viewIds.backups, 'contextGroup remote'), ['showBackupHistory']);
   });
 });

@@ -29,6 +29,20 @@ describe('parseSelection', () => {
     assert.deepEqual(paths, [conf.path, cache.path, orders.path]);
   });
 
+  it('ignores a group row within a range of backups, and the backups if the group row is clicked', () => {
+    const group: CommandTarget = { isGroup: true, context: 'prod', path: '/b/prod' };
+    const rows = [{ source: mondaySet }, group, { source: tuesdaySet }];
+    assert.deepEqual(parseSelection([rows[0], rows]), {
+      ...emptySelection,
+      sources: [{ source: mondaySet }, { source: tuesdaySet }],
+    });
+    assert.deepEqual(parseSelection([group, rows]), {
+      sources: [],
+      contexts: [{ context: 'prod' }],
+      paths: ['/b/prod'],
+    });
+  });
+
   it('uses only the clicked row if it is not part of the selection', () => {
     const [clicked, other] = [streamRow(mondaySet, 'CACHE'), streamRow(tuesdaySet, 'CACHE')];
     assert.deepEqual(parseSelection([clicked, [other]]), parseSelection([clicked]));

@@ -14,7 +14,8 @@ describe('view title buttons', () => {
 
   it('use dedicated commands, because VS Code passes them the focused row', () => {
     const commands = new Set(menus['view/title']?.map(({ command }) => command));
-    assert.deepEqual([...commands].sort(), titleCommands);
+    const commandsThatIgnoreRows = ['jetstream.hideBackupFiles', 'jetstream.showBackupFiles'];
+    assert.deepEqual([...commands].sort(), [...titleCommands, ...commandsThatIgnoreRows].sort());
   });
 
   it('hide their dedicated commands from the Command Palette', () => {

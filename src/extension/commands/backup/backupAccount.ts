@@ -2,14 +2,14 @@ import type { Transfers } from '../../services/runs/transfers';
 import { t } from '../../ui/l10n';
 import { readBackupOptions, readToken } from '../options/backupOptions';
 import type { BackupPrompts } from './backupPrompts';
-import type { Command } from '../options/command';
+import type { Command, RowCommand } from '../options/command';
 import { invalidOptionError, readOptionalStrings, asRawOptions } from '../options/readOptions';
 
 const knownOptions = ['context', 'directory', 'data', 'consumers', 'streams', 'keepPartial'];
 
 /**
  * Creates the command that backs up the configuration of every stream and consumer in an account and, with `data`, the
- * messages.
+ * messages. If it is run interactively, it always includes the messages.
  */
 export function createBackupAccountCommand(transfers: Transfers, prompts: BackupPrompts): Command<'backupAccount'> {
   return {
@@ -28,10 +28,12 @@ export function createBackupAccountCommand(transfers: Transfers, prompts: Backup
     },
     prompt: async (selection) => {
       transfers.prestartWorker('backup');
-      const contexts = await prompts.chooseAccounts(selection);
-      if (contexts === undefined) return;
-      const data = await prompts.promptForData(contexts);
-      if (data !== undefined) await prompts.backUpEach(contexts.map((context) => ({ context, data })));
+      await prompts.backUpAccounts(selection, { data: true });
     },
   };
+}
+
+/** Creates the command that writes a backup set with the configuration of an account, but without its messages. */
+export function createBackupAccountConfigurationCommand(prompts: BackupPrompts): RowCommand {
+  return (selection) => prompts.backUpAccounts(selection, { data: false });
 }

@@ -26,7 +26,7 @@ export class BackupPrompts {
     private readonly transfers: Transfers,
     private readonly contexts: ContextPrompts,
     private readonly notifier: Notifier,
-    private readonly sets: Pick<BackupSets, 'keep' | 'show'>,
+    private readonly sets: Pick<BackupSets, 'isEncrypted' | 'keep' | 'show'>,
   ) {}
 
   /**
@@ -43,8 +43,14 @@ export class BackupPrompts {
     return selected;
   }
 
+  /** Backs up the accounts of the selected contexts. */
+  async backUpAccounts(selection: Selection, { data }: Pick<BackupChoice, 'data'>): Promise<void> {
+    const contexts = await this.chooseAccounts(selection);
+    if (contexts !== undefined) await this.backUpEach(contexts.map((context) => ({ context, data })));
+  }
+
   /** Returns the contexts whose rows are selected, or prompts for one or more if nothing is selected. */
-  async chooseAccounts(selection: Selection): Promise<string[] | undefined> {
+  private async chooseAccounts(selection: Selection): Promise<string[] | undefined> {
     if (selection.contexts.length > 0)
       return (await this.resolveSelectedContexts(selection))?.map(({ context }) => context);
     const contexts = await this.contexts.chooseContexts(t('Back up which account?'));
@@ -103,7 +109,7 @@ export class BackupPrompts {
     if (first === undefined) return;
     if (others.length === 0) return void (await this.backUpInto(backupFolder, first));
     const requests = choices.map((choice) => buildBackupRequest(backupFolder, choice));
-    this.reportResult(await this.transfers.backupAccounts(requests, this.formatMultiAccountTitle(choices)));
+    await this.reportResult(await this.transfers.backupAccounts(requests, this.formatMultiAccountTitle(choices)));
   }
 
   /** Backs up one context into a local folder. Returns undefined if the user cancels the folder prompt. */
@@ -118,7 +124,7 @@ export class BackupPrompts {
       buildBackupRequest(backupFolder, choice),
       this.formatProgressTitle(choice),
     );
-    this.reportResult(result);
+    await this.reportResult(result);
     return result;
   }
 
@@ -167,15 +173,25 @@ export class BackupPrompts {
     else await commands.executeCommand('revealInExplorer', uri);
   }
 
-  private reportResult(result: BackupResult): void {
+  private async reportResult(result: BackupResult): Promise<void> {
     const { directory } = result;
     const title = isRemote(directory ?? '') ? t('Show in Backups') : t('Open Folder');
     const openActions = directory === undefined ? [] : [{ title, run: () => this.reveal(directory) }];
     const remedies = createRemedyActions([...result.streams, ...(result.accounts ?? [])]);
     const actions = [...remedies, ...openActions, this.notifier.showLogAction()];
-    const summary = summarizeBackup(result, (path) => workspace.asRelativePath(path));
+    const isEncrypted = await this.areArchivesEncrypted(result);
+    const summary = summarizeBackup(result, (path) => workspace.asRelativePath(path), isEncrypted);
     if (isBackupProblemFree(result)) this.notifier.info(summary, ...actions);
     else this.notifier.warn(summary, ...actions);
+  }
+
+  /** Checks the manifests of the new sets that have archives, because the recipients can change during a run. */
+  private async areArchivesEncrypted({ directory, accounts = [], streams }: BackupResult): Promise<boolean> {
+    const contextsWithData = new Set(streams.flatMap((each) => (each.outcome === 'backedUp' ? [each.context] : [])));
+    const sets = [{ context: undefined, directory }, ...accounts]
+      .filter(({ context }) => contextsWithData.has(context))
+      .flatMap((each) => each.directory ?? []);
+    return sets.length > 0 && (await Promise.all(sets.map((set) => this.sets.isEncrypted(set)))).every(Boolean);
   }
 }
 

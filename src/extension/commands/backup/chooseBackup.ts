@@ -83,6 +83,7 @@ function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note =
         outcomes.backedUp === 0 ? t('configuration only') : formatBytes(backup.summary.bytes),
         describeAge(backup.time, Date.now()),
         backup.condition.state === 'damaged' ? t('damaged') : '',
+        backup.drills?.failures.size ? t('drill failed') : '',
         outcomes.failed + outcomes.cancelled + partial > 0 ? t('incomplete') : '',
         backup.summary.withoutConsumers ? t('without consumers') : '',
         backup.summary.encryption && t('encrypted'),

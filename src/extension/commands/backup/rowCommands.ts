@@ -3,22 +3,30 @@ import { BackupError, removeAbandonedSet } from '../../../engine';
 import type { BackupRowCommandName } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { fileUriOf } from '../../services/documents/remoteFiles';
+import type { Settings } from '../../services/settings';
 import { confirm } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import type { SelectedStream, Selection } from '../options/selection';
+import { openBackupFile } from './openBackupFile';
 
-/** Creates the commands that act only on rows of the Backups view and do not accept an options object. */
-export function createBackupRowCommands(sets: BackupSets): Readonly<Record<BackupRowCommandName, RowCommand>> {
+/** Creates the commands that act only on the Backups view or its rows and do not accept an options object. */
+export function createBackupRowCommands(
+  sets: BackupSets,
+  settings: Settings,
+): Readonly<Record<BackupRowCommandName, RowCommand>> {
   return {
     closeBackupFolder: async ({ paths }) => {
       for (const path of paths) await sets.closeFolder(path);
     },
     copyBackupPath: async ({ paths }) => await env.clipboard.writeText(paths.join('\n')),
+    hideBackupFiles: () => settings.setShowBackupFiles(false),
     openBackupConfiguration: (selection) => openConfigurations(sets, selection),
+    openBackupFile: (selection) => openBackupFile(sets, selection),
     removeAbandonedBackup: async ({ paths }) => void (await removePartialBackups(sets, paths)),
     revealBackup: async (selection) => await commands.executeCommand('revealInExplorer', firstSelectedUri(selection)),
     revealBackupInOS: async (selection) => await commands.executeCommand('revealFileInOS', firstSelectedUri(selection)),
+    showBackupFiles: () => settings.setShowBackupFiles(true),
   };
 }
 

@@ -24,8 +24,13 @@ export function isBackupProblemFree(result: BackupResult): boolean {
  * Summarizes how much was backed up, then names each stream that has a problem, with the cause.
  *
  * @param formatPath Formats a path for display in this workspace.
+ * @param isEncrypted Whether the archives are encrypted.
  */
-export function summarizeBackup(result: BackupResult, formatPath: (path: string) => string): string {
+export function summarizeBackup(
+  result: BackupResult,
+  formatPath: (path: string) => string,
+  isEncrypted = false,
+): string {
   const { directory, accounts, streams, mayLackStreams = '' } = result;
   const configurationOnlyStreams = streams.filter(({ outcome }) => outcome === 'configurationOnly');
   const folders = [directory, ...(accounts ?? []).map((account) => account.directory)].flatMap((path) => path ?? []);
@@ -33,6 +38,7 @@ export function summarizeBackup(result: BackupResult, formatPath: (path: string)
     folders.length === 0 ? '' : describeIncompleteBackup(result),
     ...describeAllLosses(result),
     describeBackedUpStreams(result),
+    isEncrypted ? t('The backup is encrypted.') : '',
     configurationOnlyStreams.length > 0
       ? t('Saved the configuration of {0}.', countOf(configurationOnlyStreams.length, 'stream'))
       : '',

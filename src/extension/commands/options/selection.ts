@@ -86,7 +86,10 @@ export function parseSelection(args: readonly unknown[]): Selection {
   if (target === undefined) return emptySelection;
   const isClickedSelected = Array.isArray(selected) && selected.some((each) => isSameItem(each, clicked));
   const others = isClickedSelected ? selected.filter((each) => !isSameItem(each, clicked)) : [];
-  const targets = [target, ...others.flatMap((each) => toTarget(each) ?? [])];
+  // A range of backups can span a group row, whose context must not become the target of a restore or comparison.
+  const targets = [target, ...others.flatMap((each) => toTarget(each) ?? [])].filter(
+    ({ isGroup }) => isGroup === target.isGroup,
+  );
   const consumer = targets.length === 1 ? target.consumer : undefined;
   const entries = targets.flatMap((each) => each.entries ?? []);
   return {

@@ -131,11 +131,12 @@ function listConfiguredBackupFolders(sets: BackupSets): string[] {
 }
 
 /**
- * Returns the scope to prune. A backup row selects its context's sets in the same folder, and a folder row selects all
- * sets in it. A remote location is pruned on its own, so that a copy elsewhere never replaces one of its backups.
+ * Returns the scope to prune. A backup or group row selects its context's sets in the same folder, and a folder row
+ * selects all sets in it. A remote location is pruned on its own, so that a copy elsewhere never replaces one of its
+ * backups.
  */
 async function resolvePruneScope(
-  { sources, paths }: Selection,
+  { sources, contexts, paths }: Selection,
   sets: BackupSets,
 ): Promise<Omit<PruneParameters, 'rule'> | undefined> {
   const [source] = sources;
@@ -148,7 +149,7 @@ async function resolvePruneScope(
     });
     return chosen === undefined ? undefined : { folders: [chosen].flat() };
   }
-  const context = source === undefined ? undefined : (await identifySource(path)).set?.context;
+  const context = source === undefined ? contexts[0]?.context : (await identifySource(path)).set?.context;
   return { folders: [folder], ...(context === undefined ? {} : { context }) };
 }
 

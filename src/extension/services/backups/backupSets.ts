@@ -30,6 +30,7 @@ import {
   type ListedBackup,
   type OpenedBackup,
   type UnreadLocation,
+  withDrills,
 } from './listedBackup';
 import { RemoteBackups } from './remoteBackups';
 import { RemoteCatalogs } from './remoteCatalogs';
@@ -100,7 +101,10 @@ export class BackupSets implements Disposable {
     );
     this.owned.add(workspace.onDidChangeWorkspaceFolders(refresh));
     this.owned.add(
-      workspace.onDidChangeConfiguration((event) => event.affectsConfiguration('jetstream.backupFolder') && refresh()),
+      workspace.onDidChangeConfiguration((event) => {
+        if (event.affectsConfiguration('jetstream.backupFolder')) refresh();
+        else if (event.affectsConfiguration('jetstream.showBackupFiles')) this.emitter.fire();
+      }),
     );
   }
 
@@ -153,6 +157,16 @@ export class BackupSets implements Disposable {
     const opened = await this.inspect(path);
     this.recordProblem(opened.source.path, firstProblemOf(opened));
     return opened;
+  }
+
+  /** Returns whether the manifest of a set lists encrypted archives. Returns false if it cannot be read. */
+  async isEncrypted(set: string): Promise<boolean> {
+    return (await this.summaries.of(set).catch(() => undefined))?.encryption !== undefined;
+  }
+
+  /** Returns whether the view lists the intact files of each stream. */
+  get showsFiles(): boolean {
+    return this.settings.showBackupFiles();
   }
 
   /** Lists the files of a stream in a backup that {@link open} returned. */
@@ -291,7 +305,7 @@ export class BackupSets implements Disposable {
       folder,
       listed.flatMap(({ kind, path }) => (kind === 'set' ? path : [])),
     );
-    return listed;
+    return await withDrills(listed);
   }
 
   private async toListedBackup(found: FoundBackup): Promise<ListedBackup> {

@@ -1,4 +1,12 @@
-import type { BackupError, BackupSource, FoundBackup, SetChanges, SourceStream } from '../../../engine';
+import {
+  readSetDrills,
+  type BackupError,
+  type BackupSource,
+  type FoundBackup,
+  type SetChanges,
+  type SetDrills,
+  type SourceStream,
+} from '../../../engine';
 import type { Condition } from './verifications';
 
 /** A folder that is searched for backups. */
@@ -23,6 +31,8 @@ export type ListedBackup = FoundBackup & {
   condition: Condition;
   /** Number of files that were added to a set after the backup. */
   added?: number;
+  /** For a set, its recorded drill outcomes. Absent if there are none. */
+  drills?: SetDrills;
   /** For a `streamFolder`, the stream that its files describe. */
   stream?: SourceStream;
   /** Set for a `streamFolder` that has only the values that a restore of keys or objects overwrote. */
@@ -45,6 +55,19 @@ export interface UnreadLocation {
   url: string;
   /** The reason. Its code is `timeout` while the location is still being read. */
   error: BackupError;
+}
+
+/**
+ * Adds the recorded drill outcomes to the sets of a listing.
+ *
+ * @throws BackupError `storageDenied`, `storageUnavailable`
+ */
+export async function withDrills(listed: readonly ListedBackup[]): Promise<ListedBackup[]> {
+  const drillsByPath = await readSetDrills(listed.filter((each) => each.kind === 'set'));
+  return listed.map((backup) => {
+    const drills = drillsByPath.get(backup.path);
+    return drills === undefined ? backup : { ...backup, drills };
+  });
 }
 
 /** Sorts entries without a backup time first, then backups from newest to oldest, then overwritten values. */

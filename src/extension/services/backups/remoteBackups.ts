@@ -24,6 +24,7 @@ import {
   type ListedBackup,
   type OpenedBackup,
   type UnreadLocation,
+  withDrills,
 } from './listedBackup';
 import { SetOutlines } from './setOutlines';
 import { VerificationResultCache } from './verifications';
@@ -124,11 +125,12 @@ export class RemoteBackups implements Disposable {
       const found: FoundBackup[] = [];
       const options = { summaries: this.summaries, signal: this.abortController.signal };
       for await (const each of findBackups(url, options)) found.push(each);
-      const backups = await inParallel(found, maxConcurrentReads, async (each): Promise<ListedBackup> => {
+      const listed = await inParallel(found, maxConcurrentReads, async (each): Promise<ListedBackup> => {
         const time = each.kind === 'set' ? Date.parse(each.summary.started) : 0;
         return { ...each, time, condition: await this.conditions.readOverallCondition(each) };
       });
-      this.lastBackupsByUrl.set(url, backups.sort(compareListedBackups));
+      const backups = await withDrills(listed.sort(compareListedBackups));
+      this.lastBackupsByUrl.set(url, backups);
       return { backups };
     } catch (error) {
       this.lastBackupsByUrl.delete(url);

@@ -1,29 +1,30 @@
 import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
-import type { BackupError } from '../../../engine';
+import { isSetFolderName, type BackupError } from '../../../engine';
 import { formatBytes, groupDigits, isRemote } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { BackupFolder, ListedBackup } from '../../services/backups/listedBackup';
+import type { ListedBackup } from '../../services/backups/listedBackup';
 import { nameOfContextFolder } from '../../ui/describeAccount';
-import { countOf, describeTime, joinWithDots } from '../../ui/format';
+import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip, type TooltipLine } from '../buildTooltip';
+import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildTooltip';
 import { ErrorRow } from '../noteRows';
 import { Row } from '../row';
 import { ConfigurationFolderRow, UndoFolderRow } from './configurationRows';
-import { formatBackupAges, describeStreamCounts, describeSet, describeStreams, nameOfSet } from './describeBackup';
+import {
+  describeDrillFailure,
+  formatBackupTimes,
+  describeStreamCounts,
+  describeSet,
+  describeStreams,
+} from './describeBackup';
 import { encryptedIcons, icons, stateNames, createTreeItem, type RowItem } from './createTreeItem';
 import { PartialRow } from './partialRow';
 import { loadStreamRows } from './backupStreamRows';
 import { safetyLabel } from '../../ui/safetyLabel';
 
-/** Returns the rows for the contents of a folder. A folder that is itself a backup yields a single row. */
-export async function buildFolderContentRows(sets: BackupSets, folder: BackupFolder, parent?: Row): Promise<Row[]> {
-  return await buildBackupRows(sets, await sets.list(folder.path), parent, folder.opened ? folder.path : undefined);
-}
-
 /**
- * Returns the rows for the backups of one location.
+ * Returns the rows for the backups of one context, or for those that have no context.
  *
  * @param openedPath The path that the user opened, and can therefore close.
  */
@@ -36,7 +37,8 @@ export async function buildBackupRows(
   const undoFoldersByParent = new Map(
     listed.flatMap((each) => (each.kind === 'undoFolder' ? [[dirname(each.path), each]] : [])),
   );
-  const ages = await formatBackupAges(listed);
+  const times = await formatBackupTimes(listed);
+  const now = Date.now();
   const nestedUndoFolders = new Set<ListedBackup>();
   const rows = listed.map((backup) => {
     if (backup.kind === 'partial') return new PartialRow(parent, backup);
@@ -47,11 +49,11 @@ export async function buildBackupRows(
       if (undo !== undefined) nestedUndoFolders.add(undo);
       return new ConfigurationFolderRow(parent, backup, undo, opened);
     }
-    const age = backup.time === 0 ? '' : (ages.get(backup) ?? '');
-    if (backup.isOverwrittenValues) return new OverwrittenValuesRow(parent, sets, backup, age, opened);
+    const time = { label: times.get(backup) ?? '', age: backup.time === 0 ? '' : describeAge(backup.time, now) };
+    if (backup.isOverwrittenValues) return new OverwrittenValuesRow(parent, sets, backup, time, opened);
     return backup.kind === 'set'
-      ? new SetRow(parent, sets, backup, age, opened)
-      : new NonSetBackupRow(parent, sets, backup, age, opened);
+      ? new SetRow(parent, sets, backup, time, opened)
+      : new NonSetBackupRow(parent, sets, backup, time, opened);
   });
   return rows.flat();
 }
@@ -68,7 +70,7 @@ abstract class BackupRow<Backup extends CompleteBackup> extends Row {
     parent: Row | undefined,
     private readonly sets: BackupSets,
     protected readonly backup: Backup,
-    protected readonly age: string,
+    protected readonly time: { label: string; age: string },
     private readonly opened: boolean,
   ) {
     super(parent);
@@ -92,7 +94,12 @@ abstract class BackupRow<Backup extends CompleteBackup> extends Row {
       [t('State'), damaged ? '' : condition.reason],
       [t('Folder'), path],
     ];
-    return buildTooltip(this.labels().label, lines, damaged ? { text: condition.reason } : undefined);
+    return buildTooltip(
+      this.labels().label,
+      lines,
+      damaged ? { text: condition.reason } : undefined,
+      ...buildDrillNotes(this.backup),
+    );
   }
 
   protected override load(): Promise<Row[]> {
@@ -104,29 +111,44 @@ abstract class BackupRow<Backup extends CompleteBackup> extends Row {
   }
 }
 
+/** Maximum number of streams whose drill problem is shown in the tooltip of a set. */
+const maxDrillNotes = 3;
+
+function buildDrillNotes({ drills }: ListedBackup): TooltipNote[] {
+  const failures = [...(drills?.failures ?? [])];
+  const omittedCount = failures.length - maxDrillNotes;
+  return [
+    ...failures.slice(0, maxDrillNotes).map(([stream, problem]) => ({ text: describeDrillFailure(stream, problem) })),
+    ...(omittedCount > 0 ? [{ text: t('Additional problems: {0}', omittedCount) }] : []),
+  ];
+}
+
 class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
-    const { summary, condition, added = 0 } = this.backup;
+    const { path, summary, condition, drills, added = 0 } = this.backup;
+    const hasFailedDrill = (drills?.failures.size ?? 0) > 0;
     const { failed, cancelled, backedUp } = summary.outcomes;
     const [icon, state] =
       condition.state === 'damaged'
         ? [icons.damaged, stateNames.damaged]
-        : failed + cancelled + summary.partial > 0
-          ? [icons.incomplete, t('incomplete, {0}', stateNames[condition.state])]
-          : backedUp === 0
-            ? [icons.configuration, t('configuration only')]
-            : [(summary.encryption ? encryptedIcons : icons)[condition.state], stateNames[condition.state]];
+        : hasFailedDrill
+          ? [icons.damaged, stateNames[condition.state]]
+          : failed + cancelled + summary.partial > 0
+            ? [icons.incomplete, t('incomplete, {0}', stateNames[condition.state])]
+            : backedUp === 0
+              ? [icons.configuration, t('configuration only')]
+              : [(summary.encryption ? encryptedIcons : icons)[condition.state], stateNames[condition.state]];
     const size = backedUp === 0 ? '' : formatBytes(summary.bytes);
     // A narrow view truncates the end of the description, so the least important part goes last.
     const more = added > 0 ? t('{0} added', countOf(added, 'file')) : '';
-    const label = nameOfSet(this.backup);
-    const contextLabel = label === summary.context ? '' : summary.context;
+    const isRenamed = !isSetFolderName(basename(path));
     return {
-      label,
+      label: isRenamed ? basename(path) : this.time.label,
       description: joinWithDots(
-        this.age,
-        contextLabel,
+        hasFailedDrill ? t('drill failed') : '',
         safetyLabel(summary.safety),
+        isRenamed ? this.time.label : this.time.age,
+        this.parent?.isGroup ? '' : summary.context,
         describeStreams(summary),
         size,
         summary.encryption && t('encrypted'),
@@ -138,9 +160,12 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
   }
 
   protected tooltipLines(): readonly TooltipLine[] {
-    const { serverVersion, started, finished, outcomes, partial, encryption } = this.backup.summary;
+    const { context, serverVersion, started, finished, outcomes, partial, encryption } = this.backup.summary;
+    const { failures, lastPassed } = this.backup.drills ?? {};
+    const passed = failures?.size === 0 ? lastPassed : undefined;
     const notBackedUpCount = outcomes.failed + outcomes.cancelled;
     return [
+      [t('Context'), context],
       [t('Server'), t('nats-server {0}', serverVersion)],
       [t('Started'), describeTime(Date.parse(started))],
       [t('Finished'), describeTime(Date.parse(finished))],
@@ -148,6 +173,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
       [t('Encrypted to'), encryption?.recipients.join(', ')],
       [t('Partially backed up'), partial > 0 ? countOf(partial, 'stream') : ''],
       [t('Not backed up'), notBackedUpCount > 0 ? countOf(notBackedUpCount, 'stream') : ''],
+      [t('Last passed drill'), passed && joinWithDots(describeTime(Date.parse(passed.ended)), passed.summary)],
     ];
   }
 }
@@ -156,7 +182,8 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
 class OverwrittenValuesRow extends BackupRow<CompleteBackup> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
     const { path, stream, condition } = this.backup;
-    const description = joinWithDots(this.age, nameOfContextFolder(dirname(dirname(path))), stream?.name);
+    const context = this.parent?.isGroup ? '' : nameOfContextFolder(dirname(dirname(path)));
+    const description = joinWithDots(this.time.label, context, stream?.name);
     const damage = condition.state === 'damaged' && { icon: icons.damaged, state: stateNames.damaged };
     return { label: t('Overwritten values'), description, icon: icons.saved, ...damage };
   }
@@ -182,7 +209,7 @@ const writerLabelByKind: Readonly<Record<NonSetBackupKind, string>> = {
 class NonSetBackupRow extends BackupRow<Exclude<CompleteBackup, { kind: 'set' }>> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
     const { path, condition } = this.backup;
-    const description = joinWithDots(this.age, this.describeContents());
+    const description = joinWithDots(this.time.age, this.describeContents());
     return { label: basename(path), description, icon: icons[condition.state], state: stateNames[condition.state] };
   }
 

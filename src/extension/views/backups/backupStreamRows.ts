@@ -1,16 +1,13 @@
-import { basename } from 'node:path';
-import type { Command, MarkdownString, TreeItem } from 'vscode';
+import type { MarkdownString, TreeItem } from 'vscode';
 import {
   BackupError,
   isPartial,
-  manifestName,
   readListedStreams,
   type BackupSource,
   type ChangedFile,
   type ManifestStream,
   type SetChanges,
   type SourceStream,
-  type StreamFile,
 } from '../../../engine';
 import { bucketOf, formatBytes, isRemote, joinPath, mapYielding, stringifyJson } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/listedBackup';
@@ -18,15 +15,15 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import { streamLocationOf } from '../../services/backups/conditions';
 import type { Condition } from '../../services/backups/verifications';
 import type { EntryLists } from '../../services/buckets/entryLists';
-import { fileUriOf } from '../../services/documents/remoteFiles';
 import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { EntriesRow } from '../buckets/entriesRow';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { describeStreamCounts } from './describeBackup';
+import { describeDrillFailure, describeStreamCounts } from './describeBackup';
 import { icons, stateNames, createTreeItem } from './createTreeItem';
+import { AddedFileRow, loadFileRows, ManifestRow } from './fileRows';
 
 /**
  * Returns the rows of a backup: its streams, including those that could not be backed up, and any error that affects
@@ -36,7 +33,16 @@ export async function loadStreamRows(sets: BackupSets, backup: ListedBackup, par
   const { source, conditions, whole, changes } = await sets.open(backup.path);
   const rowsWithData = await mapYielding(
     source.streams,
-    (stream) => new StreamWithDataRow(parent, sets, source, stream, conditions.get(streamLocationOf(stream)), changes),
+    (stream) =>
+      new StreamWithDataRow(
+        parent,
+        sets,
+        source,
+        stream,
+        conditions.get(streamLocationOf(stream)),
+        changes,
+        backup.drills?.failures.get(stream.name),
+      ),
   );
   const rowsWithoutData = (source.manifest?.streams ?? [])
     .filter(({ outcome }) => source.kind === 'set' && outcome !== 'backedUp')
@@ -49,7 +55,8 @@ export async function loadStreamRows(sets: BackupSets, backup: ListedBackup, par
   if (whole !== undefined) rows.unshift(new ErrorRow(parent, new BackupError('archiveDamaged', whole)));
   if (rows.length === 0) rows.push(new InfoRow(parent, t('No streams')));
   // The manifest of a local set is opened from the Explorer.
-  return isRemote(source.path) && source.kind === 'set' ? [...rows, new ManifestRow(parent, source.path)] : rows;
+  const showsManifest = sets.showsFiles && isRemote(source.path) && source.kind === 'set';
+  return showsManifest ? [...rows, new ManifestRow(parent, source.path)] : rows;
 }
 
 /** A stream whose data is in the backup. */
@@ -58,7 +65,9 @@ export class StreamWithDataRow extends Row {
   override readonly stream: string;
   override readonly path: string;
   private readonly state: Condition['state'];
+  private readonly hasFileRows: boolean;
 
+  /** @param drillProblem Why the restore point failed its last conclusive drill. */
   constructor(
     parent: Row,
     private readonly sets: BackupSets,
@@ -66,6 +75,7 @@ export class StreamWithDataRow extends Row {
     private readonly content: SourceStream,
     private readonly condition: Condition | undefined,
     private readonly changes: SetChanges | undefined,
+    private readonly drillProblem: string | undefined,
   ) {
     super(parent);
     // If two archives contain the same stream, the name is ambiguous, so the row identifies the archive by its
@@ -76,21 +86,23 @@ export class StreamWithDataRow extends Row {
     this.stream = content.name;
     this.path = content.folder;
     this.state = condition?.state ?? 'notVerified';
+    this.hasFileRows = sets.showsFiles || (changes?.byStream.has(content.name) ?? false);
   }
 
   override item(): TreeItem {
     const { name, manifestEntry } = this.content;
+    const hasFailedDrill = this.drillProblem !== undefined;
     const isIncomplete = manifestEntry?.error !== undefined && this.state !== 'damaged';
     const item = {
       id: `stream:${streamLocationOf(this.content)}`,
       label: name,
-      description: describeStreamCounts(this.content),
-      icon: isIncomplete ? icons.incomplete : icons[this.state],
+      description: joinWithDots(hasFailedDrill ? t('drill failed') : '', describeStreamCounts(this.content)),
+      icon: hasFailedDrill ? icons.damaged : isIncomplete ? icons.incomplete : icons[this.state],
       state: stateNames[this.state],
       contextValue: this.content.isOverwrittenValues
         ? 'overwritten'
         : `stream ${this.state}${bucketOf(name) ? ' bucket' : ''}`,
-      open: 'collapsed' as const,
+      ...((this.hasFileRows || bucketOf(name) !== undefined) && { open: 'collapsed' as const }),
     };
     return createTreeItem(this, item);
   }
@@ -111,7 +123,9 @@ export class StreamWithDataRow extends Row {
       [t('Archive'), formatBytes(archiveBytes)],
       [t('Folder'), folder],
     ] as const;
-    return buildTooltip(name, lines, damaged ? { text: reason } : undefined);
+    const drillNote =
+      this.drillProblem === undefined ? undefined : { text: describeDrillFailure(name, this.drillProblem) };
+    return buildTooltip(name, lines, damaged ? { text: reason } : undefined, drillNote);
   }
 
   /** Creates the row for the keys or objects, if the stream is a bucket. */
@@ -164,6 +178,7 @@ class StreamWithoutDataRow extends Row {
   override readonly source: string;
   override readonly path: string;
   override readonly stream: string;
+  private readonly hasFileRows: boolean;
 
   constructor(
     parent: Row,
@@ -175,6 +190,7 @@ class StreamWithoutDataRow extends Row {
     super(parent);
     this.source = this.path = backup.path;
     this.stream = entry.name;
+    this.hasFileRows = sets.showsFiles || this.problems.length > 0;
   }
 
   override item(): TreeItem {
@@ -191,7 +207,7 @@ class StreamWithoutDataRow extends Row {
           : icons.incomplete,
       state: isDamaged ? stateNames.damaged : outcomeNames[outcome],
       contextValue: `streamWithoutData ${outcome}`,
-      open: 'collapsed' as const,
+      ...(this.hasFileRows && { open: 'collapsed' as const }),
     };
     return createTreeItem(this, item);
   }
@@ -225,104 +241,3 @@ const outcomeNames: Readonly<Record<ManifestStream['outcome'], string>> = {
   failed: t('failed'),
   cancelled: t('canceled'),
 };
-
-/**
- * Returns the rows for a stream's files.
- *
- * @param stream The stream. `place` distinguishes it from another stream that has the same name and may share files.
- */
-async function loadFileRows(
-  parent: Row,
-  sets: BackupSets,
-  backup: BackupSource,
-  stream: { name: string; folder?: string; place: string },
-  changes: SetChanges | undefined,
-): Promise<Row[]> {
-  const files = await sets.listFiles(backup, stream.name, stream.folder);
-  const changed = changes?.byStream.get(stream.name) ?? [];
-  const problems = new Map(changed.map(({ path, problem }) => [joinPath(backup.path, path), problem.message]));
-  const rows = files.map((file) => new FileRow(parent, file, problems.get(file.path), stream.place));
-  return rows.length === 0 ? [new InfoRow(parent, t('No files'))] : rows;
-}
-
-export class FileRow extends Row {
-  override readonly path: string;
-
-  /**
-   * @param problem How the file differs from the one that was backed up.
-   * @param idPrefix Key that distinguishes this row from other rows for the same file.
-   */
-  constructor(
-    parent: Row,
-    private readonly file: StreamFile,
-    private readonly problem?: string,
-    private readonly idPrefix = '',
-  ) {
-    super(parent);
-    this.path = file.path;
-  }
-
-  override item(): TreeItem {
-    const { kind, bytes, path } = this.file;
-    const state = bytes === undefined ? t('missing') : this.problem === undefined ? undefined : t('changed');
-    const isJson = kind !== 'archive' && kind !== 'other';
-    const icon =
-      state !== undefined ? icons.damaged : isJson ? icons.json : kind === 'archive' ? icons.archive : icons.file;
-    const description = joinWithDots(state, bytes === undefined ? '' : formatBytes(bytes));
-    const id = `file:${this.idPrefix}:${path}`;
-    const item = createTreeItem(this, { id, label: basename(path), description, icon, contextValue: 'file' });
-    if (isJson && bytes !== undefined) item.command = createOpenCommand(path);
-    return item;
-  }
-
-  override tooltip(): MarkdownString {
-    const note = this.problem === undefined ? undefined : { text: this.problem };
-    return buildTooltip(basename(this.path), [[t('File'), this.path]], note);
-  }
-}
-
-function createOpenCommand(path: string): Command {
-  return { command: 'vscode.open', title: t('Open'), arguments: [fileUriOf(path), { preview: true }] };
-}
-
-class ManifestRow extends Row {
-  override readonly path: string;
-
-  constructor(parent: Row, set: string) {
-    super(parent);
-    this.path = joinPath(set, manifestName);
-  }
-
-  override item(): TreeItem {
-    const row = { id: `file:${this.path}`, label: manifestName, icon: icons.json, contextValue: 'file' };
-    return Object.assign(createTreeItem(this, row), { command: createOpenCommand(this.path) });
-  }
-}
-
-/** A file that was added to a set after the backup. */
-class AddedFileRow extends Row {
-  constructor(
-    parent: Row,
-    override readonly path: string,
-  ) {
-    super(parent);
-  }
-
-  override item(): TreeItem {
-    const { path } = this;
-    const description = t('added since the backup');
-    return createTreeItem(this, {
-      id: `added:${path}`,
-      label: basename(path),
-      description,
-      icon: icons.added,
-      contextValue: 'file',
-    });
-  }
-
-  override tooltip(): MarkdownString {
-    return buildTooltip(basename(this.path), [[t('File'), this.path]], {
-      text: t('This file was added after the backup was created.'),
-    });
-  }
-}

@@ -1,8 +1,9 @@
-import { commands, type Disposable, type TreeView, type ViewBadge } from 'vscode';
+import { commands, workspace, type Disposable, type TreeView, type ViewBadge } from 'vscode';
 import { viewIds } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import type { EntryLists } from '../../services/buckets/entryLists';
+import type { Contexts } from '../../services/contexts/contexts';
 import { Disposables } from '../../services/disposables';
 import { isWithin } from '../../services/isWithin';
 import { readLocations } from '../../services/storage/locationSetting';
@@ -11,8 +12,8 @@ import { t } from '../../ui/l10n';
 import { ErrorRow } from '../noteRows';
 import type { Row } from '../row';
 import { createRowView, type RowTree } from '../rowTree';
-import { buildFolderContentRows } from './backupRows';
 import { BackupsTree } from './backupsTree';
+import { buildLocationRows, ContextGroupRow } from './contextGroupRow';
 import { FolderRow } from './folderRow';
 import { LocationRow } from './locationRow';
 import { watchListedBackups } from './watchListedBackups';
@@ -24,20 +25,23 @@ import { watchListedBackups } from './watchListedBackups';
 const refreshIntervalMs = 60_000;
 
 /** Creates the tree of backup sets and other backups, with their streams and files. */
-export function createBackupsTree(sets: BackupSets, entryLists?: EntryLists): RowTree {
-  return new BackupsTree(() => loadRootRows(sets), entryLists);
+export function createBackupsTree(sets: BackupSets, entryLists?: EntryLists, contexts?: Contexts): RowTree {
+  return new BackupsTree(() => loadRootRows(sets, contexts), entryLists);
 }
 
 /** Creates the Backups view. */
-export function createBackupsView(sets: BackupSets, entryLists: EntryLists): Disposable {
+export function createBackupsView(sets: BackupSets, entryLists: EntryLists, contexts?: Contexts): Disposable {
   const owned = new Disposables();
-  const tree = owned.add(createBackupsTree(sets, entryLists));
+  const tree = owned.add(createBackupsTree(sets, entryLists, contexts));
   const view = owned.add(createRowView(viewIds.backups, tree));
-  owned.add(sets.onDidChange(() => (view.visible ? void tree.reload() : tree.redraw())));
+  const update = () => (view.visible ? void tree.reload() : tree.redraw());
+  owned.add(sets.onDidChange(update));
+  if (contexts !== undefined) owned.add(contexts.onDidChange(update));
+  owned.add(workspace.onDidGrantWorkspaceTrust(update));
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));
-  // Never mark folder rows as collapsed: their contents are listed anyway, and VS Code can reveal only rows that it has
-  // received.
-  owned.add(view.onDidCollapseElement(({ element }) => (element.isCollapsed = !(element instanceof FolderRow))));
+  // Never mark folder and group rows as collapsed: their contents are listed anyway, and VS Code can reveal only rows
+  // that it has received.
+  owned.add(view.onDidCollapseElement(({ element }) => (element.isCollapsed = !isAlwaysListed(element))));
   owned.add(
     view.onDidExpandElement(({ element }) => {
       if (!element.isCollapsed) return;
@@ -75,7 +79,11 @@ async function findRow(rows: readonly Row[], path: string): Promise<Row | undefi
 }
 
 function mayContain(row: Row, path: string): boolean {
-  return row instanceof FolderRow || (row instanceof LocationRow && isWithin(path, row.path));
+  return isAlwaysListed(row) || (row instanceof LocationRow && isWithin(path, row.path));
+}
+
+function isAlwaysListed(row: Row): boolean {
+  return row instanceof FolderRow || row instanceof ContextGroupRow;
 }
 
 function createDamageBadge(listed: readonly ListedBackup[]): ViewBadge | undefined {
@@ -88,19 +96,30 @@ function createDamageBadge(listed: readonly ListedBackup[]): ViewBadge | undefin
  * Returns the top-level rows. Omits the folder row if a workspace folder is the only location, and for a folder that is
  * itself a backup.
  */
-async function loadRootRows(sets: BackupSets): Promise<Row[]> {
+async function loadRootRows(sets: BackupSets, contexts?: Contexts): Promise<Row[]> {
+  const inputs = { sets, configuredContexts: await readConfiguredContexts(contexts) };
   const folders = sets.folders();
   const problems = sets.findSettingProblems().map((error) => new ErrorRow(undefined, error));
-  const locations = readLocations().map((location) => new LocationRow(sets, location));
+  const locations = readLocations().map((location) => new LocationRow(inputs, location));
   const onlyFolder = folders.length === 1 && locations.length === 0 ? folders[0] : undefined;
   if (onlyFolder !== undefined && !onlyFolder.opened)
-    return [...problems, ...(await buildFolderContentRows(sets, onlyFolder))];
+    return [...problems, ...(await buildLocationRows(inputs, onlyFolder, await sets.list(onlyFolder.path)))];
   const rows = await Promise.all(
     folders.map(async (folder) => {
       const listed = await sets.list(folder.path);
       const isBackup = listed.length === 1 && listed[0]?.path === folder.path;
-      return isBackup ? await buildFolderContentRows(sets, folder) : [new FolderRow(sets, folder)];
+      return isBackup ? await buildLocationRows(inputs, folder, listed) : [new FolderRow(inputs, folder)];
     }),
   );
   return [...problems, ...rows.flat(), ...locations];
+}
+
+/**
+ * Returns the names of the usable contexts. Returns none in an untrusted workspace, because a third party may have
+ * written the manifests that name the groups, and must not choose the target of a restore.
+ */
+async function readConfiguredContexts(contexts: Contexts | undefined): Promise<Set<string>> {
+  // The Contexts view reports a failure to read the contexts.
+  const list = workspace.isTrusted ? await contexts?.list().catch(() => undefined) : undefined;
+  return new Set(list?.entries.flatMap(({ name, file }) => (file === undefined ? [] : name)));
 }

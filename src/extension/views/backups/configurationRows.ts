@@ -10,7 +10,7 @@ import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { icons, createTreeItem } from './createTreeItem';
-import { FileRow } from './backupStreamRows';
+import { FileRow } from './fileRows';
 
 type ConfigurationFolder = Extract<ListedBackup, { kind: 'configurationFolder' }>;
 type UndoFolder = Extract<ListedBackup, { kind: 'undoFolder' }>;
@@ -35,7 +35,7 @@ export class ConfigurationFolderRow extends Row {
     const { path } = this;
     const item = {
       id: `configuration:${path}`,
-      label: nameOfConfigurationFolder(path),
+      label: this.label,
       description: this.contentSummary,
       icon: icons.configurationFiles,
       contextValue: this.opened ? 'configuration opened' : 'configuration',
@@ -45,7 +45,7 @@ export class ConfigurationFolderRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return buildTooltip(nameOfConfigurationFolder(this.path), [
+    return buildTooltip(this.label, [
       [t('Contents'), this.contentSummary],
       [t('Last modified'), this.folder.time === 0 ? '' : describeTime(this.folder.time)],
       [t('Previous configuration saved'), this.undo && countOf(this.undo.saved.length, 'time')],
@@ -62,10 +62,15 @@ export class ConfigurationFolderRow extends Row {
     return new ErrorRow(this, error);
   }
 
-  /** Summary of the contents, such as `configuration of 4 streams, 6 consumers`. */
+  private get label(): string {
+    return this.parent?.isGroup ? t('Configuration files') : nameOfConfigurationFolder(this.path);
+  }
+
+  /** Summary of the contents, such as `4 streams, 6 consumers`. */
   private get contentSummary(): string {
     const { streams, consumers } = this.folder;
-    const text = t('configuration of {0}', countOf(streams, 'stream'));
+    const count = countOf(streams, 'stream');
+    const text = this.parent?.isGroup ? count : t('configuration of {0}', count);
     return consumers === 0 ? text : `${text}, ${countOf(consumers, 'consumer')}`;
   }
 }
@@ -84,7 +89,8 @@ export class UndoFolderRow extends Row {
 
   override item(): TreeItem {
     const { path } = this;
-    const context = this.parent instanceof ConfigurationFolderRow ? '' : nameOfConfigurationFolder(path);
+    const context =
+      this.parent?.isGroup || this.parent instanceof ConfigurationFolderRow ? '' : nameOfConfigurationFolder(path);
     const item = {
       id: `undo:${path}`,
       label: t('Previous configurations'),

@@ -32,7 +32,7 @@ export function createTreeItem(owner: Row & { readonly path: string }, row: RowI
     row.label,
     row.open === undefined ? TreeItemCollapsibleState.None : collapsibleStates[row.open],
   );
-  item.id = `${findRootRow(owner).path}\0${row.id}`;
+  item.id = `${findLocationPath(owner)}\0${row.id}`;
   item.iconPath = row.icon;
   item.contextValue = [row.contextValue, ...placeFlagsOf(owner.path)].join(' ');
   if (row.description !== undefined) item.description = row.description;
@@ -47,11 +47,12 @@ function placeFlagsOf(path: string): string[] {
 }
 
 /**
- * Returns a row's top-level ancestor. The ancestor's path is part of each item ID, because nested folders can list the
- * same backup twice.
+ * Returns the path of a row's top-level ancestor. It is part of each item ID, because nested folders can list the same
+ * backup twice. Top-level groups exist only if there is a single folder, and their paths change with their contents.
  */
-function findRootRow(row: Row): Row {
-  return row.parent === undefined ? row : findRootRow(row.parent);
+function findLocationPath(row: Row): string | undefined {
+  if (row.parent !== undefined) return findLocationPath(row.parent);
+  return row.isGroup ? '' : row.path;
 }
 
 export const icons = {
@@ -62,6 +63,7 @@ export const icons = {
   configuration: new ThemeIcon('settings-gear'),
   configurationFiles: new ThemeIcon('files'),
   saved: new ThemeIcon('discard'),
+  context: new ThemeIcon('archive'),
   folder: new ThemeIcon('folder'),
   remote: new ThemeIcon('cloud'),
   writing: new ThemeIcon('loading~spin'),

@@ -1,8 +1,7 @@
-import { basename } from 'node:path';
-import { isSetFolderName, type SetSummary, type SourceStream } from '../../../engine';
-import { formatBytes, groupDigits, mapYielding } from '../../../engine/helpers';
+import type { SetSummary, SourceStream } from '../../../engine';
+import { formatBytes, groupBy, groupDigits, mapYielding } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/listedBackup';
-import { countOf, describeAge, describeTime, joinWithDots, formatStreamCount } from '../../ui/format';
+import { countOf, describeTime, joinWithDots, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Formats the stream count of a set: `3 streams`, or `498 of 500 streams` if some are missing. */
@@ -19,30 +18,21 @@ export function describeSet(summary: SetSummary): string {
   return joinWithDots(streams, countOf(summary.messages, 'message'), formatBytes(summary.bytes));
 }
 
-/** Returns the display name of a set: its context, or its folder name if the user chose that name. */
-export function nameOfSet({ path, summary }: Extract<ListedBackup, { kind: 'set' }>): string {
-  return isSetFolderName(basename(path)) ? summary.context : basename(path);
+export function describeDrillFailure(stream: string, problem: string): string {
+  return t('{0} failed a restore drill. {1}', stream, problem);
 }
 
-/** Formats the age of each backup. Adds the time of day if two would otherwise look the same: `3 days ago, 14:05`. */
-export async function formatBackupAges(listed: readonly ListedBackup[]): Promise<ReadonlyMap<ListedBackup, string>> {
-  const now = Date.now();
-  const candidates = await mapYielding(listed, (backup) => {
-    const age = describeAge(backup.time, now);
-    const [, time = ''] = describeTime(backup.time).split(' ');
-    const name = backup.kind === 'set' ? nameOfSet(backup) : backup.path;
-    return { backup, name, texts: [age, `${age}, ${time.slice(0, 5)}`, `${age}, ${time}`] };
-  });
-  const counts = new Map<string, number>();
-  const keyOf = (name: string, text: string) => `${name}\0${text}`;
-  for (const { name, texts } of candidates) {
-    for (const text of texts) counts.set(keyOf(name, text), (counts.get(keyOf(name, text)) ?? 0) + 1);
-  }
+/** Formats the time of each backup as `2026-11-23 14:05`. Adds the seconds if two would otherwise look the same. */
+export async function formatBackupTimes(listed: readonly ListedBackup[]): Promise<ReadonlyMap<ListedBackup, string>> {
+  const times = await mapYielding(
+    listed.filter(({ kind, time, isOverwrittenValues }) => time > 0 && (kind === 'set' || isOverwrittenValues)),
+    (backup) => ({ backup, text: describeTime(backup.time) }),
+  );
+  const byMinute = groupBy(times, ({ text }) => text.slice(0, -':00'.length));
   return new Map(
-    candidates.map(({ backup, name, texts }) => {
-      const [shortest = ''] = texts.filter((text) => counts.get(keyOf(name, text)) === 1);
-      return [backup, shortest === '' ? (texts.at(-1) ?? '') : shortest];
-    }),
+    [...byMinute].flatMap(([minute, group]) =>
+      group.map(({ backup, text }) => [backup, group.length === 1 ? minute : text] as const),
+    ),
   );
 }
 

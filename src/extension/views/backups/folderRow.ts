@@ -1,13 +1,12 @@
 import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
 import type { BackupError } from '../../../engine';
-import type { BackupSets } from '../../services/backups/backupSets';
 import type { BackupFolder } from '../../services/backups/listedBackup';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { buildFolderContentRows } from './backupRows';
+import { buildLocationRows, type LocationInputs } from './contextGroupRow';
 import { icons, createTreeItem } from './createTreeItem';
 
 /** A folder of backups. Shown if there are several folders or the user opened this one. */
@@ -15,7 +14,7 @@ export class FolderRow extends Row {
   override readonly path: string;
 
   constructor(
-    private readonly sets: BackupSets,
+    private readonly inputs: LocationInputs,
     private readonly folder: BackupFolder,
   ) {
     super(undefined);
@@ -40,7 +39,7 @@ export class FolderRow extends Row {
   }
 
   protected override async load(): Promise<Row[]> {
-    const rows = await buildFolderContentRows(this.sets, this.folder, this);
+    const rows = await buildLocationRows(this.inputs, this.folder, await this.inputs.sets.list(this.path), this);
     return rows.length > 0 ? rows : [new InfoRow(this, t('No backups in this folder'))];
   }
 

@@ -1,12 +1,11 @@
 import type { MarkdownString, TreeItem } from 'vscode';
 import { parseS3Address } from '../../../engine/helpers';
-import type { BackupSets } from '../../services/backups/backupSets';
 import type { RemoteLocation } from '../../services/storage/locationSetting';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { buildBackupRows } from './backupRows';
+import { buildLocationRows, type LocationInputs } from './contextGroupRow';
 import { createTreeItem, icons } from './createTreeItem';
 
 /** A backup location in object storage. It is read only while the row is expanded. */
@@ -14,7 +13,7 @@ export class LocationRow extends Row {
   override readonly path: string;
 
   constructor(
-    private readonly sets: BackupSets,
+    private readonly inputs: LocationInputs,
     private readonly location: RemoteLocation,
   ) {
     super(undefined);
@@ -44,8 +43,8 @@ export class LocationRow extends Row {
   }
 
   protected override async load(): Promise<Row[]> {
-    const { backups, error } = await this.sets.remote.list(this.path);
-    const rows = await buildBackupRows(this.sets, backups, this);
+    const { backups, error } = await this.inputs.sets.remote.list(this.path);
+    const rows = await buildLocationRows(this.inputs, this, backups, this);
     if (error?.code === 'timeout') return [new InfoRow(this, t('Waiting for a reply…'), 'loading~spin'), ...rows];
     if (error !== undefined) return [new ErrorRow(this, error, { path: this.path })];
     return rows.length > 0 ? rows : [new InfoRow(this, t('No backups in this location'))];

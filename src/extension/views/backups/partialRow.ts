@@ -24,7 +24,7 @@ export class PartialRow extends Row {
     const { path, abandoned } = this.backup;
     const item = {
       id: `partial:${path}`,
-      label: nameOfContextFolder(dirname(path)),
+      label: this.parent?.isGroup ? describeTime(parseStartTime(path)) : nameOfContextFolder(dirname(path)),
       description: abandoned ? t('abandoned, can be removed') : t('being written'),
       icon: abandoned ? icons.abandoned : icons.writing,
       contextValue: abandoned ? 'partial abandoned' : 'partial',
