@@ -48,7 +48,7 @@ export function wire(context: ExtensionContext): RunningExtension {
     operations.watchInterruptedOperations(),
 
     createContextsView(services.contexts, services, services.requests),
-    createBackupsView(services.backupSets, services.entryLists),
+    createBackupsView(services.backupSets, services.entryLists, services.contexts),
     createBucketView(services.bucketView),
     showUnexpandedFolders(services.settings, services.backupSets, services.notifier),
     createRecoveryView(services),

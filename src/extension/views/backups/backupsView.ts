@@ -30,13 +30,13 @@ export function createBackupsTree(sets: BackupSets, entryLists?: EntryLists, con
 }
 
 /** Creates the Backups view. */
-export function createBackupsView(sets: BackupSets, entryLists: EntryLists, contexts?: Contexts): Disposable {
+export function createBackupsView(sets: BackupSets, entryLists: EntryLists, contexts: Contexts): Disposable {
   const owned = new Disposables();
   const tree = owned.add(createBackupsTree(sets, entryLists, contexts));
   const view = owned.add(createRowView(viewIds.backups, tree));
   const update = () => (view.visible ? void tree.reload() : tree.redraw());
   owned.add(sets.onDidChange(update));
-  if (contexts !== undefined) owned.add(contexts.onDidChange(update));
+  owned.add(contexts.onDidChange(update));
   owned.add(workspace.onDidGrantWorkspaceTrust(update));
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));
   // Never mark folder and group rows as collapsed: their contents are listed anyway, and VS Code can reveal only rows
