@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { readdirSync, readFileSync, renameSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { copySet, removeLeftovers, verifyBackup, type BackupRequest } from '../../../src/engine';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { flipBit } from '../../support/disk/flipBit';
@@ -197,12 +197,58 @@ describe('writing a set to a bucket', () => {
       await assert.rejects(copy(original, folder('copies')), /has a backslash in its name/);
     });
 
+    it('accepts a configuration file with converted line endings between two buckets @full', async () => {
+      const original = await backUpSet();
+      const path = `${original}/${(await s3.keys(original)).find((key) => key.startsWith('config/'))}`;
+      await s3.put(path, String(await s3.get(path)).replaceAll('\n', '\r\n'));
+      assert.ok(await isIntact((await copy(original, await s3.newLocation())).directory));
+    });
+
+    for (const [step, pattern] of Object.entries({
+      'first write': /./,
+      'first archive': /\.s2$/,
+      manifest: /manifest/,
+    })) {
+      it(`keeps one set intact if another of the same name is copied before its ${step} @full`, async () => {
+        const [first, other] = [await backUpSet(folder('first')), await backUpSet(folder('second'))];
+        const second = join(dirname(other), basename(first));
+        renameSync(other, second);
+        const tryToCopy = (set: string) =>
+          copy(set, location).then(
+            () => [set],
+            () => [],
+          );
+        let concurrent: Promise<string[]> | undefined;
+        proxy().inject(
+          onPut(pattern, async () => void (concurrent === undefined && (await (concurrent = tryToCopy(second))))),
+        );
+        const copied = [...(await tryToCopy(first)), ...((await concurrent) ?? [])];
+        assert.equal(copied.length, 1);
+        const { directory } = await copy(`${location}/test/${basename(first)}`, folder('back'));
+        assert.deepEqual(readFiles(directory), readFiles(copied[0] ?? ''));
+      });
+    }
+
     it('does not write into a prefix that another tool is filling @full', async () => {
       const original = await backUpSet(folder());
       await s3.put(`${location}/test/${basename(original)}/data/A/backup.json`, 'theirs');
       await assert.rejects(copy(original, location), /another tool may be copying/);
       assert.equal((await s3.keys(location)).length, 1);
     });
+  });
+
+  it('keeps an abandoned upload that was completed while another one was removed @full', async () => {
+    const sets = [await backUpSet(folder()), await backUpSet(folder())];
+    proxy().inject(onPut(/manifest/, () => 'denied'));
+    for (const set of sets) await assert.rejects(copy(set, location), { code: 'storageDenied' });
+    let resumed: ReturnType<typeof copy> | undefined;
+    proxy().inject(async ({ method }) => {
+      if (method === 'DELETE' && resumed === undefined) await (resumed = copy(sets[1] ?? '', location));
+      return undefined;
+    });
+    proxy().dateShiftMs = 25 * 3_600_000;
+    await removeLeftovers(`${location}/test`, () => undefined);
+    assert.deepEqual(await manifests(), [`test/${basename((await resumed)?.directory ?? '')}/manifest.json`]);
   });
 
   it('cleans up only its own unfinished uploads, after 24 hours by the clock of the store', async () => {

@@ -25,7 +25,8 @@ export async function findAbandonedUploads(contextFolder: string, options?: Requ
   return prefixes.filter((_, index) => verdicts[index]);
 }
 
-async function isAbandonedUpload(prefix: string, options?: RequestOptions): Promise<boolean> {
+/** Checks one prefix like {@link findAbandonedUploads}. */
+export async function isAbandonedUpload(prefix: string, options?: RequestOptions): Promise<boolean> {
   const storage = storageOf(prefix);
   if ((await storage.stat(joinPath(prefix, manifestName), options)) !== undefined) return false;
   if ((await readUploadMarker(prefix))?.state !== 'incomplete') return false;

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isPartialFolderName } from '../../backupSet/layout/layout';
-import { findAbandonedUploads, removeUpload } from '../../backupSet/remote/abandonedUploads';
+import { findAbandonedUploads, isAbandonedUpload, removeUpload } from '../../backupSet/remote/abandonedUploads';
 import { systemErrorCodeOf } from '../../disk/fileError';
 import { isAbandoned, mayOwnerBeSuspended } from '../../disk/owner';
 import { isCancelled, messageOf, toBackupError } from '../../errors';
@@ -25,6 +25,8 @@ async function removeAbandonedUploads(
   // If the store is failing, the operation that follows reports that.
   for (const prefix of await findAbandonedUploads(contextFolder, { signal }).catch(() => [])) {
     try {
+      // A copy can have resumed the upload while earlier prefixes were being removed.
+      if (!(await isAbandonedUpload(prefix, { signal }))) continue;
       await removeUpload(prefix, { signal });
       reportRemoval(prefix, emit);
     } catch (error) {

@@ -6,25 +6,21 @@ import { assertCopyMatches } from '../../../backupSet/manifest/assertCopyMatches
 import { assertDownloadSpace } from '../../../backupSet/remote/downloadArchive';
 import { downloadFile } from '../../../backupSet/remote/downloadFile';
 import { SetUpload } from '../../../backupSet/remote/setUpload';
-import { readUploadMarker } from '../../../backupSet/remote/uploadMarker';
 import { assertInsideFolder } from '../../../disk/assertInsideFolder';
 import { createTemporaryFolder } from '../../../disk/temporaryFolder';
-import { BackupError } from '../../../errors';
 import { isRemote, joinPath } from '../../../storage/address';
 import type { FileTransferOptions } from '../../../storage/storage';
-import { storageOf } from '../../../storage/storageOf';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
 import { maxBytesInFlight, transferFiles, type SetCopy } from './setCopy';
 
 /**
- * Uploads a copy to object storage. After a failure, the uploaded objects remain until a retry overwrites them or they
- * count as abandoned, because another process may be copying the same set.
+ * Uploads a copy to a prefix that the caller has claimed. After a failure, the uploaded objects remain until a retry
+ * overwrites them or they count as abandoned, because another process may be copying the same set.
  *
  * @throws BackupError `archiveMismatch`, `diskFull`, `fileAccess`, `cancelled`, or an error of the storage.
  */
 export async function copyIntoBucket(copy: SetCopy): Promise<void> {
   const { source, directory, files, bytes, signal } = copy;
-  await assertNotWrittenByOthers(directory, signal);
   if (isRemote(source))
     await assertDownloadSpace(files.reduce((max, { size }) => Math.max(max, size), Math.min(bytes, maxBytesInFlight)));
   const upload = new SetUpload(directory);
@@ -49,13 +45,4 @@ export async function copyIntoBucket(copy: SetCopy): Promise<void> {
   } finally {
     await Promise.all([upload.close(), scratch?.remove()]);
   }
-}
-
-async function assertNotWrittenByOthers(directory: string, signal: AbortSignal): Promise<void> {
-  const { files } = await storageOf(directory).list(directory, { signal, recursive: true });
-  if (files.length === 0 || (await readUploadMarker(directory)) !== undefined) return;
-  const text =
-    `${directory} has objects but no manifest, so another tool may be copying the set there. ` +
-    'Wait until it finishes, or delete those objects, then copy again.';
-  throw new BackupError('fileAccess', text);
 }

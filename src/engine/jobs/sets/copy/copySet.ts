@@ -24,6 +24,7 @@ import { runEvents } from '../../run/runEvents';
 import { RunMeter } from '../../run/runMeter';
 import { removeLeftovers } from '../removeLeftovers';
 import { assertIntactCopy } from './assertIntactCopy';
+import { claimPrefix } from './claimPrefix';
 import { copyIntoBucket } from './copyIntoBucket';
 import { copyIntoFolder } from './copyIntoFolder';
 import { alreadyExistsError, type SetCopy } from './setCopy';
@@ -85,12 +86,13 @@ async function copy(
     if (toBackupError(error).code === 'fileAccess') await assertNotDeleted(source);
     throw error;
   };
-  if (await isTaken(directory)) {
+  const isFree = !(await isTaken(directory));
+  if (isFree && removesLeftovers) await removeLeftovers(dirname(directory), emit, signal);
+  if (!isFree || (isRemote(directory) && !(await claimPrefix(setCopy)))) {
     if (!acceptsExistingCopy || (await isSameSet(directory, source))) throw alreadyExistsError(directory);
     await withReadLock(directory, () => assertIntactCopy(setCopy), signal).catch(explainMissingFile);
     return { ...buildResult(), wasAlreadyCopied: true };
   }
-  if (removesLeftovers) await removeLeftovers(dirname(directory), emit, signal);
   await (isRemote(directory) ? copyIntoBucket : copyIntoFolder)(setCopy).catch(explainMissingFile);
   emit({ kind: 'progress', progress: meter.end(name) });
   const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
