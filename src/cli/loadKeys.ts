@@ -3,8 +3,7 @@ import { workerFile } from './installation';
 import { resolveLocalPath, type Invocation } from './readArguments';
 
 /**
- * Gives the engine the keys that the flags specify. Without recipients, a command that has private keys encrypts its
- * safety backups to those keys, so that restoring an encrypted backup leaves no plaintext behind.
+ * Gives the engine the keys that the flags specify.
  *
  * @throws BackupError `invalidOption`, `fileAccess`
  */
@@ -20,10 +19,9 @@ export async function loadKeys({ flags }: Invocation): Promise<void> {
   ];
   let ownRecipients: Promise<string[]> | undefined;
   configureKeyring({
-    recipients: async () =>
-      recipients.length > 0 || identities.length === 0
-        ? recipients
-        : await (ownRecipients ??= recipientsOf(workerFile, identities)),
+    recipients: () => Promise.resolve(recipients),
+    ownRecipients: async () =>
+      identities.length === 0 ? [] : await (ownRecipients ??= recipientsOf(workerFile, identities)),
     identities: () => Promise.resolve(identities),
     missingKeyHint: "Specify a matching private key with --identity. The set's manifest.json lists its public keys.",
   });

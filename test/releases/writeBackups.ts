@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { testKey } from '../support/encryption/testKeys';
+import { createKeyring, testKey } from '../support/encryption/testKeys';
 import { backupRequest, finishRun } from '../support/engine/engineRun';
 import type { FixtureRun, WrittenItem } from './fixtureRun';
 import { bucketStream, escapedConsumer, escapedStream } from './fixtureStreams';
@@ -22,7 +22,7 @@ export async function writeEncryptedSet(run: FixtureRun, streams: string[]): Pro
   const { configureKeyring } = run.release.engine;
   if (configureKeyring === undefined) return [];
   const [recipients, identities] = [() => Promise.resolve([testKey.recipient]), () => Promise.resolve([])];
-  configureKeyring({ recipients, identities, missingKeyHint: '' });
+  configureKeyring({ ...createKeyring(), recipients, identities });
   try {
     return [{ ...(await writeSet(run, streams)), title: 'encrypted set' }];
   } finally {

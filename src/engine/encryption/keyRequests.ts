@@ -7,6 +7,11 @@ import { parseIdentities, parseRecipients } from './parseKeys';
 interface KeysByKind {
   /** The validated public keys, sorted. Empty if encryption is off. */
   recipients: string[];
+  /**
+   * The public keys for safety backups, sorted: the recipients, or else those of the private keys. Restoring an encrypted
+   * backup therefore leaves no plaintext behind, although a private key does not turn on the encryption of other backups.
+   */
+  safetyRecipients: string[];
   /** The validated private keys, and the hint for the case that none of them matches. */
   identities: { keys: string[]; missingKeyHint: string };
   /** A secret for temporary files, which exists only in the memory of this process. */
@@ -36,7 +41,8 @@ export function forwardKeyRequests(request: (kind: KeyKind) => Promise<Keys>): v
 async function readFromKeyring(kind: KeyKind): Promise<Keys> {
   if (kind === 'memoryKey') return (memoryKey ??= new Uint8Array(randomBytes(32)));
   if (kind === 'identities') return await readIdentities();
-  const recipients = await getKeyring().recipients();
+  let recipients = await getKeyring().recipients();
+  if (recipients.length === 0 && kind === 'safetyRecipients') recipients = await getKeyring().ownRecipients();
   return recipients.length === 0 ? [] : parseRecipients(recipients.join('\n'), 'The list of recipients').sort();
 }
 

@@ -12,6 +12,7 @@ import {
 import { markRemoteRun } from '../../../src/engine/catalog/jobs/remoteRunMarker';
 import { configureKeyring } from '../../../src/engine/encryption/keyring';
 import { writeUploadMarker } from '../../../src/engine/backupSet/remote/uploadMarker';
+import { createKeyring } from '../../support/encryption/testKeys';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedSetDirectories, runPrune } from '../../support/engine/catalogRun';
 import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
@@ -129,9 +130,9 @@ describe('jobs and schedules in a bucket @full', () => {
     const { identity, recipient } = await generateKey(workerFile);
     const useIdentities = (...identities: string[]) =>
       configureKeyring({
+        ...createKeyring(),
         recipients: () => Promise.resolve([recipient]),
         identities: () => Promise.resolve(identities),
-        missingKeyHint: '',
       });
     const verifyAndPrune = async (source: string) => {
       await finishRun(verifyBackup({ source, parallel: 1, workerFile }, signal));

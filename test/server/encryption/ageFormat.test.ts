@@ -14,7 +14,7 @@ import { toBackupError } from '../../../src/engine/errors';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useAgeCommand } from '../../support/encryption/ageCommand';
 import { eachCipher } from '../../support/encryption/eachCipher';
-import { otherTestKey, setKeys, testKey, testKeyHint, useKeys } from '../../support/encryption/testKeys';
+import { createKeyring, otherTestKey, setKeys, testKey, testKeyHint, useKeys } from '../../support/encryption/testKeys';
 import { workerFile } from '../../support/engine/engineRun';
 
 const neverAborted = new AbortController().signal;
@@ -128,7 +128,7 @@ eachCipher('an age file @full', () => {
 
   it('requires a key if the private keys cannot be read', async () => {
     const identities = () => Promise.reject(new Error('The keychain is locked.'));
-    configureKeyring({ recipients: () => Promise.resolve([]), identities, missingKeyHint: '' });
+    configureKeyring({ ...createKeyring(), recipients: () => Promise.resolve([]), identities });
     await assert.rejects(decrypt(age.encrypt(randomBytes(9))), { code: 'keyRequired', message: /keychain is locked/ });
   });
 });

@@ -8,7 +8,7 @@ import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useAgeCommand } from '../../support/encryption/ageCommand';
 import { eachCipher } from '../../support/encryption/eachCipher';
-import { otherTestKey, setKeys, testKey, testKeyHint, useKeys } from '../../support/encryption/testKeys';
+import { createKeyring, otherTestKey, setKeys, testKey, testKeyHint, useKeys } from '../../support/encryption/testKeys';
 import {
   backupRequest,
   finishRun,
@@ -200,7 +200,7 @@ eachServerTiered('an encrypted backup', (server, version) => {
         provide('recipients', testKey.recipient),
         provide('identities', testKey.identity),
       ];
-      configureKeyring({ recipients, identities, missingKeyHint: '' });
+      configureKeyring({ ...createKeyring(), recipients, identities });
       await backUp();
       assert.deepEqual(calls, ['recipients']);
     });

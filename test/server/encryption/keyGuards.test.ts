@@ -10,9 +10,10 @@ import {
   type PlainError,
   type Removal,
 } from '../../../src/engine';
+import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useAgeCommand } from '../../support/encryption/ageCommand';
-import { otherTestKey, setKeys, testKey, testKeyHint, useKeys } from '../../support/encryption/testKeys';
+import { createKeyring, otherTestKey, setKeys, testKey, testKeyHint, useKeys } from '../../support/encryption/testKeys';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
 import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
 import { useBuckets } from '../../support/engine/useBuckets';
@@ -48,6 +49,14 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
     contents: await readStream(server().url, stream),
   });
 
+  it('encrypts only the safety backup if there is a private key but no recipient @full', async () => {
+    setKeys([], [testKey]);
+    const source = await backUpStream(server().url, stream, folder('sets'));
+    const safetyBackup = (await remove({ kind: 'stream' }))?.savedIn ?? '';
+    const recipients = [source, safetyBackup].map(async (set) => (await readManifest(set)).encryption?.recipients);
+    assert.deepEqual(await Promise.all(recipients), [undefined, [testKey.recipient]]);
+  });
+
   for (const [name, run] of Object.entries(operations)) {
     /** Runs the operation with an unencrypted source and the keys that `configure` sets. */
     async function assertStops(configure: () => void): Promise<void> {
@@ -71,9 +80,9 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
       assertStops(() => {
         let reads = 0;
         configureKeyring({
+          ...createKeyring(),
           recipients: () => Promise.resolve([(++reads === 1 ? testKey : otherTestKey).recipient]),
           identities: () => Promise.resolve([testKey.identity]),
-          missingKeyHint: testKeyHint,
         });
       }));
 

@@ -1,4 +1,4 @@
-import { configureKeyring } from '../../../src/engine/encryption/keyring';
+import { configureKeyring, type Keyring } from '../../../src/engine/encryption/keyring';
 
 export interface TestKey {
   identity: string;
@@ -17,13 +17,19 @@ export const otherTestKey: TestKey = {
 
 export const testKeyHint = 'Provide the test key.';
 
-/** Makes the engine encrypt to the public keys of `recipients`, and decrypt with the private keys of `identities`. */
-export function setKeys(recipients: readonly TestKey[], identities: readonly TestKey[]): void {
-  configureKeyring({
+/** Returns a keyring that encrypts to the public keys of `recipients`, and decrypts with the private keys of `identities`. */
+export function createKeyring(recipients: readonly TestKey[] = [], identities: readonly TestKey[] = []): Keyring {
+  return {
     recipients: () => Promise.resolve(recipients.map(({ recipient }) => recipient)),
     identities: () => Promise.resolve(identities.map(({ identity }) => identity)),
+    ownRecipients: () => Promise.resolve(identities.map(({ recipient }) => recipient)),
     missingKeyHint: testKeyHint,
-  });
+  };
+}
+
+/** Gives the engine the keyring of {@link createKeyring}. */
+export function setKeys(recipients: readonly TestKey[], identities: readonly TestKey[]): void {
+  configureKeyring(createKeyring(recipients, identities));
 }
 
 /** Sets the keys before each test, and removes them afterward. Call this inside a `describe`. */

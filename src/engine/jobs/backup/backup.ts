@@ -90,7 +90,7 @@ async function runBackup(options: BackupRequest, emit: Emit, signal: AbortSignal
 
 /** Reads the recipients. The temporary backup of a copy must be readable without the user's private key. */
 async function chooseEncryption({ data, safety }: BackupRequest): Promise<Encryption | undefined> {
-  const recipients = data ? await requestKeys('recipients') : [];
+  const recipients = data ? await requestKeys(safety === undefined ? 'recipients' : 'safetyRecipients') : [];
   return recipients.length === 0 ? undefined : { recipients, isTemporary: safety === 'copy' };
 }
 

@@ -9,7 +9,7 @@ import { proveKey } from '../keys/keys';
  * @throws BackupError `keyRequired`, and any error from reading the recipients.
  */
 export async function assertKeyAvailable(workerFile: string, stream: string): Promise<void> {
-  const recipients = await requestKeys('recipients');
+  const recipients = await requestKeys('safetyRecipients');
   if (recipients.length === 0) return;
   const { keys, missingKeyHint } = await requestKeys('identities').catch((thrown: unknown) => {
     throw undecryptableSafetyBackupError(stream, toBackupError(thrown).message);

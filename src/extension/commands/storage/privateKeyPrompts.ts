@@ -18,6 +18,7 @@ export async function ensurePrivateKey(keys: EncryptionKeys, { recipients }: Set
  * @param required Public keys, one of which the private key must belong to.
  */
 export async function promptForPrivateKey(keys: EncryptionKeys, required?: readonly string[]): Promise<boolean> {
+  const hasRecipients = (await keys.recipients().catch(() => undefined))?.length !== 0;
   let isFile = true;
   let entered = '';
   const read = async (text: string) =>
@@ -43,9 +44,12 @@ export async function promptForPrivateKey(keys: EncryptionKeys, required?: reado
   });
   const keyStep = (): Step => ({
     kind: 'text',
-    prompt: isFile
-      ? t("Path of the key file. The key is copied to VS Code's secret storage.")
-      : t("Private key, which starts with AGE-SECRET-KEY-. It is saved in VS Code's secret storage."),
+    prompt: [
+      isFile
+        ? t("Path of the key file. The key is copied to VS Code's secret storage.")
+        : t("Private key, which starts with AGE-SECRET-KEY-. It is saved in VS Code's secret storage."),
+      ...(hasRecipients ? [] : [t('New safety backups will be encrypted to it. Other backups stay unencrypted.')]),
+    ].join(' '),
     ...{ file: isFile, secret: !isFile, validate },
     apply: (text) => (entered = text.trim()),
   });
@@ -65,10 +69,11 @@ export async function forgetPrivateKeys(keys: EncryptionKeys, notifier: Notifier
   const stored = await keys.readStored();
   if (stored.length === 0) return notifier.info(t("No private keys are saved in VS Code's secret storage."));
   const inUse = await keys.recipients().catch((): string[] => []);
+  const otherUse = inUse.length === 0 ? t('safety backups are encrypted to this key') : '';
   const recipients = await Promise.all(stored.map(async (identity) => (await keys.recipientsOf([identity])).join()));
   const choices = recipients.map((label, value) => ({
     label,
-    description: inUse.includes(label) ? t('new backups are encrypted to this key') : '',
+    description: inUse.includes(label) ? t('new backups are encrypted to this key') : otherUse,
     value,
   }));
   const chosen = await pickMany(t('Forget Private Keys'), t('Forget the private keys of which public keys?'), choices);

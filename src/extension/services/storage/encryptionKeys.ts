@@ -18,7 +18,8 @@ import { pathBaseOf, readUserSetting } from '../settings';
 import type { CachedSecrets } from './cachedSecrets';
 
 /** Keys of the settings. They have `application` scope, so that a workspace cannot add a key that reads the backups. */
-const [recipientsSettingKey, keyFileSettingKey] = ['jetstream.encryptionRecipients', 'jetstream.encryptionKeyFile'];
+export const recipientsSettingKey = 'jetstream.encryptionRecipients';
+const keyFileSettingKey = 'jetstream.encryptionKeyFile';
 const secretKey = 'privateKeys';
 
 /** The user's age keys: public keys in the user settings, and private keys in SecretStorage or a file. */
@@ -49,9 +50,13 @@ export class EncryptionKeys implements Keyring {
     }
   }
 
+  async ownRecipients(): Promise<string[]> {
+    return await this.recipientsOf(await this.identities());
+  }
+
   /** Returns whether one of the available private keys belongs to one of these public keys. */
   async hasKeyFor(recipients: readonly string[]): Promise<boolean> {
-    const available = await this.recipientsOf(await this.identities().catch(() => []));
+    const available = await this.ownRecipients().catch((): string[] => []);
     return available.some((recipient) => recipients.includes(recipient));
   }
 
