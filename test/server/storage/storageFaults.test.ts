@@ -156,6 +156,16 @@ describe('S3 storage behind a faulty proxy @full', () => {
     assert.deepEqual([await s3.keys(root), await s3.unfinishedUploads(root)], [[], []]);
   });
 
+  it('fails and stores nothing if the upload ID is changed in transit @full', async () => {
+    const changeId = (body: Buffer) =>
+      Buffer.from(String(body).replace(/(?<=<UploadId>)./, (c) => (c === '0' ? '1' : '0')));
+    proxy().inject(({ query }) =>
+      query.has('uploads') ? (reply) => ({ ...reply, body: changeId(reply.body) }) : undefined,
+    );
+    await assert.rejects(storage().upload(local('large'), `${root}/file`), { code: 'storageUnavailable' });
+    assert.deepEqual(await s3.keys(root), []);
+  });
+
   it('does not take an older object for an upload that the service has discarded', async () => {
     await s3.put(`${root}/file`, Buffer.alloc(large.length));
     proxy().inject(({ method, query }) =>

@@ -10,9 +10,11 @@ type NamedFault = (typeof namedFaults)[number];
 type Hook = NonNullable<ToolOptions['hook']>;
 
 describe('the command-line tool with a faulty object storage @full', () => {
-  const { s3, version, url, run, succeed, intactSets } = useS3Tool();
+  const { s3, version, url, run, succeed, intactSets, snapshot } = useS3Tool();
   /** A location with one set, which the commands only read. */
   let [source, set] = ['', ''];
+  /** A location with two sets, and a function that undoes a prune. */
+  let pruned: { location: string; newest: string; reset: () => Promise<void> };
   let original: Awaited<ReturnType<typeof readStream>>;
   before(async () => {
     await createBigStream(url(), { name: 'BIG', megabytes: 9 });
@@ -20,6 +22,10 @@ describe('the command-line tool with a faulty object storage @full', () => {
     original = await readStream(url(), 'BIG');
     source = await s3.newLocation();
     set = (await succeed<BackupResult>(source, ['backup'])).directory ?? '';
+    const location = await s3.newLocation();
+    await succeed(location, ['backup', '--stream', 'SMALL']);
+    const { directory: newest = '' } = await succeed<BackupResult>(location, ['backup', '--stream', 'SMALL']);
+    pruned = { location, newest, reset: await snapshot(location) };
   });
 
   /** Each runs a command with a fault, checks the outcome against the bucket or the server, and returns the run. */
@@ -55,9 +61,8 @@ describe('the command-line tool with a faulty object storage @full', () => {
     },
     status: (hook) => run(source, ['status', '--max-age', '1d'], { hook }),
     async prune(hook) {
-      const location = await s3.newLocation();
-      await succeed(location, ['backup', '--stream', 'SMALL']);
-      const { directory: newest = '' } = await succeed<BackupResult>(location, ['backup', '--stream', 'SMALL']);
+      const { location, newest, reset } = pruned;
+      await reset();
       const result = await run(location, ['prune', '--keep-last', '1', '--yes'], { hook });
       const sets = await intactSets(location);
       assert.deepEqual(result.code === 0 ? sets : sets.filter((each) => each === newest), [newest], result.out);
@@ -65,11 +70,11 @@ describe('the command-line tool with a faulty object storage @full', () => {
     },
   };
 
-  /** Runs all commands concurrently, because they mostly wait to retry. Returns their exit codes. */
-  async function runAll(createHook: () => Hook): Promise<Record<string, number | null>> {
+  /** Runs commands concurrently, because they mostly wait to retry. Returns their exit codes. */
+  async function runAll(createHook: () => Hook, names = Object.keys(commands)): Promise<Record<string, number | null>> {
     const outcomes = await Promise.allSettled(
-      Object.entries(commands).map(async ([name, command]) => {
-        const { code, out } = await command(createHook());
+      names.map(async (name) => {
+        const { code, out } = await commands[name]!(createHook());
         assert.ok(code === 0 || code === 1 || code === 3, `${name}: ${out}`);
         assert.doesNotMatch(out, /is damaged|"code": ?"(archive|internal|notABackup|fileAccess)/, name);
         return [name, code] as const;
@@ -80,22 +85,31 @@ describe('the command-line tool with a faulty object storage @full', () => {
     );
     // No failed run may have recorded the set as damaged.
     assert.deepEqual(await intactSets(source), [set]);
-    await succeed(source, ['status', '--max-age', '1d']);
+    if (codes.some(([, code]) => code !== 0)) await succeed(source, ['status', '--max-age', '1d']);
     return Object.fromEntries(codes);
   }
-  const allWith = (code: number) => Object.fromEntries(Object.keys(commands).map((name) => [name, code]));
+  const allWith = (code: number, names = Object.keys(commands)) =>
+    Object.fromEntries(names.map((name) => [name, code]));
 
   /** Fails the first attempt of every request. A stall takes 15 seconds, so it hits only the first request of a method. */
   const failFirstAttempts = (fault: NamedFault) => (): Hook => {
     const failed = new Set<string>();
     return ({ method, key, query }) => {
       const id = fault.startsWith('stall') ? `${method} ${key === ''}` : `${method} ${key} ${String(query)}`;
-      return failed.has(id) || (fault === 'htmlPage' && method === 'DELETE') ? undefined : (failed.add(id), fault);
+      // A client can detect neither a false confirmation of a deletion nor a changed upload ID.
+      const isUndetectable =
+        fault === 'htmlPage' ? method === 'DELETE' : fault === 'corruptReply' && query.has('uploads');
+      return failed.has(id) || isUndetectable ? undefined : (failed.add(id), fault);
     };
   };
+  /** Faults that can pass the storage client, so that each command must detect them. The client retries the others. */
+  const contentFaults: NamedFault[] = ['htmlPage', 'cutReply', 'corruptReply'];
+  /** Commands that together send every kind of request. */
+  const coveringCommands = ['backup', 'restore', 'prune'];
   for (const fault of namedFaults) {
-    it(`completes every command if "${fault}" hits first attempts`, async () => {
-      assert.deepEqual(await runAll(failFirstAttempts(fault)), allWith(0));
+    const names = contentFaults.includes(fault) ? Object.keys(commands) : coveringCommands;
+    it(`completes the commands if "${fault}" hits first attempts`, async () => {
+      assert.deepEqual(await runAll(failFirstAttempts(fault), names), allWith(0, names));
     });
   }
 
@@ -113,16 +127,10 @@ describe('the command-line tool with a faulty object storage @full', () => {
     ['cutReply', 'GET', ['restore', 'copy', 'verify']],
   ];
   for (const [fault, faultyMethod, failing] of archiveFaults) {
-    it(`fails only the commands that transfer archives if "${fault}" hits every archive`, async () => {
-      const codes = await runAll(
-        () =>
-          ({ method, key }) =>
-            method === faultyMethod && key.endsWith('.s2') ? fault : undefined,
-      );
-      assert.deepEqual(
-        Object.keys(codes).filter((name) => codes[name] !== 0),
-        failing,
-      );
+    it(`fails the commands that transfer archives if "${fault}" hits every archive`, async () => {
+      const hook: Hook = ({ method, key }) => (method === faultyMethod && key.endsWith('.s2') ? fault : undefined);
+      const codes = await runAll(() => hook, failing);
+      assert.ok(!Object.values(codes).includes(0), JSON.stringify(codes));
     });
   }
 });

@@ -55,6 +55,12 @@ describe('the command-line tool, interrupted at each step in object storage @ful
     const names = (await s3.keys(`${location}/prod`)).map((key) => key.split('/')[0]);
     return [...new Set(names)].filter((name) => name !== '.catalog').map((name) => `${location}/prod/${name}`);
   };
+  /** Returns a text that identifies the objects of the sets and the contents of their markers. */
+  const describeSets = async (location: string) => {
+    const keys = (await s3.keys(location)).filter((key) => !key.includes('/.catalog/'));
+    const markers = keys.filter((key) => key.endsWith('/.upload.json')).map((key) => s3.get(`${location}/${key}`));
+    return [...keys, ...(await Promise.all(markers))].join();
+  };
   before(async () => {
     await createBigStream(url(), { name: 'BIG', megabytes: 9 });
     await createBigStream(url(), { name: 'SMALL', megabytes: 0.1 });
@@ -96,13 +102,17 @@ describe('the command-line tool, interrupted at each step in object storage @ful
       const location = await s3.newLocation();
       const [, newest = ''] = [await backUp(location), await backUp(location)];
       const reset = await snapshot(location);
+      const seenStates = new Set<string>();
       await atEachStep(fault, async (hook) => {
         await reset();
         const result = await run(location, prune, { hook });
         assertNoDamageReported(result);
         const sets = await intactSets(location);
         assert.deepEqual(result.code === 0 ? sets : sets.slice(-1), [newest], result.out);
-        if (result.requests.every(({ method }) => method === 'GET')) return;
+        // Many steps leave the same state, and a later prune depends only on that.
+        const state = await describeSets(location);
+        if (seenStates.has(state)) return;
+        seenStates.add(state);
         await succeed(location, prune, nextDay);
         assert.deepEqual([await prefixesIn(location), await intactSets(location)], [[newest], [newest]]);
         await succeed(location, ['status']);

@@ -53,6 +53,8 @@ export function useS3Tool() {
       XDG_CONFIG_HOME: home,
       TMPDIR: home,
       NATS_URL: url,
+      // Starting the tool dominates these tests. Node.js 20 ignores this variable.
+      NODE_COMPILE_CACHE: folder('compile-cache'),
     };
     const line = [toolFile, ...args, '--directory', location, '--name', 'prod', '--json', '--quiet'];
     const child = spawn(process.execPath, line, { cwd: home, env });
