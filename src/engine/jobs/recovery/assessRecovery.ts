@@ -108,7 +108,8 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
       servers: servers.list(),
       allServers: own.length > 0,
       notKnown: [
-        ...system.notKnown,
+        // A standalone server has no meta group and no other replicas, so it needs no system context.
+        ...(clustered || request.systemSettings !== undefined ? system.notKnown : []),
         ...describeUnmatchedServers(unmatched),
         ...describeOmissions(listing, listed.notQueried, { isAccountUnknown, areComplete }),
         ...leftByRestores.notKnown,
