@@ -25,7 +25,8 @@ describe('Leftovers of failed restores in the workbench', () => {
 
     await waitForLeaderWithMissingPeer(restoring, 'EMPTY');
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
-    await vscode.treeRow('Recovery', /^shoppossibly left by a failed restore: 3 · healthy: 1/);
+    await vscode.treeRow('Recovery', /^shopat risk: 3 · healthy: 1/);
+    await vscode.treeRow('Recovery', /^EMPTYpossibly left by a failed restore/);
     await vscode.screenshotInBothThemes('left-by-restore-recovery');
 
     await vscode.runCommand('JetStream: Clean Up Failed Restore…');
@@ -38,7 +39,7 @@ describe('Leftovers of failed restores in the workbench', () => {
     await vscode.waitForNotification(
       /Deleted the leftovers of a failed restore of EMPTY.*restore of NAME\. The name is available again/,
     );
-    await vscode.treeRow('Recovery', /^shoppossibly left by a failed restore: 1 · healthy: 1/);
+    await vscode.treeRow('Recovery', /^shopat risk: 1 · healthy: 1/);
 
     await vscode.clickRowButton('Recovery', /^SAVED/, 'Restore Streams…');
     await vscode.review.replace(

@@ -92,7 +92,9 @@ describe('Recovery view in the workbench', () => {
     await eventually(async () =>
       assert.match((await vscode.treeRows('Recovery'))[1] ?? '', /^UNSAVED \| unrecoverable/),
     );
-    await vscode.treeRow('Recovery', /^shopunrecoverable: 1 · restore from backup: 1 · no spare server: 1/);
+    await vscode.treeRow('Recovery', /^SAVEDrestore from backup/);
+    await vscode.treeRow('Recovery', /^ORDERSno spare server/);
+    await vscode.treeRow('Recovery', /^shopat risk: 3/);
     await vscode.screenshotInBothThemes('recovery-lost');
 
     await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
@@ -116,7 +118,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
     await expectInRunbook(/✓ \d\. ORDERS has a verified backup/);
     await expectInRunbook(/✓ \d\. SAVED is available again/);
-    await vscode.treeRow('Recovery', /^shopunrecoverable: 1 · no spare server: 1.* · healthy: 1/);
+    await vscode.treeRow('Recovery', /^shopat risk: 2 · healthy: 1/);
     await locatePageButton(vscode, 'Restore SAVED…').waitFor({ state: 'detached' });
     await vscode.screenshotInBothThemes('runbook-restored');
 

@@ -30,15 +30,25 @@ describe('the rows of the Recovery view', () => {
       { name: 'SAVED', verdict: 'restoreFromBackup', lastVerifiedBackup },
       { name: 'UNSAVED', verdict: 'noWayBack' },
     ].map((stream) => ({ replicas: 1, current: 1, ...(stream as object) }) as StreamRecovery);
-    const report = { streams } as RecoveryReport;
+    const report = { context: 'shop', streams, notKnown: [] as string[] } as RecoveryReport;
     const buildRows = (order: StreamOrder) => buildRecoveryRows({ context: 'shop', report, supposed: [] }, order);
 
-    it('count the streams by recovery status, most severe first', () => {
+    it('count the streams at risk in the account row, and by recovery status in its tooltip', () => {
+      const [account] = buildRows('verdict');
+      assert.equal(account?.item().description, 'at risk: 6 · healthy: 1');
       assert.equal(
-        buildRows('verdict')[0]?.item().description,
+        /Streams: (.*)/.exec(account?.tooltip()?.value.replaceAll('&nbsp;', ' ') ?? '')?.[1]?.trim(),
         'unrecoverable: 1 · possibly left by a failed restore: 1 · restore from backup: 1 · restore from a mirror: 1 · ' +
           'waiting for peer removal: 1 · single copy: 1 · healthy: 1',
       );
+    });
+
+    it('offer no restore for a simulated loss', () => {
+      const command = { id: 'restoreStream', options: { source: '/backups/shop', streams: ['SAVED'] } };
+      const lost = { ...report, streams: streams.map((stream) => ({ ...stream, command }) as StreamRecovery) };
+      const readContextValue = (supposed: string[]) =>
+        buildRecoveryRows({ context: 'shop', report: lost, supposed }, 'verdict')[1]?.item().contextValue;
+      assert.deepEqual([[], ['n3']].map(readContextValue), ['recovery stream restoreStream', 'recovery stream']);
     });
 
     it('are sorted by severity or by backup age', () => {

@@ -65,3 +65,11 @@ function lastBackupTimeOf({ lastVerifiedBackup: backup }: SortableStream): numbe
 export function formatRecoveryStatusCounts(streams: readonly LabeledStream[]): string {
   return [...groupByRecoveryStatus(streams)].map(([label, { length }]) => `${label}: ${length}`).join(' · ');
 }
+
+export type Severity = 'error' | 'warning' | 'ok';
+
+/** Returns `error` if a stream's messages are lost or unreachable, and `warning` if it is degraded or has one copy. */
+export function severityOf({ verdict, hasSingleCopy }: LabeledStream): Severity {
+  if (verdict === 'healthy') return hasSingleCopy ? 'warning' : 'ok';
+  return statusesBySeverity.indexOf(verdict) < statusesBySeverity.indexOf('noFreeServer') ? 'error' : 'warning';
+}

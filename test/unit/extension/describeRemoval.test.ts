@@ -20,6 +20,17 @@ describe('the confirmation for removing a peer', () => {
     assert.doesNotMatch(detail, /^Nothing is lost/m);
   });
 
+  it('does not claim that a stream has no backup if a backup location could not be read', () => {
+    const atStake = [{ context: 'shop', name: 'ORDERS', loses: 'everything' as const }];
+    const plan = { ...common, peer: 'n3', shrunk: [], notSeen: [], atStake };
+    assert.match(formatRemovalDetail(plan, Date.now()), /ORDERS is stored only on this server; no verified backup/);
+    const detail = formatRemovalDetail(
+      { ...plan, unreadLocations: ['The backups in s3://a are unknown.'] },
+      Date.now(),
+    );
+    assert.match(detail, /ORDERS is stored only on this server; backups unknown.*The backups in s3:\/\/a are unknown/s);
+  });
+
   it('does not offer to restore a stream that would lose only its newest messages', () => {
     const lastVerifiedBackup = {
       ...{ directory: '/set', takenAt: '2026-12-01T12:00:00Z', messages: 1, replicas: 1 },

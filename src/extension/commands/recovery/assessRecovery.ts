@@ -1,8 +1,9 @@
 import { simulateServerLoss } from '../../../engine';
-import { viewIds } from '../../ids';
+import { commandId, viewIds } from '../../ids';
 import { t } from '../../ui/l10n';
 import { withViewProgress } from '../../ui/progress';
 import type { Recoveries } from '../../services/recovery/recoveries';
+import { RecoveryTarget } from '../../services/recovery/recoveryTarget';
 import { commands } from 'vscode';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readToken } from '../options/backupOptions';
@@ -18,7 +19,7 @@ import { getSingleContext } from '../options/selection';
 
 /**
  * Creates the command that reports whether a context's streams would survive the loss of a server, and how to recover
- * them.
+ * them. Without an options object, it shows the result in the Recovery view and in the Recovery map.
  */
 export function createAssessRecoveryCommand(
   recoveries: Recoveries,
@@ -42,7 +43,11 @@ export function createAssessRecoveryCommand(
       if (context === undefined) return;
       await commands.executeCommand(`${viewIds.recovery}.focus`);
       recoveries.reloadRemoteBackups();
-      await withViewProgress(viewIds.recovery, () => recoveries.show(context));
+      const assessment = recoveries.show(context);
+      await Promise.all([
+        withViewProgress(viewIds.recovery, () => assessment),
+        commands.executeCommand(commandId('showRecoveryMap'), new RecoveryTarget(context)),
+      ]);
     },
   };
 }

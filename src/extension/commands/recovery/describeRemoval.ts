@@ -1,5 +1,6 @@
 import type { ReplicaOutcome, ServerRemovalPlan, StreamAtStake } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
+import type { ServerRemovalReview } from '../../services/recovery/peers';
 import { appendOmittedCount, countOf, describeAge, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
@@ -23,16 +24,17 @@ export function describeStreamsAtRisk({ peer, atStake }: ServerRemovalPlan): str
 
 /**
  * Returns the dialog text for a server removal: each stream at risk with its last backup, the quorum, and the accounts
- * that could not be checked.
+ * and backup locations that could not be checked.
  */
 export function formatRemovalDetail(
-  { peer, atStake, shrunk, before, after, notSeen, caveat }: ServerRemovalPlan,
+  { peer, atStake, shrunk, before, after, notSeen, caveat, unreadLocations = [] }: ServerRemovalReview,
   now: number,
 ): string {
   const hasSeveralContexts = new Set(atStake.map(({ context }) => context)).size > 1;
+  const noBackupText = unreadLocations.length === 0 ? t('no verified backup') : t('backups unknown');
   const lines = atStake.slice(0, maxListedStreams).map(({ context, name, loses, lastVerifiedBackup: backup }) => {
     const backupStatus =
-      backup === undefined ? t('no verified backup') : t('backup {0}', describeAge(Date.parse(backup.takenAt), now));
+      backup === undefined ? noBackupText : t('backup {0}', describeAge(Date.parse(backup.takenAt), now));
     return `• ${lossFormatters[loses](hasSeveralContexts ? t('{0} in {1}', name, context) : name)}; ${backupStatus}`;
   });
   return [
@@ -43,6 +45,7 @@ export function formatRemovalDetail(
           t(
             'Streams stored only on this server are recreated empty on another server, even if this one comes back later.',
           ),
+          ...unreadLocations,
         ]
       : []),
     ...(shrunk.length > 0

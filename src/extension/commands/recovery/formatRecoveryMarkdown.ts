@@ -3,13 +3,15 @@ import { escapeMarkdown } from '../../../engine/helpers';
 import { joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { formatRecoveryStatusCounts, formatRecoveryStatus, compareBySeverity } from '../../ui/recoveryStatusLabels';
+import { describeMetaGroup } from '../../ui/recoveryTexts';
 
 /**
  * Formats a recovery report as Markdown for sharing: the totals, then each stream with its recovery status and the
  * reason.
  */
 export function formatRecoveryMarkdown(report: RecoveryReport, simulatedLostServers: readonly string[]): string {
-  const { context, at, serverVersion, streams, servers, quorumOfMeta: meta, notKnown, onlyInBackups = [] } = report;
+  const { context, at, serverVersion, streams, servers, notKnown, onlyInBackups = [] } = report;
+  const meta = describeMetaGroup(report, simulatedLostServers.length > 0);
   const lines = [
     `# ${t('Recovery report for {0}', escapeMarkdown(context))}`,
     '',
@@ -22,9 +24,7 @@ export function formatRecoveryMarkdown(report: RecoveryReport, simulatedLostServ
     ...(simulatedLostServers.length === 0
       ? []
       : ['', t('**This report simulates the loss of {0}.**', joinWithAnd(simulatedLostServers.map(escapeMarkdown)))]),
-    ...(meta === undefined
-      ? []
-      : ['', meta.held ? t('The meta group has a quorum.') : t('The meta group has no quorum.')]),
+    ...(meta === undefined ? [] : ['', meta.seen]),
     '',
     `| ${t('Stream')} | ${t('Status')} | ${t('Current replicas')} | ${t('Last verified backup')} | ${t('Reason')} |`,
     '| --- | --- | --- | --- | --- |',
@@ -34,7 +34,8 @@ export function formatRecoveryMarkdown(report: RecoveryReport, simulatedLostServ
     '| --- | --- |',
     ...servers.map(({ name, online, offlineSince }) => {
       const offlineText = offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince);
-      return `| ${escapeMarkdown(name)} | ${online ? t('online') : offlineText} |`;
+      const state = simulatedLostServers.includes(name) ? t('simulated loss') : online ? t('online') : offlineText;
+      return `| ${escapeMarkdown(name)} | ${state} |`;
     }),
     ...(onlyInBackups.length === 0
       ? []

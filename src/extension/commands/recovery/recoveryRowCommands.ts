@@ -1,8 +1,9 @@
 import { window, workspace } from 'vscode';
-import { BackupError } from '../../../engine';
+import { BackupError, type RecoveryReport } from '../../../engine';
 import { stringifyJson } from '../../../engine/helpers';
 import type { RecoveryRowCommandName } from '../../ids';
-import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
+import type { ContextRecovery } from '../../services/recovery/contextRecovery';
+import type { Recoveries } from '../../services/recovery/recoveries';
 import { pickMany, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { MarkdownReports } from '../../ui/markdownReports';
@@ -24,11 +25,15 @@ export function createRecoveryRowCommands(
       await recoveries.show(context);
     },
     supposeLoss: async () => {
-      const { report, context } = getShownRecovery(recoveries);
-      if (report.servers.length === 1) return await recoveries.simulateLoss(report.servers.map(({ name }) => name));
-      const online = report.servers.filter((server) => server.online).map(({ name }) => ({ label: name, value: name }));
-      const lost = await pickMany(t('Simulate server loss in {0}', context), t('Which servers?'), online);
-      if (lost !== undefined) await recoveries.simulateLoss(lost);
+      const { recovery, report } = getShownRecovery(recoveries);
+      if (report.servers.length === 1) return await recovery.simulateLoss(report.servers.map(({ name }) => name));
+      const { supposed } = recovery.shown;
+      const choices = report.servers
+        .filter(({ name, online }) => online || supposed.includes(name))
+        .map(({ name }) => ({ label: name, value: name }));
+      const title = t('Simulate server loss in {0}', recovery.context);
+      const lost = await pickMany(title, t('Which servers?'), choices, supposed);
+      if (lost !== undefined) await recovery.simulateLoss(lost);
     },
     sortRecovery: async () => {
       const order = await pickOne(t('Sort streams'), t('Sort by'), [
@@ -42,9 +47,10 @@ export function createRecoveryRowCommands(
       ]);
       if (order !== undefined) recoveries.sortBy(order);
     },
-    endSupposition: () => recoveries.simulateLoss([]),
+    endSupposition: async () => await recoveries.viewed?.simulateLoss([]),
     openRecoveryReport: async () => {
-      const { report, context, supposed: simulatedLostServers } = getShownRecovery(recoveries);
+      const { recovery, report } = getShownRecovery(recoveries);
+      const { context, supposed: simulatedLostServers } = recovery.shown;
       const title = t('Recovery report for {0}', context);
       const format = await pickOne(title, t('Select a format'), [
         { label: t('Preview'), description: t('to read'), value: 'preview' },
@@ -62,8 +68,8 @@ export function createRecoveryRowCommands(
   };
 }
 
-function getShownRecovery(recoveries: Recoveries): ShownRecovery & Required<Pick<ShownRecovery, 'report'>> {
-  const { shown } = recoveries;
-  if (shown?.report !== undefined) return { ...shown, report: shown.report };
+function getShownRecovery(recoveries: Recoveries): { recovery: ContextRecovery; report: RecoveryReport } {
+  const { viewed: recovery } = recoveries;
+  if (recovery?.shown.report !== undefined) return { recovery, report: recovery.shown.report };
   throw new BackupError('internal', t('No context has been assessed yet. Assess recovery for a context first.'));
 }

@@ -33,6 +33,11 @@ interface ServerRemoval extends Pick<Parameters<typeof planServerRemoval>[0], 'p
   others: readonly string[];
 }
 
+export interface ServerRemovalReview extends ServerRemovalPlan {
+  /** A sentence for each backup location that could not be read, and may hold a backup of a stream at risk. */
+  unreadLocations?: string[];
+}
+
 /** Cluster operations: removing peers, stepping down leaders, and waiting for replicas. */
 export class Peers {
   constructor(
@@ -73,16 +78,18 @@ export class Peers {
   async planServerRemoval(
     { context, system, others, ...removal }: ServerRemoval,
     token?: CancellationToken,
-  ): Promise<ServerRemovalPlan> {
-    const [systemSettings, ownRequest, ...otherRequests] = await Promise.all([
+  ): Promise<ServerRemovalReview> {
+    const [systemSettings, own, ...otherInputs] = await Promise.all([
       this.resolve(this.requireSystemContext(context, system)),
       this.recoveries.buildRequest(context, token),
       ...others.map((other) => this.recoveries.buildRequest(other, token)),
     ]);
-    return await planServerRemoval(
-      { ...ownRequest, ...removal, systemSettings, others: otherRequests },
+    const plan = await planServerRemoval(
+      { ...own.request, ...removal, systemSettings, others: otherInputs.map(({ request }) => request) },
       signalOf(token),
     );
+    const unreadLocations = [...new Set([own, ...otherInputs].flatMap(({ notes }) => notes))];
+    return unreadLocations.length === 0 ? plan : { ...plan, unreadLocations };
   }
 
   /**

@@ -2,15 +2,12 @@ import { EventEmitter, type CancellationToken, type Disposable, type Event } fro
 import {
   assessRecovery,
   BackupError,
-  toBackupError,
   toPlainError,
-  simulateServerLoss,
   type ConnectionSettings,
   type RecoveryReport,
   type RecoveryRequest,
   type VerifiedBackup,
 } from '../../../engine';
-import { formatBackupAge } from '../../ui/formatBackupAge';
 import { t } from '../../ui/l10n';
 import type { StreamOrder } from '../../ui/recoveryStatusLabels';
 import type { BackupSets } from '../backups/backupSets';
@@ -18,31 +15,26 @@ import type { UnreadLocation } from '../backups/listedBackup';
 import { signalOf } from '../runs/cancellation';
 import type { FailedRestores } from '../runs/failedRestores';
 import type { Settings } from '../settings';
+import { ContextRecovery, type ShownRecovery } from './contextRecovery';
 
-/** The state that the Recovery view shows for its context. */
-export interface ShownRecovery {
+export interface RecoveryChange {
   context: string;
-  /** The latest report or, if `supposed` is not empty, the simulated report. */
-  report?: RecoveryReport;
-  /** Servers whose loss is simulated. */
-  supposed: readonly string[];
-  /** The error that prevented a newer report. */
-  error?: BackupError;
+  /** Whether the change affects what the user has to do, as opposed to a time or a lag. */
+  isSignificant: boolean;
 }
 
 /**
  * Assesses whether the streams of a context would survive a server loss. Queries the servers for each report, and keeps
- * the latest report for the view.
+ * the latest report of the context in the Recovery view and of each context that has a Recovery map.
  */
 export class Recoveries implements Disposable {
-  private readonly changes = new EventEmitter<void>();
-  readonly onDidChange: Event<void> = this.changes.event;
-  private latestReport: RecoveryReport | undefined;
-  /** Fingerprint of the report that the rows were last rendered from. */
-  private renderedFingerprint = '';
-  private assessment: { context: string; ended: Promise<void>; again?: Promise<void> } | undefined;
-  shown: ShownRecovery | undefined;
-  /** Sort order of the streams. */
+  private readonly changes = new EventEmitter<RecoveryChange>();
+  readonly onDidChange: Event<RecoveryChange> = this.changes.event;
+  /** The context in the Recovery view. Use {@link select} to change it. */
+  viewed: ContextRecovery | undefined;
+  /** The contexts that are kept even if the view shows another one. */
+  private readonly held = new Map<string, ContextRecovery>();
+  /** Sort order of the streams in the view. */
   order: StreamOrder = 'verdict';
 
   constructor(
@@ -51,6 +43,11 @@ export class Recoveries implements Disposable {
     private readonly settings: Settings,
     private readonly failedRestores: FailedRestores,
   ) {}
+
+  /** The state of the context in the Recovery view. */
+  get shown(): ShownRecovery | undefined {
+    return this.viewed?.shown;
+  }
 
   /**
    * Assesses the streams of a context and their backups in all folders and remote locations.
@@ -69,9 +66,16 @@ export class Recoveries implements Disposable {
     throw new BackupError('internal', t('The assessment ended without a report.'));
   }
 
-  /** Collects the settings, backups and failed restores of a context for an assessment. */
-  async buildRequest(context: string, token?: CancellationToken): Promise<RecoveryRequest> {
-    return (await this.readInputs(context, token)).request;
+  /**
+   * Collects the settings, backups and failed restores of a context for an assessment. `notes` describe the locations
+   * that could not be read.
+   */
+  async buildRequest(
+    context: string,
+    token?: CancellationToken,
+  ): Promise<{ request: RecoveryRequest; notes: string[] }> {
+    const { request, unread } = await this.readInputs(context, token);
+    return { request, notes: unread.map(describeUnreadLocation) };
   }
 
   /** Makes the next assessment read the remote locations again. Periodic assessments use their last listing. */
@@ -91,62 +95,45 @@ export class Recoveries implements Disposable {
     return { backups: await catalog.selectRecoveryBackups(), notes: unread.map(describeUnreadLocation) };
   }
 
-  /**
-   * Assesses a context and shows the report, or the error, in the view. A call during an assessment queues one more
-   * assessment, because something may have changed.
-   */
+  /** Returns the state of each context that is in the view or held. */
+  list(): ContextRecovery[] {
+    return [...new Set([...this.held.values(), ...(this.viewed ? [this.viewed] : [])])];
+  }
+
+  find(context: string): ContextRecovery | undefined {
+    return this.list().find((each) => each.context === context);
+  }
+
+  /** Shows a context in the view, without assessing it. */
+  select(context: string): ContextRecovery {
+    if (this.viewed?.context === context) return this.viewed;
+    const recovery =
+      this.held.get(context) ??
+      new ContextRecovery(
+        context,
+        () => this.assess(context),
+        (isSignificant) => this.changes.fire({ context, isSignificant }),
+      );
+    this.viewed = recovery;
+    this.changes.fire({ context, isSignificant: true });
+    return recovery;
+  }
+
+  /** Keeps the state of a context until the result is disposed, even if the view changes to another context. */
+  hold(recovery: ContextRecovery): Disposable {
+    this.held.set(recovery.context, recovery);
+    return { dispose: () => this.held.delete(recovery.context) };
+  }
+
+  /** Shows a context in the view, ends its simulation and assesses it. */
   async show(context: string): Promise<void> {
-    const { assessment: runningAssessment } = this;
-    if (runningAssessment?.context === context) {
-      runningAssessment.again ??= runningAssessment.ended.then(() => this.show(context));
-      return await runningAssessment.again;
-    }
-    const ended = this.assessAndShow(context).finally(() => {
-      if (this.assessment?.ended === ended) this.assessment = undefined;
-    });
-    this.assessment = { context, ended };
-    await ended;
-  }
-
-  /**
-   * Updates the view with a report that the caller obtained, if the view shows that report's context and no simulation
-   * is active.
-   */
-  update(report: RecoveryReport): void {
-    const { shown } = this;
-    if (shown?.context !== report.context || shown.supposed.length > 0) return;
-    // Skip an unchanged report, because rendering a row again closes its open context menu.
-    const reportFingerprint = fingerprintOf(report);
-    if (shown.error === undefined && shown.report !== undefined && reportFingerprint === this.renderedFingerprint)
-      return;
-    this.renderedFingerprint = reportFingerprint;
-    this.latestReport = report;
-    this.shown = { context: report.context, report, supposed: [] };
-    this.changes.fire();
-  }
-
-  /** Shows why a refresh failed, next to the last report. */
-  showError(context: string, error: BackupError): void {
-    const { shown } = this;
-    if (shown?.context !== context || shown.supposed.length > 0 || shown.error?.message === error.message) return;
-    this.shown = { ...shown, error };
-    this.changes.fire();
-  }
-
-  /** Simulates the loss of these servers without querying any server. An empty list ends the simulation. */
-  async simulateLoss(servers: readonly string[]): Promise<void> {
-    const { latestReport: baseReport } = this;
-    if (baseReport === undefined) return;
-    const report = await simulateServerLoss(baseReport, servers);
-    // Another assessment, of this or a different context, may have finished in the meantime.
-    if (this.shown === undefined || this.latestReport !== baseReport) return;
-    this.shown = { ...this.shown, report, supposed: servers };
-    this.changes.fire();
+    const recovery = this.select(context);
+    await Promise.all([recovery.simulateLoss([]), recovery.refresh()]);
   }
 
   sortBy(order: StreamOrder): void {
     this.order = order;
-    this.changes.fire();
+    if (this.viewed !== undefined) this.changes.fire({ context: this.viewed.context, isSignificant: true });
   }
 
   dispose(): void {
@@ -160,18 +147,6 @@ export class Recoveries implements Disposable {
     ]);
     const backups = await catalog.selectRecoveryBackups();
     return { request: { settings, backups, failures: this.failedRestores.of(context) }, unread };
-  }
-
-  private async assessAndShow(context: string): Promise<void> {
-    const before = this.shown?.context === context ? this.shown : undefined;
-    try {
-      this.latestReport = await this.assess(context);
-      this.renderedFingerprint = fingerprintOf(this.latestReport);
-      this.shown = { context, report: this.latestReport, supposed: [] };
-    } catch (thrown) {
-      this.shown = { supposed: [], ...before, context, error: toBackupError(thrown) };
-    }
-    this.changes.fire();
   }
 }
 
@@ -187,18 +162,4 @@ function withUnreadLocations(report: RecoveryReport, unread: readonly UnreadLoca
   if (unread.length === 0) return report;
   const unreadLocations = unread.map(({ url, error }) => ({ location: url, error: toPlainError(error) }));
   return { ...report, notKnown: [...unread.map(describeUnreadLocation), ...report.notKnown], unreadLocations };
-}
-
-/** Returns a fingerprint of the report fields that affect what the user sees or has to do. */
-function fingerprintOf(report: RecoveryReport): string {
-  const { streams, servers, quorumOfMeta, onlyInBackups = [], unreadLocations } = report;
-  return JSON.stringify([
-    unreadLocations,
-    quorumOfMeta?.held,
-    onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt, reset } }) => [name, takenAt, reset?.count]),
-    servers.map(({ name, online }) => [name, online]),
-    streams.map(({ name, verdict, current, leader, lastVerifiedBackup: backup }) => {
-      return [name, verdict, current, leader, backup?.takenAt, backup?.reset?.count, formatBackupAge(backup?.takenAt)];
-    }),
-  ]);
 }

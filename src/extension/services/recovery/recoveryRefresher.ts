@@ -1,6 +1,8 @@
 import type { Disposable } from 'vscode';
+import type { BackupError } from '../../../engine';
 import type { Contexts } from '../contexts/contexts';
 import type { LiveUpdates } from '../contexts/liveUpdates';
+import type { ContextRecovery } from './contextRecovery';
 import type { Recoveries } from './recoveries';
 
 /**
@@ -10,58 +12,67 @@ import type { Recoveries } from './recoveries';
 const streamsPerInterval = 256;
 
 /**
- * Periodically reassesses the context in the Recovery view while the view is visible, so that a stream whose server is
- * lost does not still appear healthy. Skips simulations. Also skips contexts that are protected or run credential
- * programs, because each assessment opens a connection.
+ * Periodically reassesses the contexts that are visible in the Recovery view or in a Recovery map, so that a stream
+ * whose server is lost does not still appear healthy. Skips contexts that are protected or run credential programs,
+ * because each assessment opens a connection.
  */
 export class RecoveryRefresher implements Disposable {
   private readonly listener: Disposable;
-  private trackedContext: { context: string; end: Disposable } | undefined;
-  private intervalsSinceAssessment = 0;
+  private readonly pollers = new Map<string, Disposable>();
+  private readonly visibleMaps = new Set<string>();
+  private readonly intervalsSinceAssessment = new WeakMap<ContextRecovery, number>();
+  private isViewVisible = false;
 
-  /**
-   * @param live Refresh scheduler. It must not be shared with another view, because it pauses while this view is
-   * hidden.
-   */
+  /** @param live Refresh scheduler. It must not be shared, because it is paused while no context is visible. */
   constructor(
     private readonly recoveries: Recoveries,
     private readonly contexts: Contexts,
     private readonly live: LiveUpdates,
   ) {
-    this.listener = recoveries.onDidChange(() => this.trackShownContext());
+    this.listener = recoveries.onDidChange(() => this.trackVisibleContexts());
   }
 
-  /** Sets whether the view is visible. */
-  setVisible(visible: boolean): void {
-    this.live.setVisible(visible);
+  setViewVisible(isVisible: boolean): void {
+    this.isViewVisible = isVisible;
+    this.trackVisibleContexts();
+  }
+
+  setMapVisible(context: string, isVisible: boolean): void {
+    if (isVisible) this.visibleMaps.add(context);
+    else this.visibleMaps.delete(context);
+    this.trackVisibleContexts();
   }
 
   dispose(): void {
     this.listener.dispose();
-    this.trackedContext?.end.dispose();
+    for (const poller of this.pollers.values()) poller.dispose();
   }
 
-  private trackShownContext(): void {
-    const context = this.recoveries.shown?.context;
-    if (context === this.trackedContext?.context) return;
-    this.trackedContext?.end.dispose();
-    this.trackedContext = undefined;
-    if (context === undefined) return;
-    const end = this.live.startRefreshing(
-      context,
-      () => this.reassess(context),
-      (error) => this.recoveries.showError(context, error),
-    );
-    this.trackedContext = { context, end };
+  private trackVisibleContexts(): void {
+    const { shown } = this.recoveries;
+    const visible = new Set([...this.visibleMaps, ...(this.isViewVisible && shown ? [shown.context] : [])]);
+    for (const [context, poller] of this.pollers) {
+      if (visible.has(context)) continue;
+      poller.dispose();
+      this.pollers.delete(context);
+    }
+    for (const context of visible) if (!this.pollers.has(context)) this.pollers.set(context, this.poll(context));
+    this.live.setVisible(this.isViewVisible || visible.size > 0);
+  }
+
+  private poll(context: string): Disposable {
+    const showError = (error: BackupError) => void this.recoveries.find(context)?.showError(error);
+    return this.live.startRefreshing(context, () => this.reassess(context), showError);
   }
 
   private async reassess(context: string): Promise<void> {
-    const { shown } = this.recoveries;
-    this.intervalsSinceAssessment += 1;
-    const isDue = this.intervalsSinceAssessment >= (shown?.report?.streams.length ?? 0) / streamsPerInterval;
-    if (!isDue || shown === undefined || shown.supposed.length > 0) return;
-    if (!(await this.contexts.canAutoConnect(context))) return;
-    this.intervalsSinceAssessment = 0;
-    this.recoveries.update(await this.recoveries.assess(context));
+    const recovery = this.recoveries.find(context);
+    if (recovery === undefined || recovery.isAssessing) return;
+    const intervals = (this.intervalsSinceAssessment.get(recovery) ?? 0) + 1;
+    const isDue = intervals >= (recovery.shown.report?.streams.length ?? 0) / streamsPerInterval;
+    this.intervalsSinceAssessment.set(recovery, isDue ? 0 : intervals);
+    if (isDue && (await this.contexts.canAutoConnect(context))) {
+      await recovery.update(await this.recoveries.assess(context));
+    }
   }
 }

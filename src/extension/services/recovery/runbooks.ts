@@ -125,7 +125,7 @@ export class Runbooks implements Disposable {
   ): Promise<Partial<RunbookPage>> {
     try {
       const report = await this.recoveries.assess(context, undefined, token);
-      this.recoveries.update(report);
+      await this.recoveries.find(context)?.update(report);
       return { runbook: await buildRunbook(report, runbook), missed: undefined, offline: undefined };
     } catch (thrown) {
       const since = missed ?? new Date();

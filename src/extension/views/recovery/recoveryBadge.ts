@@ -1,5 +1,5 @@
 import type { ViewBadge } from 'vscode';
-import type { ShownRecovery } from '../../services/recovery/recoveries';
+import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 

@@ -4,7 +4,8 @@ import { Disposables } from '../../services/disposables';
 import type { LastBackups } from '../../services/backups/lastBackups';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { RecoveryRefresher } from '../../services/recovery/recoveryRefresher';
-import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
+import type { ShownRecovery } from '../../services/recovery/contextRecovery';
+import type { Recoveries } from '../../services/recovery/recoveries';
 import type { RefreshRequests } from '../../services/refreshRequests';
 import type { Operations } from '../../services/runs/operations';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
@@ -25,8 +26,8 @@ interface RecoveryServices {
 
 /**
  * Creates the Recovery view, which shows whether each stream of one context would survive a server loss. Its badge
- * counts the streams that need attention. It refreshes after a change in the context, when the backups change, and
- * periodically while it is visible.
+ * counts the streams that need attention. Like the Recovery maps, it refreshes after a change in the context, when the
+ * backups change, and periodically while it is visible.
  */
 export function createRecoveryView(services: RecoveryServices): Disposable {
   const { recoveries, followedRecovery, lastBackups, operations, requests, guard } = services;
@@ -34,8 +35,8 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
   const rows = () => [...buildOperationRows(operations), ...buildRecoveryRows(recoveries.shown, recoveries.order)];
   const tree = owned.add(new RowTree(() => Promise.resolve(rows())));
   const view = owned.add(createRowView(viewIds.recovery, tree));
-  followedRecovery.setVisible(view.visible);
-  owned.add(view.onDidChangeVisibility(({ visible }) => followedRecovery.setVisible(visible)));
+  followedRecovery.setViewVisible(view.visible);
+  owned.add(view.onDidChangeVisibility(({ visible }) => followedRecovery.setViewVisible(visible)));
   const updateBadge = () =>
     (view.badge = createRecoveryBadge(recoveries.shown, lastBackups.allOverdue(), operations.interrupted.length));
   owned.add(lastBackups.onDidChange(updateBadge));
@@ -46,7 +47,9 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
     }),
   );
   owned.add(
-    recoveries.onDidChange(() => {
+    recoveries.onDidChange(({ context, isSignificant }) => {
+      // Rendering a row again closes its open context menu.
+      if (!isSignificant || context !== recoveries.shown?.context) return;
       updateBadge();
       updateContextKey(recoveries.shown);
       tree.redraw();
@@ -54,10 +57,10 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
   );
   owned.add(
     requests.onDidRequest(({ context }) => {
-      const { shown } = recoveries;
-      if (shown === undefined || shown.supposed.length > 0) return;
-      if (context === shown.context || (context === undefined && guard.canAutoConnect(shown.context))) {
-        void recoveries.show(shown.context);
+      for (const recovery of recoveries.list()) {
+        const isAffected =
+          context === undefined ? guard.canAutoConnect(recovery.context) : context === recovery.context;
+        if (isAffected) void recovery.refresh();
       }
     }),
   );

@@ -3,6 +3,7 @@ import type { SavedStream } from '../../../engine';
 import { formatBackupAge } from '../../ui/formatBackupAge';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { describeSavedStream } from '../../ui/recoveryTexts';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { safetyLabel } from '../../ui/safetyLabel';
@@ -57,27 +58,21 @@ class BackupOnlyStreamRow extends Row {
 
   override item(): TreeItem {
     const item = new TreeItem(this.stream);
-    const { takenAt, reset, safety } = this.saved.lastVerifiedBackup;
-    const onlyCopy = safety === undefined ? '' : t('only copy: {0}', safetyLabel(safety));
-    item.description = joinWithDots(reset === undefined ? '' : t('reset'), formatBackupAge(takenAt), onlyCopy);
+    const { takenAt, reset } = this.saved.lastVerifiedBackup;
+    item.description = joinWithDots(reset === undefined ? '' : t('reset'), formatBackupAge(takenAt));
     item.iconPath = reset === undefined ? new ThemeIcon('archive') : recoveryStatusIcons.behindBackup;
     item.contextValue = reset === undefined ? 'savedStream' : 'savedStream reset';
     return item;
   }
 
   override tooltip(): MarkdownString {
-    const { messages, directory, reset } = this.saved.lastVerifiedBackup;
-    const text = t(
-      'This stream does not exist in {0}. If it was deleted on purpose, no action is needed. Otherwise, run Restore Streams.',
-      this.context,
-    );
+    const { messages, directory, reset, safety } = this.saved.lastVerifiedBackup;
     const lines = [
       [t('Contents'), countOf(messages, 'message')],
       [t('Folder'), directory],
+      [t('Only copy'), safetyLabel(safety)],
     ] as const;
-    if (reset === undefined) return buildTooltip(this.stream, lines, { text, icon: 'info' });
-    return buildTooltip(this.stream, lines, {
-      text: t('The stream was reset: {0}. Restore it, or accept the reset.', reset.reason),
-    });
+    const text = describeSavedStream(this.saved, this.context);
+    return buildTooltip(this.stream, lines, { text, icon: reset === undefined ? 'info' : 'warning' });
   }
 }

@@ -1,0 +1,121 @@
+import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
+import type { RecoveryPeer, RecoveryReport, StreamRecovery } from '../../../engine';
+import { RecoveryTarget } from '../../services/recovery/recoveryTarget';
+import { countOf, joinWithDots } from '../../ui/format';
+import { formatBackupAge } from '../../ui/formatBackupAge';
+import { t } from '../../ui/l10n';
+import { formatRecoveryStatus, severityOf } from '../../ui/recoveryStatusLabels';
+import {
+  conditionStateLabels,
+  conditionTitles,
+  describeBackupAge,
+  describePeerState,
+  newestBackupOf,
+} from '../../ui/recoveryTexts';
+import { buildTooltip } from '../buildTooltip';
+import { Row } from '../row';
+import { createStateIcon, DetailRow } from './detailRow';
+import { recoveryStatusIconOf } from './recoveryStatusIcons';
+
+/**
+ * A stream with its recovery status. Its children show the four conditions for automatic recovery, and its replicas. A
+ * simulated status offers no repair, because the failure has not happened.
+ */
+export class StreamRow extends Row {
+  override readonly context: string;
+  override readonly stream: string;
+  /** Path of the backup to restore the stream from. */
+  declare readonly source?: string;
+
+  constructor(
+    private readonly report: RecoveryReport,
+    private readonly recovery: StreamRecovery,
+    readonly isSimulated: boolean,
+  ) {
+    super(undefined);
+    this.context = report.context;
+    this.stream = recovery.name;
+    const { command } = recovery;
+    if (command?.id === 'restoreStream') Object.assign(this, { source: command.options.source });
+  }
+
+  override item(): TreeItem {
+    const { name, verdict, lastVerifiedBackup, command } = this.recovery;
+    const item = new TreeItem(name, TreeItemCollapsibleState.Collapsed);
+    const backupText =
+      formatBackupAge(newestBackupOf(lastVerifiedBackup)?.takenAt) ||
+      (this.report.unreadLocations === undefined ? t('no backup') : t('backups unknown'));
+    item.description = joinWithDots(
+      formatRecoveryStatus(this.recovery),
+      severityOf(this.recovery) === 'ok' ? backupText : '',
+    );
+    item.iconPath = recoveryStatusIconOf(this.recovery);
+    const repairs = [command?.id, lastVerifiedBackup?.reset && 'reset', verdict === 'leftByRestore' && 'left'];
+    item.contextValue = ['recovery stream', ...(this.isSimulated ? [] : repairs)].filter(Boolean).join(' ');
+    return item;
+  }
+
+  override tooltip(): MarkdownString {
+    const { name, why, leader, mirrors, sourcedBy, quorumNeeded, current, replicas } = this.recovery;
+    return buildTooltip(
+      name,
+      [
+        [this.isSimulated ? t('Simulated status') : t('Recovery status'), formatRecoveryStatus(this.recovery)],
+        [t('Last verified backup'), describeBackupAge(newestBackupOf(this.recovery.lastVerifiedBackup), this.report)],
+        [t('Current replicas'), t('{0} of {1}', current, replicas)],
+        [t('Replicas needed for quorum'), String(quorumNeeded)],
+        [t('Leader'), leader],
+        [t('Mirrors (not backups: deletions are not replicated)'), mirrors.join(', ')],
+        [t('Sourced by'), sourcedBy.join(', ')],
+      ],
+      { text: why, icon: 'info' },
+    );
+  }
+
+  protected override load(): Promise<readonly Row[]> {
+    const { why, conditions, peers } = this.recovery;
+    const opens = new RecoveryTarget(this.context, { stream: this.stream });
+    return Promise.resolve([
+      new DetailRow(this, { label: t('Show in Recovery Map'), icon: new ThemeIcon('table'), sentences: [why], opens }),
+      ...conditionTitles.map(([name, label]) => {
+        const { state, seen } = conditions[name];
+        const description = conditionStateLabels[state];
+        return new DetailRow(this, { label, description, icon: createStateIcon(state), sentences: [seen] });
+      }),
+      ...peers.map((peer) => new PeerRow(this, peer)),
+    ]);
+  }
+}
+
+class PeerRow extends Row {
+  override readonly context: string;
+  override readonly stream: string;
+  override readonly server: string;
+
+  constructor(
+    override readonly parent: StreamRow,
+    private readonly peer: RecoveryPeer,
+  ) {
+    super(parent);
+    this.context = parent.context;
+    this.stream = parent.stream;
+    this.server = peer.server;
+  }
+
+  override item(): TreeItem {
+    const { server, state } = this.peer;
+    const item = new TreeItem(server);
+    item.description = { current: t('current'), lagging: t('lagging'), offline: t('offline') }[state];
+    item.iconPath = createStateIcon(state === 'current' ? 'met' : 'notMet', 'server');
+    item.contextValue = state === 'offline' && !this.parent.isSimulated ? 'peer offline' : 'peer';
+    return item;
+  }
+
+  override tooltip(): MarkdownString {
+    const { server, holds } = this.peer;
+    return buildTooltip(server, [
+      [t('State'), describePeerState(this.peer)],
+      [t('Contents'), holds && countOf(holds.messages, 'message')],
+    ]);
+  }
+}
