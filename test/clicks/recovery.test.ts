@@ -122,7 +122,7 @@ describe('Recovery view in the workbench', () => {
     await locatePageButton(vscode, 'Restore SAVED…').waitFor({ state: 'detached' });
     await vscode.screenshotInBothThemes('runbook-restored');
 
-    await vscode.clickRowButton('Recovery', /^shop/, 'Open Recovery Report…');
+    await vscode.runContextMenuEntry('Recovery', /^shop/, 'Open Recovery Report…');
     await vscode.pickQuickPick('Markdown');
     await eventually(async () => assert.match(await vscode.editorText(), /# Recovery report for shop/));
     await vscode.screenshot('recovery-report');
