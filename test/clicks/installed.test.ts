@@ -79,7 +79,8 @@ describe('a new installation @full', () => {
     await returnToWalkthrough(4);
 
     await startStep('Assess recovery');
-    await expectCompletedSteps(5);
+    await page.getByRole('tab', { name: /^Recovery: / }).waitFor();
+    await returnToWalkthrough(5);
 
     // With a single server, the simulation does not prompt for the server to remove.
     await vscode.runCommand('JetStream Recovery: Simulate Server Loss…');
