@@ -17,6 +17,7 @@ import { protectBackupFiles } from './editors/protectBackupFiles';
 import { showUnexpandedFolders } from './services/backups/unexpandedFolders';
 import { registerRemoteFiles } from './services/documents/remoteFiles';
 import { configureAccess } from './services/storage/configureAccess';
+import { warnOfIgnoredSettings } from './services/storage/warnOfIgnoredSettings';
 import { uriSchemes } from './ids';
 import { registerTasks } from './tasks/registerTasks';
 import { registerDocumentProvider } from './ui/documents';
@@ -46,6 +47,7 @@ export function wire(context: ExtensionContext): RunningExtension {
       services,
     ),
     operations.watchInterruptedOperations(),
+    warnOfIgnoredSettings(context.globalStorageUri, services.notifier),
 
     createContextsView(services.contexts, services, services.requests),
     createBackupsView(services.backupSets, services.entryLists, services.contexts),

@@ -160,6 +160,8 @@ describe('a remote backup location', () => {
       writeFileSync(file, JSON.stringify(settings));
       try {
         await eventually(() => assert.ok(hasRemoteFolder()));
+        await prompts.notification(/not encrypted to the keys in \.vscode.settings\.json/);
+        await prompts.notification(/backup locations in \.vscode.settings\.json are ignored/);
         await assert.rejects(backUp(url), /is not in one of your backup locations/);
         assert.doesNotMatch(readFileSync(join(await backUp(temp()), 'manifest.json'), 'utf8'), /age1/);
         await addLocation(prompts, url, s3);

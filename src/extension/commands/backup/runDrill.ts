@@ -1,4 +1,5 @@
 import { BackupError, formatDrillReport, reportDrill, type DrillResult } from '../../../engine';
+import { isPlainVersion } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { DrillOptions, Drills } from '../../services/backups/drills';
 import { runSequentially } from '../../services/runs/cancellation';
@@ -94,8 +95,7 @@ async function promptForServerVersion(): Promise<Pick<DrillOptions, 'serverVersi
     kind: 'text',
     prompt: t('Version of nats-server'),
     placeholder: '2.15.2',
-    validate: (text) =>
-      /^\d+\.\d+\.\d+$/.test(text.trim()) ? undefined : t('Enter a release number, such as 2.15.2.'),
+    validate: (text) => (isPlainVersion(text.trim()) ? undefined : t('Enter a release number, such as 2.15.2.')),
     apply: (text) => (serverVersion = text.trim()),
   };
   const steps = () => (isOtherVersion ? [choiceStep, versionStep] : [choiceStep]);

@@ -55,7 +55,7 @@ export async function saveOverwritten(
 }
 
 async function chooseEncryption(): Promise<Encryption | undefined> {
-  const recipients = await requestKeys('recipients');
+  const recipients = await requestKeys('safetyRecipients');
   if (recipients.length === 0) return undefined;
   const { keys, missingKeyHint } = await requestKeys('identities');
   if (keys.length > 0) return { recipients };
