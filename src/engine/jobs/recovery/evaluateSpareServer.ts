@@ -36,14 +36,17 @@ function evaluateCandidates(
   const kept = clusterState.servers.filter(
     ({ name }) => name !== replaced && stream.peers.some(({ server }) => server === name),
   );
-  const checked = others.map((server) => ({
-    name: server.name,
-    obstacle:
+  const checked: { name: string; obstacle: string | undefined; doubt: string | undefined }[] = [];
+  for (const server of others) {
+    const obstacle =
       findLocationObstacle(stream, server, clusterState) ??
       findUniqueTagObstacle(stream, server, kept) ??
-      findCapacityObstacle(stream, server),
-    doubt: findUncheckedRule(server, kept),
-  }));
+      findCapacityObstacle(stream, server);
+    const doubt = findUncheckedRule(server, kept);
+    checked.push({ name: server.name, obstacle, doubt });
+    // One certain candidate is enough. Checking dozens of servers for each of thousands of streams takes seconds.
+    if (obstacle === undefined && doubt === undefined) break;
+  }
   const eligible = checked.filter(({ obstacle }) => obstacle === undefined);
   const { name: candidate, doubt } = eligible.find((each) => each.doubt === undefined) ?? eligible[0] ?? {};
   if (candidate !== undefined) {
