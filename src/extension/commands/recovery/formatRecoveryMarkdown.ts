@@ -1,5 +1,5 @@
 import type { RecoveryReport, StreamRecovery } from '../../../engine';
-import { escapeMarkdown } from '../../../engine/helpers';
+import { escapeMarkdown, mapYielding } from '../../../engine/helpers';
 import { joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { formatRecoveryStatusCounts, formatRecoveryStatus, compareBySeverity } from '../../ui/recoveryStatusLabels';
@@ -9,7 +9,10 @@ import { describeMetaGroup } from '../../ui/recoveryTexts';
  * Formats a recovery report as Markdown for sharing: the totals, then each stream with its recovery status and the
  * reason.
  */
-export function formatRecoveryMarkdown(report: RecoveryReport, simulatedLostServers: readonly string[]): string {
+export async function formatRecoveryMarkdown(
+  report: RecoveryReport,
+  simulatedLostServers: readonly string[],
+): Promise<string> {
   const { context, at, serverVersion, streams, servers, notKnown, onlyInBackups = [] } = report;
   const meta = describeMetaGroup(report, simulatedLostServers.length > 0);
   const lines = [
@@ -28,7 +31,7 @@ export function formatRecoveryMarkdown(report: RecoveryReport, simulatedLostServ
     '',
     `| ${t('Stream')} | ${t('Status')} | ${t('Current replicas')} | ${t('Last verified backup')} | ${t('Reason')} |`,
     '| --- | --- | --- | --- | --- |',
-    ...streams.toSorted(compareBySeverity).map((stream) => formatStreamRow(stream, report)),
+    ...(await mapYielding(streams.toSorted(compareBySeverity), (stream) => formatStreamRow(stream, report))),
     '',
     `| ${t('Server')} | ${t('State')} |`,
     '| --- | --- |',

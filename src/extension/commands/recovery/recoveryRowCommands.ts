@@ -59,7 +59,7 @@ export function createRecoveryRowCommands(
       ]);
       if (format === undefined) return;
       const formatJson = () => `${stringifyJson(report, 2)}\n`;
-      const content = format === 'json' ? formatJson() : formatRecoveryMarkdown(report, simulatedLostServers);
+      const content = format === 'json' ? formatJson() : await formatRecoveryMarkdown(report, simulatedLostServers);
       if (format === 'preview') return await reports.show(title, content);
       await window.showTextDocument(await workspace.openTextDocument({ language: format, content }), {
         preview: false,

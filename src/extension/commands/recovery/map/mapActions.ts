@@ -1,5 +1,5 @@
 import type { Action } from '../../../../webview/protocol/recoveryMap';
-import type { ApiCommandName, CommandTarget, RowCommandName } from '../../../ids';
+import type { ApiCommandName, RowCommandName } from '../../../ids';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
 import { t } from '../../../ui/l10n';
 import { isLive, type MapEntry } from './mapEntries';
@@ -8,7 +8,7 @@ import { isLive, type MapEntry } from './mapEntries';
 export interface MapAction extends Action {
   name: ApiCommandName | RowCommandName;
   /** The selection within the context. Default: the whole context. */
-  target?: Pick<CommandTarget, 'stream' | 'source'>;
+  target?: { stream: string; source?: string };
 }
 
 export const stopSimulationAction: MapAction = { name: 'endSupposition', label: t('Stop Simulation') };
