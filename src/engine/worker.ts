@@ -5,10 +5,10 @@
  * one starts a thread to write and verify the copy. One more thread makes all requests to object storage.
  */
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
-import type { ThreadRole } from './transfer/threads/startThread';
+import type { ThreadRole } from './util/startThread';
 
 /** Loaders for the thread roles. Each imports only its own code, which saves about 30 ms and 5 MB per thread. */
-const roleLoaders: Record<ThreadRole | 'storage', () => Promise<(port: MessagePort, workerFile: string) => void>> = {
+const roleLoaders: Record<ThreadRole, () => Promise<(port: MessagePort, workerFile: string) => void>> = {
   transfer: async () => (await import('./transfer/serveTransfers.js')).serveTransfers,
   spool: async () => (await import('./transfer/backup/spoolArchive.js')).serveSpool,
   flush: async () => (await import('./transfer/backup/flushThread.js')).serveFlushes,

@@ -1,7 +1,8 @@
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError, isCancelled, messageOf, toPlainError } from '../errors';
 import { rememberSecrets } from '../redact';
 import { onAbort, raceWithAbort, throwIfAborted } from '../util/abort';
+import { startThread } from '../util/startThread';
 import { parseS3Address } from './address';
 import type { StorageAccess } from './s3Settings';
 import type { FileTransferOptions } from './storage';
@@ -13,9 +14,6 @@ interface PendingCall {
   reject: (error: BackupError) => void;
   onProgress: FileTransferOptions['onProgress'];
 }
-
-/** Size limit of V8's young generation, in MB. A small one frees received chunks early. */
-const maxYoungGenerationSizeMb = 6;
 
 /**
  * The thread that makes all requests to object storage. It starts at the first call, starts again after a crash, and
@@ -61,10 +59,7 @@ export class StorageThread {
   private start(path: string): Worker {
     let worker: Worker;
     try {
-      worker = new Worker(this.access.workerFile, {
-        workerData: 'storage',
-        resourceLimits: { maxYoungGenerationSizeMb },
-      });
+      worker = startThread(this.access.workerFile, 'storage');
     } catch (error) {
       throw toThreadFailure(path, messageOf(error));
     }

@@ -6,6 +6,7 @@ import { assertCopyMatches } from '../backupSet/manifest/assertCopyMatches';
 import { readChunks } from '../disk/archiveFile';
 import { assertInsideFolder } from '../disk/assertInsideFolder';
 import { withFileErrors } from '../disk/fileError';
+import { hashFile } from '../disk/hashFile';
 import { exclusiveCreateFlags, flush, createPrivateFolder, privateFileMode, writeAllSync } from '../disk/privateFile';
 import { BackupError } from '../errors';
 import type { TransferProgress } from '../progress';
@@ -78,14 +79,5 @@ async function copyFile(
     }
     await utimes(target, atime, mtime);
   });
-  return hash.digest('hex');
-}
-
-async function hashFile(path: string, signal: AbortSignal, report: (bytes: number) => void): Promise<string> {
-  const hash = createHash('sha256');
-  for await (const chunk of readChunks(path, { inPlace: true, signal })) {
-    hash.update(chunk);
-    report(chunk.length);
-  }
   return hash.digest('hex');
 }

@@ -47,7 +47,7 @@ eachServerTiered('backup folders', (server, version) => {
     const [found] = (await inspectSource(from)).streams;
     const folder = await set.createStreamFolder(stream);
     set.addDataFile(stream, writeBackupJson(folder, readFileSync(join(from, 'backup.json'), 'utf8')));
-    const archive = openArchiveFile(folder);
+    const archive = await openArchiveFile(folder);
     for await (const chunk of readChunks(found?.archivePath ?? '')) archive.write(chunk);
     set.addDataFile(stream, await archive.finish(format));
   }

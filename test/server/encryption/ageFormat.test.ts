@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { generateKey } from '../../../src/engine';
 import { findHeader, maxHeaderBytes } from '../../../src/engine/archive/age/ageHeader';
 import { chunkBytes, sealedChunkBytes } from '../../../src/engine/archive/age/agePayload';
-import { openArchiveFileWithKey } from '../../../src/engine/backupSet/write/openArchiveFile';
+import { openArchiveFile } from '../../../src/engine/backupSet/write/openArchiveFile';
 import { readFileIdentity } from '../../../src/engine/disk/archiveFile';
 import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { EncryptedFile, type DecryptOptions } from '../../../src/engine/encryption/encryptedFile';
@@ -28,7 +28,7 @@ eachCipher('an age file @full', () => {
 
   /** Writes the plaintext in pieces of an odd size, and returns the path. */
   async function encrypt(plaintext: Buffer, encryption: Encryption = { recipients: [testKey.recipient] }) {
-    const file = await openArchiveFileWithKey(folder(), await createKeyForFile(encryption));
+    const file = await openArchiveFile(folder(), { key: await createKeyForFile(encryption) });
     for (let at = 0; at < plaintext.length; at += 100_003) file.write(plaintext.subarray(at, at + 100_003));
     const { name, size, sha256 } = await file.finish('v2');
     const written = readFileSync(folder(name));

@@ -22,7 +22,7 @@ export async function writeStreamData(
 ): Promise<string> {
   const folder = await set.createStreamFolder(stream);
   set.addDataFile(stream, writeBackupJson(folder, { config: { name: stream }, state }));
-  const archive = openArchiveFile(folder);
+  const archive = await openArchiveFile(folder);
   archive.write(archiveBytes);
   set.addDataFile(stream, await archive.finish(format));
   return folder;

@@ -80,7 +80,7 @@ export async function writeSet(
     if (data) {
       const folder = await set.createStreamFolder(name);
       set.addDataFile(name, writeBackupJson(folder, { config, state }, false));
-      const archive = openArchiveFile(folder);
+      const archive = await openArchiveFile(folder);
       archive.write(setOptions.archive ?? archiveBytes);
       set.addDataFile(name, await archive.finish('v1'));
       await set.uploadStream?.(name, () => undefined);

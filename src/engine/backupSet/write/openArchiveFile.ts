@@ -9,7 +9,6 @@ import { fileError, withFileErrors } from '../../disk/fileError';
 import { archiveFileNameOf, archiveFileNames } from '../layout/layout';
 import { exclusiveCreateFlags, privateFileMode, writeAllSync, type WrittenFile } from '../../disk/privateFile';
 import { renameWithRetry } from '../../disk/renameWithRetry';
-import { isInTemporaryFolder } from '../../disk/temporaryFolder';
 
 const partialSuffix = '.partial';
 
@@ -35,7 +34,7 @@ export interface ArchiveSink {
    */
   end(): void;
   /**
-   * Flushes the file, which may be slow, and renames it according to its format. Never overwrites anything.
+   * Flushes the file if requested, which may be slow, and renames it according to its format. Never overwrites anything.
    *
    * @param sha256 Hash of the file, if the caller computed it.
    * @throws BackupError `diskFull` or `fileAccess`. The file then remains for `abort` to remove.
@@ -45,36 +44,28 @@ export interface ArchiveSink {
   abort(): void;
 }
 
+export interface ArchiveFileOptions {
+  /** A key that has encrypted nothing yet. With a key, only ciphertext is written to the file. */
+  key?: FileKey | undefined;
+  /** False if the caller computes the hash. Default: true. */
+  shouldHash?: boolean;
+  /** False if the archive need not survive a power failure. Default: true. */
+  shouldFlush?: boolean;
+}
+
 /**
  * Opens a new archive in a stream's folder. Intended for a dedicated thread: it uses blocking I/O instead of the small
  * thread pool that the whole process shares.
  *
- * @param shouldHash False if the caller computes the hash.
  * @throws BackupError `diskFull`, `fileAccess`
  */
-export function openArchiveFile(folder: string, shouldHash = true): ArchiveSink {
-  return new FileSink(folder, shouldHash);
-}
-
-/**
- * Opens a new archive like {@link openArchiveFile}. With a key, only ciphertext is written to the file.
- *
- * @param key A key that has encrypted nothing yet, or undefined for an unencrypted archive.
- */
-export async function openArchiveFileWithKey(
+export async function openArchiveFile(
   folder: string,
-  key: FileKey | undefined,
-  shouldHash = true,
+  { key, shouldHash = true, shouldFlush = true }: ArchiveFileOptions = {},
 ): Promise<ArchiveSink> {
-  if (key === undefined) return openArchiveFile(folder, shouldHash);
-  const encryptor = await AgeEncryptor.create(key, (bytes) => sink.writeToFile(bytes));
-  const sink: FileSink = new FileSink(folder, shouldHash, key, encryptor);
+  const encryptor = key && (await AgeEncryptor.create(key, (bytes) => sink.writeToFile(bytes)));
+  const sink: FileSink = new FileSink(folder, { shouldHash, shouldFlush }, key, encryptor);
   return sink;
-}
-
-/** Returns false for the folder of an archive that is deleted after its upload, and therefore need not be durable. */
-export function needsFlush(folder: string): boolean {
-  return !isInTemporaryFolder('upload', folder);
 }
 
 class FileSink implements ArchiveSink {
@@ -85,9 +76,9 @@ class FileSink implements ArchiveSink {
 
   constructor(
     private readonly folder: string,
-    private readonly shouldHash: boolean,
-    readonly key: FileKey | undefined = undefined,
-    private readonly encryptor?: AgeEncryptor,
+    private readonly options: { shouldHash: boolean; shouldFlush: boolean },
+    readonly key: FileKey | undefined,
+    private readonly encryptor: AgeEncryptor | undefined,
   ) {
     // Use a unique name, because the thread of an abandoned attempt may still be running.
     this.path = join(folder, `archive-${randomBytes(4).toString('hex')}${partialSuffix}`);
@@ -113,7 +104,7 @@ class FileSink implements ArchiveSink {
     } catch (error) {
       throw fileError(error, 'write the archive', this.path);
     }
-    if (this.shouldHash) this.hash.update(bytes);
+    if (this.options.shouldHash) this.hash.update(bytes);
     this.bytes += bytes.length;
   }
 
@@ -122,7 +113,7 @@ class FileSink implements ArchiveSink {
     const name = archiveFileNameOf(format, this.key !== undefined);
     await withFileErrors('finish the archive', this.path, async () => {
       const descriptor = this.requireDescriptor();
-      if (needsFlush(this.folder)) fsyncSync(descriptor);
+      if (this.options.shouldFlush) fsyncSync(descriptor);
       this.close();
       const existingArchive = archiveFileNames.find((file) => existsSync(join(this.folder, file)));
       if (existingArchive !== undefined) {

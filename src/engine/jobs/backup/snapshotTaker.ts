@@ -164,6 +164,7 @@ export class SnapshotTaker {
       idleTimeoutMs: idleTimeoutMs ?? defaultIdleTimeoutMs,
       imported: this.run.isApiImported,
       isSmall: isSmallStream(info),
+      shouldFlush: this.run.set.uploadStream === undefined,
       encryption,
       ...attempt.sizes,
     };

@@ -104,10 +104,10 @@ export class BackupReceiver {
     signal: AbortSignal,
     fillSink: (sink: SpoolSink) => Promise<void>,
   ): Promise<Omit<BackupTaskResult, 'seconds'>> {
-    const { stream, folder, expectedBytes } = task;
+    const { stream, folder, expectedBytes, shouldFlush = true } = task;
     let chunks = 0;
     const key = await createKeyForFile(task.encryption);
-    const spool = this.thread.begin({ stream, folder, expectedBytes, key }, ringBytes, (progress) =>
+    const spool = this.thread.begin({ stream, folder, expectedBytes, key, shouldFlush }, ringBytes, (progress) =>
       emit({ ...progress, chunks }),
     );
     try {

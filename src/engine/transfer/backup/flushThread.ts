@@ -2,7 +2,7 @@ import { getSystemErrorName } from 'node:util';
 import type { MessagePort, Worker } from 'node:worker_threads';
 import { fileError } from '../../disk/fileError';
 import { flushSync } from '../../disk/privateFile';
-import { startThread } from '../threads/startThread';
+import { startThread } from '../../util/startThread';
 import type { BackupError } from '../../errors';
 
 /** Bytes written between background flushes. A smaller amount is flushed quickly enough when the file is finished. */

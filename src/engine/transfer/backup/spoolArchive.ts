@@ -1,7 +1,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import { loadWasm } from '../../archive/bytes/wasm';
 import { createArchiveVerifier } from '../../archive/open';
-import { needsFlush, openArchiveFileWithKey, type ArchiveSink } from '../../backupSet/write/openArchiveFile';
+import { openArchiveFile, type ArchiveSink } from '../../backupSet/write/openArchiveFile';
 import { writeArchive } from '../../backupSet/write/writeArchive';
 import { writeBackupJson } from '../../backupSet/read/backupJson';
 import { toPlainError } from '../../errors';
@@ -105,13 +105,12 @@ class ArchiveSpool {
   }
 
   private async receive(ring: ByteRing): Promise<ArchiveSummary> {
-    const { stream, folder, expectedBytes, key } = this.request;
+    const { stream, folder, expectedBytes, key, shouldFlush } = this.request;
     const limiter = new RateLimiter(this.emit, progressIntervalMs);
     const verifier = createArchiveVerifier({ stream });
-    const shouldFlush = needsFlush(folder);
     try {
       // The transfer thread computes the hash of an unencrypted archive only, because it has no ciphertext.
-      const file = await openArchiveFileWithKey(folder, key, key !== undefined);
+      const file = await openArchiveFile(folder, { key, shouldHash: key !== undefined, shouldFlush });
       this.file = file;
       for (let bytes = ring.next(); bytes !== undefined; bytes = ring.next()) {
         verifier.write(bytes);

@@ -14,6 +14,7 @@ export interface SpoolRequest {
   expectedBytes: number;
   /** A new key, or undefined for an unencrypted archive. */
   key: FileKey | undefined;
+  shouldFlush: boolean;
   /** Shared memory of the {@link ByteRing} that carries the archive. */
   memory: SharedArrayBuffer;
 }

@@ -13,7 +13,7 @@ import type {
   ToSpoolMessage,
   BufferedArchive,
 } from './spoolProtocol';
-import { startThread } from '../threads/startThread';
+import { startThread } from '../../util/startThread';
 import { BufferedArchiveWriter } from './bufferedArchiveWriter';
 
 /**

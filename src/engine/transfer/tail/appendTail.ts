@@ -4,7 +4,7 @@ import { reconcileObjects } from '../../archive/merge/reconcileObjects';
 import { readEntries } from '../../archive/messages/readEntries';
 import { ContentTally } from '../../archive/write/contentTally';
 import { writeBackupJson } from '../../backupSet/read/backupJson';
-import { openArchiveFileWithKey } from '../../backupSet/write/openArchiveFile';
+import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
 import { removeSnapshot } from '../../backupSet/write/removeSnapshot';
 import { readOwnFile } from '../../encryption/encryptedFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
@@ -60,7 +60,7 @@ async function buildMergedArchive(
   connection: ServerConnection,
   signal: AbortSignal,
 ): Promise<RewrittenArchive | undefined> {
-  const spool = await openArchiveFileWithKey(task.folder, await createKeyForFile(task.encryption), false);
+  const spool = await openArchiveFile(task.folder, { key: await createKeyForFile(task.encryption), shouldHash: false });
   try {
     const last = await spoolTail(task, connection, spool, signal);
     if (last === undefined) return undefined;

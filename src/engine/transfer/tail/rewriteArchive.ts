@@ -3,7 +3,7 @@ import type { MessageRecord } from '../../archive/messages/messageRecord';
 import { forEachMessage, type MessageBatches } from '../../archive/messages/messageSource';
 import { stateEntryName } from '../../archive/v2/natsArchive';
 import { EntryWriter } from '../../archive/write/entryWriter';
-import { openArchiveFileWithKey, type ArchiveSink } from '../../backupSet/write/openArchiveFile';
+import { openArchiveFile, type ArchiveSink } from '../../backupSet/write/openArchiveFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
 import type { ArchiveSummary, JsonObject } from '../../model';
 import { objectOf } from '../../nats/api/replies';
@@ -29,7 +29,7 @@ export async function rewriteArchive(
   measuredState: JsonObject,
 ): Promise<RewrittenArchive> {
   const verifier = createArchiveVerifier({ stream });
-  const file = await openArchiveFileWithKey(folder, await createKeyForFile(encryption));
+  const file = await openArchiveFile(folder, { key: await createKeyForFile(encryption) });
   try {
     const writer = new EntryWriter((chunk) => {
       verifier.write(chunk);

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { MessagePort } from 'node:worker_threads';
 import { BackupError, fromPlainError, toBackupError, toPlainError, type PlainError } from '../../errors';
 import { ByteRing } from './byteRing';
-import { startThread, type ThreadRole } from './startThread';
+import { startThread, type ThreadRole } from '../../util/startThread';
 
 const ringBytes = 4 * 1024 * 1024;
 /** Maximum time to wait for free space in the ring buffer. After this long, the thread has exited or its disk hangs. */

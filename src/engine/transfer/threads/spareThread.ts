@@ -1,5 +1,5 @@
 import type { Worker } from 'node:worker_threads';
-import { startThread } from './startThread';
+import { startThread } from '../../util/startThread';
 import type { TransferTask } from './transferTasks';
 import type { ToWorkerMessage } from './workerProtocol';
 

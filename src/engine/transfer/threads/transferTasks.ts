@@ -37,6 +37,8 @@ export interface BackupTask extends SnapshotRequest {
    * `InMemoryArchiveSink`.
    */
   isSmall?: boolean;
+  /** False if the archive is deleted after its upload, and therefore need not be durable. Default: true. */
+  shouldFlush?: boolean;
   /** Undefined if the archive is not to be encrypted. */
   encryption: Encryption | undefined;
 }

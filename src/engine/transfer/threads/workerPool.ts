@@ -7,7 +7,7 @@ import { onAbort } from '../../util/abort';
 import { EventLoopYielder } from '../../util/eventLoopYielder';
 import { settledWithin } from '../../util/withTimeout';
 import { returnSpareThread, takeSpareThread } from './spareThread';
-import { startThread } from './startThread';
+import { startThread } from '../../util/startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import type { FromWorkerMessage, ToWorkerMessage } from './workerProtocol';
 

@@ -65,7 +65,7 @@ describe('detecting changes to a set without reading its archives', () => {
     const set = await startSampleSet(temp(), ['A']);
     const folder = await set.createStreamFolder('A');
     set.addDataFile('A', writeBackupJson(folder, { config: { name: 'A' }, state: {} }));
-    const file = openArchiveFile(folder);
+    const file = await openArchiveFile(folder);
     file.write(Buffer.alloc(1024 * 1024 + 1));
     set.addDataFile('A', await file.finish('v1'));
     await set.writeConfiguration('A', { name: 'A' }, []);

@@ -8,7 +8,7 @@ describe('openArchiveFile', () => {
   const temp = useTempDir();
 
   it('writes synchronously, hashes while writing, and names the file after its format', async () => {
-    const archive = openArchiveFile(temp());
+    const archive = await openArchiveFile(temp());
     const slice = Buffer.from('first');
     archive.write(slice);
     slice.fill(0);
@@ -24,9 +24,9 @@ describe('openArchiveFile', () => {
   });
 
   it('finishes an archive while an earlier attempt still has its partial file open', async () => {
-    const earlierAttempt = openArchiveFile(temp());
+    const earlierAttempt = await openArchiveFile(temp());
     earlierAttempt.write(Buffer.from('late'));
-    const archive = openArchiveFile(temp());
+    const archive = await openArchiveFile(temp());
     archive.write(Buffer.from('x'));
     await archive.finish('v1');
     assert.deepEqual(readdirSync(temp()), ['stream.tar.s2']);
@@ -34,8 +34,8 @@ describe('openArchiveFile', () => {
     assert.deepEqual(readdirSync(temp()), ['stream.tar.s2']);
   });
 
-  it('leaves no file after abort', () => {
-    const archive = openArchiveFile(temp());
+  it('leaves no file after abort', async () => {
+    const archive = await openArchiveFile(temp());
     archive.write(Buffer.from('x'));
     archive.abort();
     archive.abort();
@@ -45,7 +45,7 @@ describe('openArchiveFile', () => {
 
   it('does not write a second archive if one already exists', async () => {
     writeFileSync(temp('stream.arc.s2'), 'first');
-    const archive = openArchiveFile(temp());
+    const archive = await openArchiveFile(temp());
     archive.write(Buffer.from('second'));
     await assert.rejects(archive.finish('v1'), { code: 'fileAccess' });
     archive.abort();
@@ -53,9 +53,9 @@ describe('openArchiveFile', () => {
     assert.equal(readFileSync(temp('stream.arc.s2'), 'utf8'), 'first');
   });
 
-  it('fails with an error that names the folder if the folder does not exist', () => {
-    assert.throws(
-      () => openArchiveFile(temp('gone')),
+  it('fails with an error that names the folder if the folder does not exist', async () => {
+    await assert.rejects(
+      openArchiveFile(temp('gone')),
       (error: Error & { code: string }) => error.code === 'fileAccess' && error.message.includes(temp('gone')),
     );
   });

@@ -31,7 +31,7 @@ describe('background flushing of a large archive', () => {
     const fault = { calls: ['fdatasyncSync'], place: folder(), nth: 1, effect: { fail: 'ENOSPC' } };
     await withFault(fault, async (wasFaultHit) => {
       const thread = new SpoolThread(workerFile);
-      const order = { stream: 'BIG', folder: folder(), expectedBytes: bytes.length, key: undefined };
+      const order = { stream: 'BIG', folder: folder(), expectedBytes: bytes.length, key: undefined, shouldFlush: true };
       const spool = thread.begin(order, mebibyte, () => undefined);
       spool.write(bytes.subarray(0, -mebibyte / 2));
       await eventually(() => assert.ok(wasFaultHit()));

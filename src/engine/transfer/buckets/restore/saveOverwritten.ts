@@ -10,7 +10,7 @@ import { writeArchiveV2 } from '../../../archive/write/writeArchiveV2';
 import { createUndoFolder } from '../../../backupSet/configuration/saveConfigurations';
 import { formatSetFolderName, overwrittenMarkerField } from '../../../backupSet/layout/layout';
 import { writeBackupJson } from '../../../backupSet/read/backupJson';
-import { openArchiveFileWithKey, type ArchiveSink } from '../../../backupSet/write/openArchiveFile';
+import { openArchiveFile, type ArchiveSink } from '../../../backupSet/write/openArchiveFile';
 import { flush } from '../../../disk/privateFile';
 import { readOwnFile } from '../../../encryption/encryptedFile';
 import { createKeyForFile, type Encryption } from '../../../encryption/fileKeys';
@@ -71,13 +71,13 @@ async function writeBackup(
 ): Promise<Set<bigint>> {
   const { config } = server.info;
   // The messages are spooled, because the writer reads them twice and the server may remove them in between.
-  const spool = await openArchiveFileWithKey(folder, await createKeyForFile(encryption), false);
+  const spool = await openArchiveFile(folder, { key: await createKeyForFile(encryption), shouldHash: false });
   let file: ArchiveSink | undefined;
   try {
     const { sequences, last, sha256 } = await spoolMessages(server, revisions, spool, context);
     if (last === undefined) return sequences;
     const messages = () => readEntries(readOwnFile(spool.path, spool.key, context.signal));
-    file = await openArchiveFileWithKey(folder, await createKeyForFile(encryption));
+    file = await openArchiveFile(folder, { key: await createKeyForFile(encryption) });
     const state = await writeArchiveV2({ config, messages, last, consumers: [] }, file.write.bind(file));
     spool.abort();
     const archivePath = join(folder, (await file.finish('v2')).name);
