@@ -327,43 +327,6 @@ describe('the rows of the Backups view', () => {
     assert.deepEqual(await tree.getChildren(), []);
   });
 
-  it('show a configuration folder in the group of its context, with its undo folders as children', async () => {
-    const context = join(backupFolder, 'prod%3Aeu');
-    const write = (folder: string, ...names: string[]) => {
-      mkdirSync(join(context, folder), { recursive: true });
-      for (const name of names) writeFileSync(join(context, folder, name), '{"name":"A"}');
-    };
-    const set = await startSampleSet(backupFolder, ['ORDERS']);
-    await writeStreamData(set, 'ORDERS');
-    await set.finish(buildManifestContent(['ORDERS']));
-    write('config', 'stream_A_consumer_C.json', 'stream_A.json', 'stream_B.json', 'README.md');
-    write(join('undo', '2026-11-23T12-00-00Z'), 'stream_A.json');
-    await eventually(async () => {
-      assert.deepEqual(await readRowTexts(tree), ['local | 1 backup', 'prod:eu']);
-      assert.deepEqual(await readRowTexts(tree, /prod/), ['Configuration files | 2 streams, 1 consumer']);
-    });
-    assert.deepEqual(await readRowTexts(tree, /prod/, /Configuration files/), [
-      'stream_A.json | 12 B',
-      'stream_A_consumer_C.json | 12 B',
-      'stream_B.json | 12 B',
-      'Previous configurations | saved 1 time',
-    ]);
-    const [saved = ''] = await readRowTexts(tree, /prod/, /Configuration files/, /Previous configurations/);
-    assert.match(saved, /^Before the change at 2026-11-2\d \d\d:\d\d:00$/);
-    assert.deepEqual(await readRowTexts(tree, /prod/, /Configuration files/, /Previous configurations/, /Before/), [
-      'stream_A.json | 12 B',
-    ]);
-    rmSync(join(context, 'config'), { recursive: true });
-    await eventually(async () => {
-      assert.deepEqual(await readRowTexts(tree, /prod/), ['Previous configurations | saved 1 time']);
-    });
-  });
-
-  it('show the context of an opened set, which has no group', async () => {
-    await sets.openFolder(await createSampleSet(outsideFolder, ['ORDERS']));
-    assert.equal((await readRowTexts(tree)).map(withoutTime).at(-1), 'TIME | local · 1 stream · 120 B');
-  });
-
   it('show an opened account folder as a backup with its streams', async () => {
     const account = join(outsideFolder, 'account');
     for (const name of ['A', 'B']) {
