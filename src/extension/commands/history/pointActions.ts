@@ -1,5 +1,5 @@
 import type { ActionName } from '../../../webview/protocol/backupHistory';
-import type { ApiCommandName, CommandTarget } from '../../ids';
+import type { ApiCommandName } from '../../ids';
 import { t } from '../../ui/l10n';
 import type { SelectedPoint } from './historyState';
 
@@ -47,7 +47,7 @@ function listActions(hasMessages: boolean, condition?: string): ActionName[] {
 }
 
 /** A command argument like a row of the Backups view. A plain object would count as options, and skip the prompts. */
-class BackupTarget implements CommandTarget {
+class BackupTarget {
   declare readonly stream?: string;
 
   constructor(

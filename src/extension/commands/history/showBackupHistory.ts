@@ -20,7 +20,7 @@ interface HistoryServices {
 }
 
 /** Creates the command that opens the backup history of a context, or reveals it if it is open. */
-export function createShowBackupHistoryCommand(services: HistoryServices, _contexts?: unknown): RowCommand {
+export function createShowBackupHistoryCommand(services: HistoryServices): RowCommand {
   const screens = new Map<string, HistoryScreen>();
   return async (selection) => {
     const context = getSingleContext(selection) ?? (await chooseContext(services, selection));
