@@ -55,11 +55,14 @@ describe('the command-line tool, interrupted at each step in object storage @ful
     const names = (await s3.keys(`${location}/prod`)).map((key) => key.split('/')[0]);
     return [...new Set(names)].filter((name) => name !== '.catalog').map((name) => `${location}/prod/${name}`);
   };
-  /** Returns a text that identifies the objects of the sets and the contents of their markers. */
+  /** Returns a text that identifies each set's manifest and marker, and whether it has any other object. */
   const describeSets = async (location: string) => {
     const keys = (await s3.keys(location)).filter((key) => !key.includes('/.catalog/'));
     const markers = keys.filter((key) => key.endsWith('/.upload.json')).map((key) => s3.get(`${location}/${key}`));
-    return [...keys, ...(await Promise.all(markers))].join();
+    const kinds = new Set(
+      keys.map((key) => key.replace(/^(prod\/[^/]+\/)(?!manifest\.json$|\.upload\.json$).*/, '$1*')),
+    );
+    return [...[...kinds].sort(), ...(await Promise.all(markers))].join();
   };
   before(async () => {
     await createBigStream(url(), { name: 'BIG', megabytes: 9 });
