@@ -5,8 +5,11 @@ import { bindMarks } from './marks';
 import { createServerCard, createServerHeading } from './servers';
 import { createStreamRow } from './streamRow';
 
-/** Maximum number of servers whose columns are wide enough for text. With more, the cells show only shapes. */
-const maxLabeledServers = 5;
+/** Number of servers above which a cluster is large, and its servers and the table scroll separately. */
+const maxSmallCluster = 9;
+
+/** Approximate widths in pixels of a server's column with text, and of all other columns. */
+const [labeledColumnWidth, otherColumnsWidth] = [100, 560];
 
 /** Creates the servers, and the table of streams against servers. */
 export function createGrid(first: GridView, send: (message: MapMessage) => void): Component<GridView> {
@@ -51,6 +54,10 @@ export function createGrid(first: GridView, send: (message: MapMessage) => void)
   const setHeadings = createList<ServerView>(headings, idOf, createServerHeading);
   const setStreams = createList<StreamView>(table, idOf, ({ id }) => createStreamRow(id, () => grid, send));
   const setLegend = bindMarks(legend);
+  // If the servers' columns have no room for text, they show only shapes.
+  const fitColumns = () =>
+    root.classList.toggle('dense', otherColumnsWidth + grid.servers.length * labeledColumnWidth > root.clientWidth);
+  window.addEventListener('resize', fitColumns);
   table.addEventListener('keydown', (event) => moveBetweenStreams(table, event));
 
   return {
@@ -58,7 +65,8 @@ export function createGrid(first: GridView, send: (message: MapMessage) => void)
     update(view) {
       grid = view;
       root.classList.toggle('outdated', view.isOutdated);
-      root.classList.toggle('dense', view.servers.length > maxLabeledServers);
+      root.classList.toggle('large', view.servers.length > maxSmallCluster);
+      fitColumns();
       setText(hint, view.labels.serverHint);
       setCards(view.servers);
       streams.hidden = view.streams.length === 0 && view.list === undefined;
