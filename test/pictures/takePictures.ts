@@ -7,9 +7,13 @@ import { scriptModule } from '../support/scriptModule';
 import { startCluster, type Cluster } from '../support/servers/cluster';
 import { withClient } from '../support/streams/sampleStreams';
 import { planOrdersLimitChange, restoreOrdersUnderNewName } from '../support/vscode/firstSteps';
+import { HistoryPage } from '../support/vscode/historyPage';
 import { openWithContexts } from '../support/vscode/openWithContexts';
+import { RecoveryMapPage } from '../support/vscode/recoveryMapPage';
 import { retryInputUntil } from '../support/vscode/retryInputUntil';
 import type { VscodePage } from '../support/vscode/vscodePage';
+import { writeSet } from '../unit/catalog/catalogSets';
+import { daysAgo, recordDrill, recordRun } from '../unit/jobs/history/historyFixtures';
 
 /** Follows the README's first steps on a cluster with the demo's streams, and saves the screenshots in `target`. */
 export async function takePictures(version: string, target: string): Promise<void> {
@@ -28,7 +32,9 @@ export async function takePictures(version: string, target: string): Promise<voi
     await showPlan(vscode, join(folder, 'workspace'));
     await saveScreenshot(vscode, join(target, 'plan.png'), '.part.editor', 356);
     await showRecovery(vscode, cluster);
-    await saveScreenshot(vscode, join(target, 'recovery.png'), '.sidebar .pane.expanded', 190);
+    await saveScreenshot(vscode, join(target, 'recovery.png'), '.part.editor', 640);
+    await showHistory(vscode, join(folder, 'workspace', 'jetstream-backups'));
+    await saveScreenshot(vscode, join(target, 'history.png'), '.part.editor', 400);
   } finally {
     await vscode?.close();
     await cluster.stop();
@@ -68,14 +74,34 @@ async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void>
     return server;
   });
   await vscode.runCommand('View: Close All Editors');
-  await vscode.openContainer('JetStream');
-  await vscode.widenSideBar(800);
-  await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
-  await vscode.treeRow('Recovery', /^shop.*healthy: \d/);
-  for (const view of ['Contexts', 'Backups']) await vscode.view(view).locator('.pane-header .title').click();
-  await vscode.clickRowButton('Recovery', /^shop/, 'Simulate Server Loss…');
-  await vscode.pickMany([lostServer]);
-  await vscode.treeRow('Recovery', /^RETURNSunrecoverable/);
+  await vscode.page.setViewportSize({ width: 1100, height: 760 });
+  await vscode.runCommand('JetStream: Show Recovery Map');
+  const map = new RecoveryMapPage(vscode.page);
+  await map.server(lostServer).click();
+  await map.row('RETURNS').filter({ hasText: 'unrecoverable' }).waitFor();
+}
+
+/** Shows a month of generated nightly backups, with one failed run and weekly drills. */
+async function showHistory(vscode: VscodePage, location: string): Promise<void> {
+  const context = 'prod';
+  for (let day = 30; day > 0; day--) {
+    const [time, run] = [daysAgo(day - 0.7), 31 - day];
+    if (day === 5) {
+      await recordRun(location, time, 1, 'Could not connect to the server: connection refused.', context);
+      continue;
+    }
+    const streams = {
+      AUDIT: { first: 1, last: 52_000 * run },
+      KV_settings: { first: 1, last: 400, messages: 250 + ((run * 37) % 150) },
+      ORDERS: { first: 1, last: 9000 + 30 * run * run },
+    };
+    const set = await writeSet(location, time, streams, { context });
+    if (day % 7 === 2) await recordDrill(set, time + 60_000);
+  }
+  await vscode.runCommand('View: Close All Editors');
+  await vscode.runCommand('JetStream: Show Backup History');
+  await vscode.pickQuickPick(context);
+  await new HistoryPage(vscode.page).waitForHeadline(/^The last backup succeeded/);
 }
 
 /** Saves a screenshot of the top of a window part, after clearing notifications and tooltips. */
