@@ -96,9 +96,8 @@ describe('the command-line tool with a faulty object storage @full', () => {
     const failed = new Set<string>();
     return ({ method, key, query }) => {
       const id = fault.startsWith('stall') ? `${method} ${key === ''}` : `${method} ${key} ${String(query)}`;
-      // A client can detect neither a false confirmation of a deletion nor a changed upload ID.
-      const isUndetectable =
-        fault === 'htmlPage' ? method === 'DELETE' : fault === 'corruptReply' && query.has('uploads');
+      // A page with status 200 is a valid reply to DELETE.
+      const isUndetectable = fault === 'htmlPage' && method === 'DELETE';
       return failed.has(id) || isUndetectable ? undefined : (failed.add(id), fault);
     };
   };
