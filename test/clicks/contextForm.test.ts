@@ -65,7 +65,7 @@ describe('the context form @full', () => {
     const dialog = await vscode.waitForDialog(/the server rejected the user name or password/);
     assert.doesNotMatch(await dialog.innerText(), /pa55/);
     assert.ok(!existsSync(temp('config', 'nats')));
-    await vscode.screenshotInBothThemes('context-form-failed');
+    await vscode.screenshot('context-form-failed');
     await vscode.answerDialog('Change Credentials…');
     await enterCredentials(password);
     await vscode.waitForNotification(/Context "local" was saved and works: nats-server/);
@@ -104,7 +104,8 @@ describe('the context form @full', () => {
     await vscode.waitForNotification('Context "local" was saved without a successful connection test.');
     assert.doesNotMatch(readFileSync(contextPath(), 'utf8'), /pa55/);
     await vscode.openContainer('JetStream');
-    await vscode.treeRow('Contexts', /^local.*protected/);
+    await vscode.expandTreeRow('Contexts', /^local/);
+    await vscode.treeRow('Contexts', 'a protected context connects only on request');
   });
 
   it('runs a credential program only with consent, and stores the consent only with the context', async function () {

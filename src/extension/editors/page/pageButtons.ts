@@ -18,7 +18,7 @@ import { showsLine, type PageTexts } from './pageTexts';
  */
 export function registerPageButtons(texts: PageTexts): Disposable {
   const registerKey = (name: string, run: (editor: TextEditor) => unknown) =>
-    commands.registerCommand(`jetstream.page.${name}`, () => window.activeTextEditor && run(window.activeTextEditor));
+    commands.registerTextEditorCommand(`jetstream.page.${name}`, (editor) => void run(editor));
   return Disposable.from(
     window.onDidChangeTextEditorSelection(async ({ kind, textEditor }) => {
       if (kind === TextEditorSelectionChangeKind.Mouse) await pressButton(texts, textEditor, 'mouse');

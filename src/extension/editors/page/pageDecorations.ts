@@ -1,13 +1,6 @@
-import {
-  Range,
-  ThemeColor,
-  window,
-  workspace,
-  type DecorationRenderOptions,
-  type Disposable,
-  type TextEditor,
-} from 'vscode';
+import { Range, ThemeColor, window, workspace, type Disposable, type TextEditor } from 'vscode';
 import { Disposables } from '../../services/disposables';
+import { createTextStyle, type TextStyleOptions } from '../../ui/createTextStyle';
 import { findButtonAt, type LineStyle, type ShownLine } from './pageLine';
 import { showsLine, type PageTexts } from './pageTexts';
 
@@ -15,7 +8,7 @@ type Decoration = LineStyle | 'primaryButton' | 'secondaryButton' | 'focusedButt
 
 const button = { cursor: 'pointer', borderRadius: '3px', borderStyle: 'solid', borderWidth: '1px' };
 
-const renderOptions: Readonly<Record<Decoration, DecorationRenderOptions>> = {
+const renderOptions: Readonly<Record<Decoration, TextStyleOptions>> = {
   heading: { color: new ThemeColor('editor.foreground'), fontWeight: 'bold' },
   detail: { color: new ThemeColor('descriptionForeground') },
   code: { color: new ThemeColor('terminal.ansiCyan') },
@@ -47,7 +40,7 @@ const marginLineCount = 300;
 export function registerPageDecorations(texts: PageTexts): Disposable {
   const owned = new Disposables();
   const types = Object.entries(renderOptions).map(
-    ([name, options]) => [name, owned.add(window.createTextEditorDecorationType(options))] as const,
+    ([name, options]) => [name, owned.add(createTextStyle(options))] as const,
   );
   const decorate = (editor: TextEditor) => {
     const lines = texts.linesOf(editor.document);
