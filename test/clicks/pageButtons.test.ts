@@ -81,10 +81,8 @@ describe('the buttons and colors of text pages @full', () => {
 
     await locatePageButton(vscode, 'Undo').click();
     await vscode.page.getByRole('tab', { name: /^Plan 2 for shop/ }).waitFor();
-    await vscode.page
-      .getByRole('tab', { name: /after Apply/ })
-      .nth(1)
-      .waitFor();
+    // The diff of the saved file replaces the previous diff, and then the plan regains the focus.
+    await vscode.page.locator('.monaco-breadcrumb-item').filter({ hasText: 'undo' }).first().waitFor();
     await expectInEditor(/^Plan for context shop[^]*Apply \(1\)/);
     await vscode.page.keyboard.press('Tab');
     await vscode.page.keyboard.press('Enter');
