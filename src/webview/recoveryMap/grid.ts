@@ -79,7 +79,7 @@ export function createGrid(first: GridView, send: (message: MapMessage) => void)
       if (selected === null || view.revealCount === revealCount) return;
       ({ revealCount } = view);
       selected.focus({ preventScroll: true });
-      selected.closest('tbody')?.scrollIntoView({ block: 'center' });
+      selected.closest('tbody')?.scrollIntoView({ block: 'nearest' });
     },
   };
 }
