@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { HistoryReader } from '../../../src/engine';
 import { buildHistoryView } from '../../../src/extension/commands/history/buildHistoryView';
 import { HistoryState } from '../../../src/extension/commands/history/historyState';
@@ -52,7 +54,26 @@ describe('the view model of the backup history', () => {
       assert.deepEqual(await readHeadline(), ['damaged', 'The last backup ran 2 days ago and is damaged.']);
     });
 
-    it('draws message counts, gaps, resets and missed nights', async () => {
+    function editManifest(set: string, change: object): void {
+      const path = join(set, 'manifest.json');
+      writeFileSync(path, JSON.stringify({ ...(JSON.parse(readFileSync(path, 'utf8')) as object), ...change }));
+    }
+
+    it('states that the last backup was limited to the configuration or to selected streams', async () => {
+      await writeSet(temp(), daysAgo(9), { A, B: A });
+      await writeSet(temp(), daysAgo(3), { A, B: A }, { data: false });
+      assert.equal((await readHeadline())[1], 'The last backup succeeded 3 days ago and saved only the configuration.');
+      editManifest(await writeSet(temp(), daysAgo(2), { A }), { options: { data: true, streams: ['A'] } });
+      assert.equal((await readHeadline())[1], 'The last backup succeeded 2 days ago and saved only selected streams.');
+    });
+
+    it('reports the success of a backup that finished after a concurrent run failed', async () => {
+      editManifest(await writeSet(temp(), daysAgo(0.25), { A }), { finished: new Date(daysAgo(0.1)).toISOString() });
+      await recordRun(temp(), daysAgo(0.2), 1, 'No connection.');
+      assert.deepEqual(await readHeadline(), ['good', 'The last backup succeeded 6 h ago.']);
+    });
+
+    it('shows message counts, gaps, resets and missed nights', async () => {
       await writeSet(temp(), daysAgo(7), { A: { first: 1, last: 25 } });
       await recordRun(temp(), daysAgo(6), 1, 'No connection.');
       await writeSet(temp(), daysAgo(5), { A });

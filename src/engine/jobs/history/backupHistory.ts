@@ -18,7 +18,7 @@ export interface BackupHistory {
   events: HistoryEvent[];
   /** Streams, sorted by name. */
   streams: StreamTimeline[];
-  /** The newest regular backup or failed run. Undefined if there is none. */
+  /** The regular backup or failed run that ended last. Undefined if there is none. */
   lastRun: HistoryRun | undefined;
   /** The newest good regular backup, preferably one with messages. Undefined if there is none. */
   lastGoodBackup: SetEvent | undefined;
@@ -43,6 +43,8 @@ export interface SetEvent extends EventBase {
   condition: BackupCondition | 'failed';
   /** Undefined if the manifest cannot be read. */
   contents?: { streams: number; messages: number; bytes: number; hasMessages: boolean; isEncrypted: boolean };
+  /** Whether the run was limited to selected streams. Undefined if the manifest cannot be read. */
+  hasSelection?: boolean;
   safety?: SafetyReason;
   /** Problems that belong to no single stream. */
   problems: string[];

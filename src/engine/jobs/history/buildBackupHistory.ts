@@ -31,7 +31,7 @@ export async function buildBackupHistory(
       const { state, problems = [], messages } = statusByName.get(name) ?? {};
       return { name, state, problems, messages, points: pointsByStream.get(name) ?? [] };
     }),
-    lastRun: regularRuns.at(-1),
+    lastRun: findLastRun(regularRuns, catalog),
     lastGoodBackup: findLastGoodBackup(regularRuns, catalog),
     lastDrill: drills.at(-1),
   };
@@ -39,6 +39,13 @@ export async function buildBackupHistory(
 
 function sortByTime<Event extends HistoryEvent>(events: Event[]): Event[] {
   return events.sort((a, b) => a.time - b.time);
+}
+
+/** Returns the run that ended last. As in `status`, a backup makes up for a run that failed while it was in progress. */
+function findLastRun(runs: readonly HistoryRun[], catalog: Catalog): HistoryRun | undefined {
+  const endTimes = new Map(catalog.input.sets.map(({ directory, finished }) => [directory, finished]));
+  const endOf = ({ id, time }: HistoryRun) => endTimes.get(id) ?? time;
+  return runs.toSorted((a, b) => endOf(a) - endOf(b)).at(-1);
 }
 
 function findLastGoodBackup(runs: readonly HistoryRun[], catalog: Catalog): SetEvent | undefined {

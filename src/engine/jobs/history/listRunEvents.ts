@@ -67,6 +67,7 @@ function toSetEvent(catalog: Catalog, set: CatalogSet): SetEvent {
     ...{ kind: 'set', id: directory, time: set.started, directory, ...(safety && { safety }) },
     condition: streams === 0 && set.failures.size > 0 ? 'failed' : condition,
     contents: { streams, messages, bytes, isEncrypted, hasMessages: set.scope.data },
+    hasSelection: set.scope.streams !== undefined || set.scope.exclude !== undefined,
     problems: set.mayLackStreams ? ['The list of streams was unreliable, so streams may be missing.'] : [],
     affected: { count: problems.size, examples },
   };

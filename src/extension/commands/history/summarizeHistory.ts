@@ -77,7 +77,16 @@ function describeOutcome(history: BackupHistory, hasUnreadLocation: boolean, now
     return ['incomplete', t('The last backup succeeded {0}, but a backup of {1} is overdue.', age, names)];
   }
   if (status !== 'ok') return ['incomplete', t('The last backup succeeded {0}, but another backup did not.', age)];
-  return hasUnreadLocation ? unknown : ['good', t('The last backup succeeded {0}.', age)];
+  return hasUnreadLocation ? unknown : ['good', describeSuccess(lastRun, age)];
+}
+
+/** Describes a successful run, without implying that a limited run saved the messages of the whole account. */
+function describeSuccess(run: HistoryEvent, age: string): string {
+  if (run.kind === 'set' && run.contents?.hasMessages === false)
+    return t('The last backup succeeded {0} and saved only the configuration.', age);
+  if (run.kind === 'set' && run.hasSelection)
+    return t('The last backup succeeded {0} and saved only selected streams.', age);
+  return t('The last backup succeeded {0}.', age);
 }
 
 /** Lists the first problems, starting with damage and resets. */
