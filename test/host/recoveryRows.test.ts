@@ -43,6 +43,12 @@ describe('the rows of the Recovery view', () => {
       );
     });
 
+    it('do not report an empty account if the cluster has no quorum', () => {
+      const unlisted = { ...report, streams: [], quorumOfMeta: { held: false } };
+      const [account] = buildRecoveryRows({ context: 'shop', report: unlisted, supposed: [] }, 'verdict');
+      assert.equal(account?.item().description, 'no quorum');
+    });
+
     it('offer no restore for a simulated loss', () => {
       const command = { id: 'restoreStream', options: { source: '/backups/shop', streams: ['SAVED'] } };
       const lost = { ...report, streams: streams.map((stream) => ({ ...stream, command }) as StreamRecovery) };

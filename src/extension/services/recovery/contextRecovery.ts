@@ -24,6 +24,7 @@ export class ContextRecovery {
   private actual: RecoveryReport | undefined;
   private error: BackupError | undefined;
   private assessment: { ended: Promise<void>; again?: Promise<void> } | undefined;
+  private refreshCount = 0;
   private lastPublication: Promise<void> = Promise.resolve();
   private isPublicationQueued = false;
   private fingerprint = '';
@@ -49,6 +50,7 @@ export class ContextRecovery {
   async refresh(): Promise<void> {
     const running = this.assessment;
     if (running !== undefined) return await (running.again ??= running.ended.then(() => this.refresh()));
+    this.refreshCount += 1;
     const ended = this.assessAndShow().finally(() => {
       this.assessment = undefined;
       this.onChange(false);
@@ -56,6 +58,23 @@ export class ContextRecovery {
     this.assessment = { ended };
     this.onChange(false);
     await ended;
+  }
+
+  /**
+   * Assesses the context in the background. Discards the outcome if {@link refresh} starts before it ends, so
+   * that a slow assessment from before a failure or repair does not replace a newer one.
+   *
+   * @throws BackupError If the account cannot be assessed.
+   */
+  async poll(): Promise<void> {
+    if (this.isAssessing) return;
+    const { refreshCount } = this;
+    try {
+      const report = await this.assess();
+      if (refreshCount === this.refreshCount) await this.update(report);
+    } catch (error) {
+      if (refreshCount === this.refreshCount) throw error;
+    }
   }
 
   /** Shows a report that the caller obtained. */
@@ -118,12 +137,17 @@ async function buildFingerprint({ report, supposed, error }: ShownRecovery): Pro
   const { streams = [], servers = [], quorumOfMeta, onlyInBackups = [], unreadLocations } = report ?? {};
   const account = JSON.stringify([
     [supposed, error?.message, unreadLocations, quorumOfMeta?.held],
-    onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt, reset } }) => [name, takenAt, reset?.count]),
+    onlyInBackups.map(({ name, lastVerifiedBackup: { directory, takenAt, reset } }) => [
+      name,
+      directory,
+      takenAt,
+      reset?.count,
+    ]),
     servers.map(({ name, online }) => [name, online]),
   ]);
   const lines = await mapYielding(streams, ({ name, verdict, current, leader, lastVerifiedBackup: backup }) => {
-    const { takenAt, reset } = backup ?? {};
-    return JSON.stringify([name, verdict, current, leader, takenAt, reset?.count, formatBackupAge(takenAt)]);
+    const { directory, takenAt, reset } = backup ?? {};
+    return JSON.stringify([name, verdict, current, leader, directory, takenAt, reset?.count, formatBackupAge(takenAt)]);
   });
   return account + lines.join();
 }

@@ -71,8 +71,6 @@ export class RecoveryRefresher implements Disposable {
     const intervals = (this.intervalsSinceAssessment.get(recovery) ?? 0) + 1;
     const isDue = intervals >= (recovery.shown.report?.streams.length ?? 0) / streamsPerInterval;
     this.intervalsSinceAssessment.set(recovery, isDue ? 0 : intervals);
-    if (isDue && (await this.contexts.canAutoConnect(context))) {
-      await recovery.update(await this.recoveries.assess(context));
-    }
+    if (isDue && (await this.contexts.canAutoConnect(context))) await recovery.poll();
   }
 }

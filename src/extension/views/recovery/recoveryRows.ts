@@ -56,7 +56,9 @@ class AccountRow extends Row {
   }
 
   override item(): TreeItem {
-    const { streams, onlyInBackups = [] } = this.report;
+    const { streams, onlyInBackups = [], quorumOfMeta } = this.report;
+    // Without a quorum, the streams cannot be listed, so those in the report may not be all.
+    const lacksQuorum = quorumOfMeta?.held === false;
     const lostCount = onlyInBackups.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined).length;
     const healthyCount = streams.filter((stream) => severityOf(stream) === 'ok').length;
     const atRiskCount = streams.length - healthyCount + lostCount;
@@ -68,8 +70,9 @@ class AccountRow extends Row {
       this.isSimulated ? t('simulation') : '',
       this.shown.error === undefined ? '' : t('outdated'),
       atRiskCount === 0 ? '' : t('at risk: {0}', groupDigits(atRiskCount)),
+      lacksQuorum ? t('no quorum') : '',
       healthyCount === 0 || (this.isSimulated && atRiskCount > 0) ? '' : t('healthy: {0}', groupDigits(healthyCount)),
-      streams.length === 0 ? t('no streams') : '',
+      streams.length === 0 && !lacksQuorum ? t('no streams') : '',
       streams.length === 0 && onlyInBackups.length > 0
         ? t('{0} only in backups', groupDigits(onlyInBackups.length))
         : '',

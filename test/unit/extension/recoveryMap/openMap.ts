@@ -32,9 +32,10 @@ export async function buildLargeReport(streamCount: number, serverCount: number)
 /** Opens a map without VS Code. `assess` stands in for the servers, and `actions` records what the map runs. */
 export async function openMap(assess: () => RecoveryReport | Promise<RecoveryReport>) {
   const [actions, changes]: [MapAction[], boolean[]] = [[], []];
+  let nextAssess = assess;
   const recovery = new ContextRecovery(
     'test',
-    async () => await assess(),
+    async () => await nextAssess(),
     (isSignificant) => changes.push(isSignificant),
   );
   const map = new RecoveryMap(recovery, (action) => Promise.resolve(actions.push(action)));
@@ -42,6 +43,14 @@ export async function openMap(assess: () => RecoveryReport | Promise<RecoveryRep
   const readGrid = () => map.buildView().grid ?? assert.fail('the map has no grid');
   return {
     ...{ map, recovery, actions, changes, readGrid },
+    /** Runs a periodic assessment that returns this report. Later assessments use `assess` again. */
+    poll: async (report: RecoveryReport | Promise<RecoveryReport>) => {
+      nextAssess = () => {
+        nextAssess = assess;
+        return report;
+      };
+      await recovery.poll();
+    },
     readRows: () => readGrid().streams.map(({ name, status }) => `${name}: ${status.text}`),
     readStream: (name: string) => readGrid().streams.find(({ id }) => id === name) ?? assert.fail(`no row ${name}`),
   };

@@ -157,11 +157,11 @@ describe('the Recovery map', () => {
     });
 
     it('follows new assessments, and ends if its server is really lost', async () => {
-      const { map, recovery, readRows } = await openMap(() => buildShop('n3'));
+      const { map, poll, readRows } = await openMap(() => buildShop('n3'));
       await map.handleMessage(loseN3);
-      await recovery.update(await buildReport(createTopology('n1 n2 n3'), [createStream('n3', saved)]));
+      await poll(buildReport(createTopology('n1 n2 n3'), [createStream('n3', saved)]));
       assert.deepEqual(readRows(), ['S: restore from backup']);
-      await recovery.update(await buildShop('n3-'));
+      await poll(buildShop('n3-'));
       const { simulation, notes } = map.buildView();
       assert.deepEqual([simulation, notes[0]?.text], [undefined, 'Offline now: n3.']);
     });
@@ -170,19 +170,46 @@ describe('the Recovery map', () => {
       const { map, readGrid } = await openMap(() =>
         buildShop('n3', { quorumOfMeta: { held: true }, allServers: false }),
       );
-      assert.match(readGrid().labels.serverHint, /has quorum/);
-      for (const id of ['n2', 'n3']) await map.handleMessage({ ...loseN3, id });
       assert.doesNotMatch(readGrid().labels.serverHint, /has quorum/);
+      for (const id of ['n2', 'n3']) await map.handleMessage({ ...loseN3, id });
       assert.match(map.buildView().notes[0]?.text ?? '', /^Only a system context shows/);
     });
   });
 
   it('reports a periodic assessment as significant only if a status has changed', async () => {
-    const { recovery, changes } = await openMap(() => buildShop('n3'));
+    const { poll, changes } = await openMap(() => buildShop('n3'));
     changes.length = 0;
-    await recovery.update(await buildShop('n3', { at: '2026-12-01T12:00:05Z' }));
-    await recovery.update(await buildShop('n3-'));
+    await poll(buildShop('n3', { at: '2026-12-01T12:00:05Z' }));
+    await poll(buildShop('n3-'));
     assert.deepEqual(changes, [false, true]);
+  });
+
+  it('reports a moved backup as significant, because the rows of the view restore from its path', async () => {
+    const buildWith = (directory: string) =>
+      buildReport(createTopology('n1'), [createStream('n1', { lastVerifiedBackup: { ...sampleBackup, directory } })]);
+    const { poll, changes } = await openMap(() => buildWith('/backups/old'));
+    changes.length = 0;
+    await poll(buildWith('/backups/new'));
+    assert.deepEqual(changes, [true]);
+  });
+
+  for (const outcome of ['report', 'error']) {
+    it(`discards the ${outcome} of a periodic assessment that a refresh has overtaken`, async () => {
+      const { recovery, poll, readRows } = await openMap(() => buildShop('n3-'));
+      let finish: () => void = () => undefined;
+      const finished = new Promise<void>((resolve) => (finish = resolve));
+      const fail = () => Promise.reject(new BackupError('timeout', 'Timed out.'));
+      const polled = poll(finished.then(() => (outcome === 'report' ? buildShop('n3') : fail())));
+      await recovery.refresh();
+      finish();
+      await polled;
+      assert.deepEqual(readRows(), rowsWithoutN3);
+    });
+  }
+
+  it('shows the quorum of the meta group if a system context reports it', async () => {
+    const { readGrid } = await openMap(() => buildShop('n3'));
+    assert.match(readGrid().labels.serverHint, /has quorum/);
   });
 
   describe('of a large account', () => {

@@ -15,7 +15,7 @@ import { maxNamedServers, summarizeMap } from './summarizeMap';
 export interface MapState {
   list: ListState;
   selectedStream?: string | undefined;
-  /** Number of times that a command has asked for the selected stream to be revealed. */
+  /** Number of times that a command has revealed the selected stream. */
   revealCount: number;
 }
 
@@ -48,11 +48,13 @@ function buildGrid(source: MapSource, selected: readonly string[], state: MapSta
   const { report, supposed } = source;
   const { rows, list } = selectPage(report, state.list);
   const meta = describeMetaGroup(report, supposed.length > 0);
+  // Without a system context, a note reports that the state of the meta group is unknown.
+  const quorumText = meta?.state === 'met' && report.allServers ? meta.seen : '';
   const { simulated, ...actualMarks } = replicaMarks;
   return {
     labels: {
       servers: t('Servers'),
-      serverHint: `${t('Select servers to simulate their loss.')} ${meta?.state === 'met' ? meta.seen : ''}`.trim(),
+      serverHint: `${t('Select servers to simulate their loss.')} ${quorumText}`.trim(),
       streams: t('Streams'),
       stream: t('Stream'),
       backup: t('Last verified backup'),
