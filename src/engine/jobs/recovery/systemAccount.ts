@@ -69,7 +69,7 @@ function createUnavailableSystemAccount(reason: string): SystemAccount {
     account: undefined,
     rereadReports: () => Promise.resolve([]),
     notKnown: [
-      `${reason} The state of the meta group, the servers without a replica, and the contents of each replica are unknown.`,
+      `${reason} The members of the meta group, the servers without a replica, and the contents of each replica are unknown.`,
     ],
     close: () => Promise.resolve(),
   };

@@ -5,7 +5,7 @@ import type { ListView } from '../../../webview/protocol/list';
 import { countOf, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { sanitizeName } from '../../ui/sanitize';
-import { toDisplayText } from '../restore/review/displayText';
+import { toDisplayText } from '../../ui/displayText';
 import { describeAbsence, labelOf, markOf, summarizeEvent } from './describeEvent';
 import { streamsPerPage, type HistoryState } from './historyState';
 import { findPauses, placeTicks } from './timeAxis';

@@ -5,7 +5,7 @@ import { formatFirstNames, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { conditionTitles, describeMetaGroup, describeOffline } from '../../../ui/recoveryTexts';
 import { sanitizeName } from '../../../ui/sanitize';
-import { toDisplayText } from '../../restore/review/displayText';
+import { toDisplayText } from '../../../ui/displayText';
 import { describeStream, markCondition, replicaMarks, type MapSource } from './describeStream';
 import { listContextActions, stopSimulationAction, toPageAction } from './mapActions';
 import { selectPage, type ListState } from './selectPage';
@@ -48,7 +48,7 @@ function buildGrid(source: MapSource, selected: readonly string[], state: MapSta
   const { report, supposed } = source;
   const { rows, list } = selectPage(report, state.list);
   const meta = describeMetaGroup(report, supposed.length > 0);
-  // Without a system context, a note reports that the state of the meta group is unknown.
+  // Without a system context, the members of the meta group are unknown.
   const quorumText = meta?.state === 'met' && report.allServers ? meta.seen : '';
   const { simulated, ...actualMarks } = replicaMarks;
   return {

@@ -12,7 +12,7 @@ import {
 } from '../../../ui/recoveryTexts';
 import { safetyLabel } from '../../../ui/safetyLabel';
 import { sanitizeName } from '../../../ui/sanitize';
-import { toDisplayText } from '../../restore/review/displayText';
+import { toDisplayText } from '../../../ui/displayText';
 import { listStreamActions, toPageAction } from './mapActions';
 import { isLive, type MapEntry } from './mapEntries';
 

@@ -6,7 +6,7 @@ import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
 import { countOf, describeTimestamp, formatFirstNames, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { describeMetaGroup } from '../../../ui/recoveryTexts';
-import { createNote, toDisplayText } from '../../restore/review/displayText';
+import { createNote, toDisplayText } from '../../../ui/displayText';
 import { groupEntries } from './mapEntries';
 
 /** Maximum number of servers that a sentence names. */
@@ -29,7 +29,9 @@ export function summarizeMap(shown: ShownRecovery): Pick<MapView, 'subtitle' | '
   const topology = report.clustered ? t('Cluster') : t('Standalone server');
   const outdated: Mark = { shape: 'error', text: t('The current state is unknown. This map is from {0}.', time) };
   return {
-    subtitle: toDisplayText(joinWithDots(topology, `nats-server ${report.serverVersion}`, t('Assessed {0}', time))),
+    subtitle: toDisplayText(
+      joinWithDots(topology, t('nats-server {0}', report.serverVersion), t('Assessed {0}', time)),
+    ),
     headline: error === undefined ? buildHeadline(report, supposed.length > 0) : outdated,
     counts: error === undefined ? countStreams(report) : [],
     notes: [...errors, ...listNotes(report, supposed)],

@@ -6,7 +6,7 @@ import { formatStreamNameOrCount, joinWithAnd } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { describeFields } from './describeFields';
 import { describeRow, listNotes, type RawNote } from './describeRow';
-import { createNote, toDisplayText } from './displayText';
+import { createNote, toDisplayText } from '../../../ui/displayText';
 import { sharedFields } from './parseReviewMessage';
 import type { RestoreReview } from './restoreReview';
 import { isUpload, listActions } from './reviewRow';

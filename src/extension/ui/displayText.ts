@@ -1,7 +1,7 @@
-import type { Note } from '../../../../webview/protocol/restoreReview';
-import { withLocalTimes } from '../../../ui/format';
-import { t } from '../../../ui/l10n';
-import { sanitizeLine } from '../../../ui/sanitize';
+import type { Note } from '../../webview/protocol/note';
+import { withLocalTimes } from './format';
+import { t } from './l10n';
+import { sanitizeLine } from './sanitize';
 
 /** Prepares a sentence that may contain names, times or errors for display. */
 export function toDisplayText(text: string): string {
