@@ -46,19 +46,20 @@ eachServer('the comparison of a drill @full', (server, version) => {
       await jsm.consumers.add('LOG', { durable_name: 'reader', ack_policy: AckPolicy.Explicit });
       for await (const message of await (await js.consumers.get('LOG', 'reader')).fetch({ max_messages: 5 }))
         await message.ackAck();
-      for (const [name, retention] of [
-        ['QUEUE', RetentionPolicy.Workqueue] as const,
-        ['INTEREST', RetentionPolicy.Interest] as const,
+      for (const [name, retention, options] of [
+        ['QUEUE', RetentionPolicy.Workqueue, {}] as const,
+        ['INTEREST', RetentionPolicy.Interest, {}] as const,
+        ['IDLE_LIMIT', RetentionPolicy.Interest, { inactive_threshold: 3600e9 }] as const,
       ]) {
         await jsm.streams.add({ name, retention });
-        await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+        await jsm.consumers.add(name, { durable_name: 'worker', ack_policy: AckPolicy.Explicit, ...options });
         for (let seq = 1; seq <= 20; seq++) await js.publish(name, `body ${seq}`);
         for await (const message of await (await js.consumers.get(name, 'worker')).fetch({ max_messages: 10 }))
           if (message.seq % 2 === 0) await message.ackAck();
         await eventually(async () => assert.equal((await jsm.streams.info(name)).state.messages, 15));
       }
       set = await backUpAll(server().url, folder('first'));
-      for (const name of ['LOG', 'QUEUE', 'INTEREST']) await jsm.streams.deleteMessage(name, 7, false);
+      for (const name of ['LOG', 'QUEUE', 'INTEREST', 'IDLE_LIMIT']) await jsm.streams.deleteMessage(name, 7, false);
       laterSet = await backUpAll(server().url, folder('later'));
     });
   });
@@ -157,7 +158,7 @@ eachServer('the comparison of a drill @full', (server, version) => {
     return await drillChanged(laterSet, change, stream);
   }
 
-  for (const stream of ['QUEUE', 'INTEREST']) {
+  for (const stream of ['QUEUE', 'INTEREST', 'IDLE_LIMIT']) {
     it(`does not attribute the loss of an unacknowledged message of ${stream} to its retention`, async () => {
       assert.deepEqual(await drillWithLostMessage({ messages: 15 }, stream), ['failed', 'message 7']);
     });

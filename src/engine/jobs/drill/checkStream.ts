@@ -8,6 +8,7 @@ import type { PlannedUpload } from '../restore/plan/restorePlan';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import { evaluateComparison } from './evaluateComparison';
 import { probeWrite } from './probeWrite';
+import type { DrillServer } from './server/drillServer';
 import { createStreamResult, type StreamFindings } from './streamResult';
 
 const defaultMaxPayload = 1024 * 1024;
@@ -19,6 +20,7 @@ const defaultMaxPayload = 1024 * 1024;
  */
 export async function checkStream(
   api: JetStreamApi,
+  server: DrillServer,
   upload: PlannedUpload | undefined,
   restored: StreamRestoreResult,
   compare: (task: DrillTask<VerifyTask>) => Promise<DrillTaskResult>,
@@ -35,7 +37,7 @@ export async function checkStream(
   try {
     if (restored.compared === 'notCompared')
       throw new BackupError('timeout', `Stream ${name} was restored, but not compared. ${notComparedBecause}`);
-    const comparison = await compare(buildDrillTask(api, upload));
+    const comparison = await compare(buildDrillTask(server, upload));
     const consumers = await api.listConsumers(name);
     const evaluation = evaluateComparison(upload, actual, comparison, consumers, api.rules);
     const { compared, wouldExpire, bucket } = comparison;
@@ -50,12 +52,13 @@ export async function checkStream(
   }
 }
 
-function buildDrillTask(api: JetStreamApi, { source, summary, rewritten }: PlannedUpload): DrillTask<VerifyTask> {
+function buildDrillTask(server: DrillServer, { source, summary, rewritten }: PlannedUpload): DrillTask<VerifyTask> {
   const { config } = source;
   return {
     kind: 'drill',
     stream: source.name,
-    settings: api.connection.settings,
+    settings: server.settings,
+    serverStartTime: server.startTime,
     archive: buildVerifyTask(source),
     lastSeq: summary.lastSeq,
     hasOddMessages: summary.oddMessages !== undefined,

@@ -30,7 +30,7 @@ export async function checkStreams(
     const api = await JetStreamApi.open(connection);
     return await withWorkers(workerFile, 'drill', (pool) =>
       inParallel(restored, parallel, async (result) => {
-        const findings = await checkStream(api, uploads.get(result.name), result, async (task) => {
+        const findings = await checkStream(api, server, uploads.get(result.name), result, async (task) => {
           const local = { ...task, archive: downloads.toLocal(task.archive) };
           // The worker indexes the archive first, which would make the progress restart.
           return await pool.run(local, (each) => void (each.phase === 'compare' && report(meter.report(each))), signal);

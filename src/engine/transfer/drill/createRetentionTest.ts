@@ -12,6 +12,7 @@ interface ConsumerInterest {
   matches: (subject: string) => boolean;
   /** Returns whether a matching message is undelivered or unacknowledged. */
   needs: (seq: bigint) => boolean;
+  inactiveThresholdMs: number;
 }
 
 /**
@@ -23,7 +24,7 @@ interface ConsumerInterest {
  * @throws BackupError of the archive
  */
 export async function createRetentionTest(
-  { retention, recreatedConsumers }: Pick<DrillTask<unknown>, 'retention' | 'recreatedConsumers'>,
+  { retention, recreatedConsumers, serverStartTime }: DrillTask<unknown>,
   archive: OpenArchive,
 ): Promise<(message: MessageRecord) => boolean> {
   if (retention !== 'workqueue' && retention !== 'interest') return () => false;
@@ -32,14 +33,16 @@ export async function createRetentionTest(
     // The manifest does not record which delivered messages are unacknowledged.
     state: { delivered: position.delivered, pending: [] },
   }));
-  const interests = [...(await readConsumers(archive)), ...recreated]
-    // An interest stream also removes the messages of a consumer that the server deletes for inactivity.
-    .filter(({ config }) => retention === 'workqueue' || inactiveThresholdMsOf(config) === Infinity)
-    .map(({ config, state }) => buildInterest(config, state));
+  const interests = [...(await readConsumers(archive)), ...recreated].map(({ config, state }) =>
+    buildInterest(config, state),
+  );
   return ({ seq, subject }) => {
     const subjectText = String(subject);
     const matching = interests.filter(({ matches }) => matches(subjectText));
-    return (retention === 'interest' || matching.length > 0) && !matching.some(({ needs }) => needs(seq));
+    const needing = matching.filter(({ needs }) => needs(seq));
+    if (retention === 'workqueue') return matching.length > 0 && needing.length === 0;
+    // An interest stream also removes the messages of a consumer that the server deletes for inactivity.
+    return needing.every(({ inactiveThresholdMs }) => inactiveThresholdMs <= Date.now() - serverStartTime);
   };
 }
 
@@ -52,6 +55,7 @@ function buildInterest(
   return {
     matches: (subject) => matchers.length === 0 || matchers.some((matches) => matches(subject)),
     needs: (seq) => seq > delivered.stream || unacknowledged.has(seq),
+    inactiveThresholdMs: inactiveThresholdMsOf(config),
   };
 }
 
