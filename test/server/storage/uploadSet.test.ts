@@ -251,6 +251,21 @@ describe('writing a set to a bucket', () => {
     assert.deepEqual(await manifests(), [`test/${basename((await resumed)?.directory ?? '')}/manifest.json`]);
   });
 
+  it('removes the claim of a copy that failed before it wrote its marker, after 24 hours @full', async () => {
+    const set = await backUpSet(folder());
+    proxy().inject(onPut(/\.upload\.json$/, () => 'denied'));
+    await assert.rejects(copy(set, location), { code: 'storageDenied' });
+    proxy().inject();
+    for (const [hours, objectCount] of [
+      [23.9, 1],
+      [24.1, 0],
+    ] as const) {
+      proxy().dateShiftMs = hours * 3_600_000;
+      await removeLeftovers(`${location}/test`, () => undefined);
+      assert.equal((await s3.keys(location)).length, objectCount);
+    }
+  });
+
   it('cleans up only its own unfinished uploads, after 24 hours by the clock of the store', async () => {
     const [complete, lostManifest] = [await backUpSet(), await backUpSet()];
     await s3.delete(`${lostManifest}/manifest.json`);

@@ -58,6 +58,12 @@ export function archiveFileNameOf(format: ArchiveFormat, isEncrypted: boolean): 
 /** Name of the file that marks a set in object storage as written by this product. The manifest does not list it. */
 export const uploadMarkerName = '.upload.json';
 
+/**
+ * Start of the name of a claim, the object with which a copy reserves its prefix in object storage. The name continues
+ * with the ID of the set's content and a random number.
+ */
+export const claimNamePrefix = '.claim-';
+
 /** Separator between a set's final name and a random suffix while the set is being written. */
 const partialSeparator = '.partial-';
 

@@ -2,7 +2,7 @@ import { joinPath } from '../../storage/address';
 import type { RequestOptions } from '../../storage/storage';
 import { storageOf } from '../../storage/storageOf';
 import { inParallel } from '../../util/inParallel';
-import { manifestName, uploadMarkerName } from '../layout/layout';
+import { claimNamePrefix, manifestName, uploadMarkerName } from '../layout/layout';
 import { readUploadMarker } from './uploadMarker';
 
 /** Time without any write after which an upload counts as abandoned, in milliseconds. */
@@ -13,8 +13,8 @@ const maxConcurrentRequests = 16;
 
 /**
  * Returns the prefixes in a context's folder that an interrupted upload or deletion left behind. Such a prefix has our
- * marker, no manifest, and no write for 24 hours by the store's clock. Any other prefix without a manifest may be a set
- * that another machine or tool is still writing.
+ * marker or nothing but claims, no manifest, and no write for 24 hours by the store's clock. Any other prefix without a
+ * manifest may be a set that another machine or tool is still writing.
  *
  * @throws BackupError An error of the storage.
  */
@@ -29,9 +29,16 @@ export async function findAbandonedUploads(contextFolder: string, options?: Requ
 export async function isAbandonedUpload(prefix: string, options?: RequestOptions): Promise<boolean> {
   const storage = storageOf(prefix);
   if ((await storage.stat(joinPath(prefix, manifestName), options)) !== undefined) return false;
-  if ((await readUploadMarker(prefix))?.state !== 'incomplete') return false;
+  const marker = await readUploadMarker(prefix);
+  if (marker === undefined ? !(await hasOnlyClaims(prefix, options)) : marker.state !== 'incomplete') return false;
   const { files, time } = await storage.list(prefix, { ...options, recursive: true });
   return files.every(({ name, modified }) => name !== manifestName && time - modified >= abandonedAfterMs);
+}
+
+/** Returns whether a prefix has only the claims of copies, which write them before the marker. */
+async function hasOnlyClaims(prefix: string, options?: RequestOptions): Promise<boolean> {
+  const { files, folders } = await storageOf(prefix).list(prefix, options);
+  return folders.length === 0 && files.length > 0 && files.every(({ name }) => name.startsWith(claimNamePrefix));
 }
 
 /**

@@ -1,14 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { manifestName } from '../../../backupSet/layout/layout';
+import { claimNamePrefix, manifestName } from '../../../backupSet/layout/layout';
 import { readUploadMarker } from '../../../backupSet/remote/uploadMarker';
 import { sha256Of } from '../../../disk/privateFile';
 import { BackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
 import type { SetCopy } from './setCopy';
-
-/** Start of a claim's name, which continues with the ID of the set's content and a random number. */
-const claimNamePrefix = '.claim-';
 
 /**
  * Reserves the prefix of a copy in object storage, without locks or conditional writes. Each copy first writes its own
