@@ -29,7 +29,7 @@ let nextFileNumber = 1;
 
 /**
  * Creates a temporary folder that is removed at the latest when the process exits. Also removes the folders of killed
- * processes, and ends the programs that still work in them.
+ * processes, and ends the programs that are still running in them.
  *
  * @param action Verb phrase for error messages, such as "unpack backup.tgz".
  * @throws BackupError `fileAccess`

@@ -5,8 +5,7 @@ import { testKey, useKeys } from '../../support/encryption/testKeys';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
-import { readStream } from '../../support/streams/sampleStreams';
-import { withClient } from '../../support/streams/sampleStreams';
+import { readStream, withClient } from '../../support/streams/sampleStreams';
 
 /** Creates five blocks. Messages have expired from the first, and one is deleted from the third. */
 async function createLargeStream(url: string): Promise<void> {

@@ -34,7 +34,7 @@ export interface ArchiveSink {
    */
   end(): void;
   /**
-   * Flushes the file if requested, which may be slow, and renames it according to its format. Never overwrites anything.
+   * Flushes the file if requested, which may be slow, and renames it according to its format. Never overwrites a file.
    *
    * @param sha256 Hash of the file, if the caller computed it.
    * @throws BackupError `diskFull` or `fileAccess`. The file then remains for `abort` to remove.

@@ -178,7 +178,10 @@ function estimateConsumerRemovals(stream: RestoredStream): RemovalCause {
   return { maxRemoved, cause };
 }
 
-/** Returns the number of sequences that every unfiltered consumer of an interest stream has passed. It needs the rest. */
+/**
+ * Returns the number of sequences that every unfiltered consumer of an interest stream has passed. The stream must keep
+ * all later messages.
+ */
 function countPassedByAll({ summary, sent, consumers = [] }: RestoredStream): number {
   if (sent.retention !== 'interest') return Infinity;
   const live = new Map(consumers.map(({ name, position }) => [name, position]));
