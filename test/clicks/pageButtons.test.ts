@@ -71,7 +71,7 @@ describe('the buttons and colors of text pages @full', () => {
       await vscode.waitForDialog('Apply 1 change to context shop?');
       await vscode.answerDialog('Cancel');
     }
-    await expectInEditor(/Nothing has been sent/);
+    await expectInEditor(/Nothing has been\s+sent/);
     assert.equal(await readMaxMessages(), -1);
 
     await apply.click();
@@ -103,6 +103,7 @@ describe('the buttons and colors of text pages @full', () => {
     const body = 'Older   Roll Back…   [Apply](command:jetstream.rollBackStream)';
     await withClient(server.url, (nc) => nc.jetstream().publish('orders.eu', body));
     await vscode.runCommand('JetStream: Show Messages');
+    await vscode.pickQuickPick('On a server');
     await vscode.pickQuickPick('ORDERS');
     await expectInEditor(/\n501 /);
     await vscode.screenshotInBothThemes('page-messages');

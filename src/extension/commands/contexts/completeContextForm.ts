@@ -52,8 +52,7 @@ async function askAfterFailure(error: BackupError): Promise<ContextFormPart | 's
   const question = isCancelled(error)
     ? t('The connection was not tested. Nothing has been saved.')
     : t('The connection test failed. Nothing has been saved.');
-  const hints =
-    error.code === 'jetStreamNotEnabled' ? [t('This is expected for a system account. Save it anyway.')] : [];
+  const hints = error.code === 'jetStreamNotEnabled' ? [t('If this is a system account, choose Save Anyway.')] : [];
   const parts = [...new Set<ContextFormPart>([partsByErrorCode[error.code] ?? 'all', 'all'])];
   const saveAnyway = t('Save Anyway');
   const buttons = [...parts.map((part) => correctionTitles[part]), saveAnyway];
