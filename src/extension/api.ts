@@ -488,8 +488,7 @@ export interface PruneBackupsOptions extends Cancellable {
 /** Options of `jetstream.exportTgz`, which writes `stream_<NAME>.tgz` files from a backup that contains messages. */
 export interface ExportTgzOptions extends Cancellable {
   /**
-   * Path of a backup set, a stream folder, an account folder written by the NATS CLI, or an archive from nats-server
-   * 2.14 or earlier.
+   * Path of a backup set, a stream folder, an account folder written by the NATS CLI, or an archive.
    */
   source: string;
   /** Target folder, which is created if it does not exist. Existing files are never replaced. */

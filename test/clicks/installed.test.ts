@@ -67,7 +67,7 @@ describe('a new installation @full', () => {
     await startStep('Back up the account');
     await expectCompletedSteps(2);
 
-    await startStep('Change a file and review the plan');
+    await startStep('Review a change');
     await planOrdersLimitChange(vscode, workspace);
     await returnToWalkthrough(3);
 

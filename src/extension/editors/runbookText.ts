@@ -43,7 +43,7 @@ function renderOutage({ offline }: RunbookPage): PageLine[] {
   const { since, error, notes = [] } = offline;
   return [
     styled('error', t('No response since {0}. {1}', describeTime(since.getTime()), withLocalTimes(error.message))),
-    t('This runbook is based on the backups on disk. While it is visible, the server is checked every few seconds.'),
+    t('This runbook is based on your backups. While it is visible, the server is checked every few seconds.'),
     ...notes.map((note) => styled('warning', note)),
   ];
 }

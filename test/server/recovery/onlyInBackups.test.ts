@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { buildRunbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
 import { readRestorePoints } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
@@ -15,18 +16,27 @@ describe('recovery assessment of a server that has lost streams', () => {
   });
   after(() => server.stop());
 
-  it('lists the streams that exist only in backups', async () => {
+  it('lists the streams that exist only in backups, and advises a restore if the account has no others', async () => {
     await createSampleStreams(server.url);
     const settings = plainSettings(server.url);
     const { directory } = (await runBackup(backupRequest(settings, temp('backups'), { streams: ['EVENTS', 'ORDERS'] })))
       .result;
     const backups = await readRestorePoints(temp('backups'), 'test');
-    const listStreamsOnlyInBackups = async () =>
-      (await finishRun(assessRecovery({ settings, backups }, new AbortController().signal))).result.onlyInBackups?.map(
-        ({ name, lastVerifiedBackup }) => [name, lastVerifiedBackup.directory],
-      );
-    assert.equal(await listStreamsOnlyInBackups(), undefined);
+    const assess = async () => {
+      const { result } = await finishRun(assessRecovery({ settings, backups }, new AbortController().signal));
+      const { steps } = await buildRunbook(result);
+      return {
+        saved: result.onlyInBackups?.map(({ name, lastVerifiedBackup }) => [name, lastVerifiedBackup.directory]),
+        advised: steps.find(({ kind }) => kind === 'restoreAnew')?.commands?.[0]?.targets,
+      };
+    };
+    assert.deepEqual(await assess(), { saved: undefined, advised: undefined });
     await deleteStream(server.url, 'ORDERS');
-    assert.deepEqual(await listStreamsOnlyInBackups(), [['ORDERS', directory]]);
+    assert.deepEqual(await assess(), { saved: [['ORDERS', directory]], advised: undefined });
+    for (const stream of ['EVENTS', 'KV_settings']) await deleteStream(server.url, stream);
+    assert.deepEqual(
+      (await assess()).advised,
+      ['EVENTS', 'ORDERS'].map((stream) => ({ stream, source: directory })),
+    );
   });
 });

@@ -4,7 +4,14 @@ import { describeMirrorAhead, findMirrorAhead } from '../assessUnreachable';
 import { hasQuorum } from '../peerStates';
 import { buildShellCommand } from './buildShellCommand';
 import { formatNamesOrCount, singularOrPlural, type RunbookCommand, type RunbookState, type StepRule } from './step';
-import { namesOf, selectNamesByStatus, settleWhenHealthy, describeAvailable, lookUpStreams } from './streamStepParts';
+import {
+  namesOf,
+  selectNamesByStatus,
+  settleWhenHealthy,
+  describeAvailable,
+  describeBackupTimes,
+  lookUpStreams,
+} from './streamStepParts';
 
 /**
  * Maximum number of per-stream commands or command lines shown in a step. Further commands appear as the user completes
@@ -204,13 +211,7 @@ function buildRestoreCommands(names: readonly string[], { streams }: RunbookStat
 }
 
 function describeBackupContents(names: readonly string[], { streams }: RunbookState): string {
-  let [messages, from, to] = [0, '', ''];
-  for (const { lastVerifiedBackup: backup } of lookUpStreams(names, streams)) {
-    if (backup === undefined) continue;
-    messages += backup.messages;
-    if (from === '' || backup.takenAt < from) from = backup.takenAt;
-    if (backup.takenAt > to) to = backup.takenAt;
-  }
-  const messageCountText = countOf(messages, 'message');
-  return `Backed up ${messageCountText} ${from === to ? `at ${from}` : `between ${from} and ${to}`}.`;
+  const backups = lookUpStreams(names, streams).flatMap(({ lastVerifiedBackup }) => lastVerifiedBackup ?? []);
+  const messageCount = backups.reduce((sum, { messages }) => sum + messages, 0);
+  return `Backed up ${countOf(messageCount, 'message')} ${describeBackupTimes(backups)}.`;
 }

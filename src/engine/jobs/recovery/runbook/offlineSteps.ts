@@ -8,6 +8,7 @@ import {
   type RunbookText,
 } from './step';
 import { buildShellCommand } from './buildShellCommand';
+import { describeBackupTimes } from './streamStepParts';
 
 /** Information available while no server responds. */
 export interface OfflineState {
@@ -36,7 +37,7 @@ export function buildOfflineSteps(offline: OfflineState): RunbookStep[] {
       : [createOpenStep('keepDisks', 'ifGone', streamsWithoutBackup, describeKeepDisksStep(streamsWithoutBackup))]),
     createOpenStep('startAnew', 'ifGone', [], {
       text: 'Start a new server or cluster, with an empty data directory.',
-      why: `If it uses the old address, context ${context} connects to it. Otherwise, add a new context.`,
+      why: `If it uses the old address, context ${context} connects to it. Otherwise, edit that context or add a new one.`,
       commands: [{ id: 'addContext', targets: [{}], elsewhere: true }],
     }),
     backedUpStreams.length === 0
@@ -70,7 +71,7 @@ function describeKeepDisksStep(streamsWithoutBackup: readonly string[]): Runbook
 function buildRestoreStep(backedUpStreams: string[], backups: OfflineState['backups']): RunbookStep {
   return createOpenStep('restoreAnew', 'ifGone', backedUpStreams, {
     text: `Restore ${formatNamesOrCount(backedUpStreams)} to the new server or cluster.`,
-    why: `${describeBackupTimes(backups)} Later messages are lost.`,
+    why: `Backed up ${describeBackupTimes(backups.values())}. Later messages are lost.`,
     commands: [{ id: 'restoreStream', targets: buildBackupTargets(backedUpStreams, backups), elsewhere: true }],
   });
 }
@@ -84,7 +85,7 @@ const noBackupStepText: RunbookText = {
 function describeExtractStep(backedUpStreams: readonly string[], backups: OfflineState['backups']): RunbookText {
   return {
     text: "Alternatively, extract the backups to the new server's data directory before you start it.",
-    why: 'This works only for a standalone server, and only with backups from nats-server 2.14 or earlier.',
+    why: 'This works only for a standalone server.',
     commands: [{ id: 'extractToStore', targets: buildBackupTargets(backedUpStreams, backups), elsewhere: true }],
   };
 }
@@ -94,12 +95,6 @@ function buildBackupTargets(
   backups: OfflineState['backups'],
 ): { stream: string; source: string }[] {
   return backedUpStreams.map((stream) => ({ stream, source: backups.get(stream)?.directory ?? '' }));
-}
-
-function describeBackupTimes(backups: OfflineState['backups']): string {
-  const times = [...backups.values()].map(({ takenAt }) => takenAt).sort();
-  const [from = '', to = ''] = [times[0], times.at(-1)];
-  return from === to ? `Backed up at ${from}.` : `Backed up between ${from} and ${to}.`;
 }
 
 function createOpenStep(kind: RunbookStepKind, phase: RunbookPhase, open: string[], text: RunbookText): RunbookStep {

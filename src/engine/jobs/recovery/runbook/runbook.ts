@@ -20,6 +20,7 @@ import {
   replaceResetStreamsRule,
   restoreFromBackupRule,
 } from './lostStreamSteps';
+import { restoreMissingStreamsRule } from './missingStreamSteps';
 import {
   backUpDegradedStreamsRule,
   resumeWithRemainingReplicasRule,
@@ -54,6 +55,7 @@ const rules: readonly StepRule[] = [
     startServersRule,
     backUpDegradedStreamsRule,
     replaceResetStreamsRule,
+    restoreMissingStreamsRule,
     redoRestoreRule,
     updateServerRule,
     evacuateServerRule,

@@ -22,10 +22,10 @@ export type RunbookStepKind =
   | 'removeServer'
   | 'compare'
   | 'backUp'
+  | 'restoreAnew'
   // Steps for an account whose servers are all unreachable:
   | 'findServers'
   | 'startAnew'
-  | 'restoreAnew'
   | 'extract';
 
 /** When to perform a step: immediately, once the loss is known to be permanent, or after recovery. */

@@ -1,4 +1,4 @@
-import type { RecoveryVerdict, StreamRecovery } from '../../../results/recoveryResults';
+import type { RecoveryVerdict, StreamRecovery, VerifiedBackup } from '../../../results/recoveryResults';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
 
 export const namesOf = (streams: readonly StreamRecovery[]) => streams.map(({ name }) => name);
@@ -20,4 +20,11 @@ export const describeBackedUp = (names: readonly string[]) =>
 /** Returns the streams with the given names, skipping unknown names. */
 export function lookUpStreams(names: readonly string[], streams: RunbookState['streams']): StreamRecovery[] {
   return names.map((name) => streams.get(name)).filter((stream) => stream !== undefined);
+}
+
+/** Returns `at <time>`, or `between <time> and <time>` if the backups were taken more than a minute apart. */
+export function describeBackupTimes(backups: Iterable<Pick<VerifiedBackup, 'takenAt'>>): string {
+  const times = Array.from(backups, ({ takenAt }) => takenAt).sort();
+  const [from = '', to = ''] = [times[0], times.at(-1)];
+  return Date.parse(to) - Date.parse(from) > 60_000 ? `between ${from} and ${to}` : `at ${from}`;
 }

@@ -57,6 +57,10 @@ function buildHeadline(report: RecoveryReport, isSimulated: boolean): Mark {
       text: isSimulated ? t('The cluster would have no quorum') : t('The cluster has no quorum'),
     };
   }
+  if (report.streams.length === 0 && report.onlyInBackups?.length) {
+    const saved = countOf(report.onlyInBackups.length, 'stream');
+    return { shape: 'warning', text: t('The account has no streams, but its backups have {0}', saved) };
+  }
   if (report.streams.length === 0) return { shape: 'unknown', text: t('The account has no streams') };
   return { shape: 'ok', text: isSimulated ? t('{0} would stay healthy', total) : t('{0} healthy', total) };
 }
