@@ -15,7 +15,8 @@ const writeLabels: Readonly<Record<WriteProbe, string>> = {
 const method =
   'Each backup was restored into a temporary standalone server with one replica, and without expiry, mirroring, ' +
   'sourcing, republishing and schedules. Every message was compared by sequence, time, subject, headers and body, ' +
-  'and every consumer by its position. The limits and placement of a real cluster were not tested.';
+  'and every consumer by its position. A test message was then published to each stream. ' +
+  'The limits and placement of a real cluster were not tested.';
 
 /** Formats the result of a drill as a Markdown document. Names and messages are escaped, and secrets are redacted. */
 export function formatDrillReport(result: DrillResult): string {
@@ -45,7 +46,7 @@ export function formatDrillReport(result: DrillResult): string {
     ),
     ...formatTable(
       'Streams',
-      ['Stream', 'Result', 'Age', 'Messages compared', 'Sequences', 'Consumers', 'Keys or objects', 'Write'],
+      ['Stream', 'Result', 'Age', 'Messages compared', 'Sequences', 'Consumers', 'Keys or objects', 'Test message'],
       streams.map((stream) => [
         stream.name,
         drillOutcomeLabels[stream.outcome],
