@@ -30,7 +30,7 @@ export async function takePictures(version: string, target: string): Promise<voi
     await showRestore(vscode);
     await saveScreenshot(vscode, join(target, 'restore.png'), '.monaco-workbench', 560);
     await showPlan(vscode, join(folder, 'workspace'));
-    await saveScreenshot(vscode, join(target, 'plan.png'), '.part.editor', 356);
+    await saveScreenshot(vscode, join(target, 'plan.png'), '.part.editor', 470);
     await showRecovery(vscode, cluster);
     await saveScreenshot(vscode, join(target, 'recovery.png'), '.part.editor', 640);
     await showHistory(vscode, join(folder, 'workspace', 'jetstream-backups'));
