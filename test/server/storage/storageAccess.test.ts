@@ -75,7 +75,9 @@ describe('access to S3 @full', () => {
       AWS_EC2_METADATA_SERVICE_ENDPOINT: mock,
     };
     Object.assign(process.env, files, endpoints, { AWS_EC2_METADATA_DISABLED: 'true' }, env);
-    configureStorage({ workerFile, settingsOf: () => Promise.resolve(settings), approveProgram });
+    // Saved keys ignore the endpoint in the variables.
+    const endpoint = settings.credentials && { endpoint: proxy().endpoint };
+    configureStorage({ workerFile, settingsOf: () => Promise.resolve({ ...endpoint, ...settings }), approveProgram });
   }
 
   beforeEach(async () => {
