@@ -4,6 +4,7 @@ import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
 import { openWithContexts } from '../support/vscode/openWithContexts';
+import { retryInputUntil } from '../support/vscode/retryInputUntil';
 
 const stream = `{
   "name": "ORDERS",
@@ -32,8 +33,13 @@ describe('durations and sizes in the editor @full', () => {
     const open = (name: string) => page.locator('.explorer-folders-view').getByText(name, { exact: true }).dblclick();
     const applyFix = async (written: string, title: string) => {
       await page.locator('.view-line').getByText(written).click();
-      await vscode.runCommand('Quick Fix...');
-      await page.locator('.action-widget').getByText(title).waitFor();
+      // VS Code cancels the request for fixes if the diagnostics of the file arrive in the meantime.
+      const menu = page.locator('.action-widget');
+      await retryInputUntil(
+        () => vscode.runCommand('Quick Fix...'),
+        () => menu.isVisible(),
+      );
+      await menu.getByText(title).waitFor();
       await vscode.screenshot(`quantity-fix-${written}`);
       await page.keyboard.press('Enter');
     };
