@@ -35,13 +35,15 @@ export function findActivationOutputs(outputs) {
 }
 
 /**
- * Throws if the NATS client is loaded at activation, where it would make up much of the loaded code, or if the main
- * thread can load a package that is meant for worker threads.
+ * Throws if the NATS client or the commands are loaded at activation, where they would make up much of the loaded code,
+ * or if the main thread can load a package that is meant for worker threads.
  * @param {Outputs} outputs
  */
 export function assertLazyLoading(outputs) {
   const early = findInput(findActivationOutputs(outputs), /\/nats\/lib\/src\//);
   if (early !== undefined) throw new Error(`${early} is read at activation: leave it to nats/connection/dial.ts`);
+  const commands = findInput(findActivationOutputs(outputs), /extension\/commands\/index\.ts$/);
+  if (commands !== undefined) throw new Error(`${commands} is read at activation: import it only dynamically`);
   const misplaced = findInput(findReachableOutputs(outputs, [entry, 'dist/cli.js']), workerPackages);
   if (misplaced !== undefined) throw new Error(`${misplaced} can be read by the main thread: leave it to a worker`);
 }

@@ -2,10 +2,9 @@ import './ui/displayLanguage';
 import type { ExtensionContext } from 'vscode';
 import type { JetStreamBackupApi } from './api';
 import { registerTools } from './agents/registerTools';
-import { createCommands } from './commands';
 import { OperationPrompts } from './commands/operations/operationPrompts';
-import { createApi, registerCommands } from './commands/register';
-import { createServices } from './createServices';
+import { createApi, registerCommands, type LoadCommands } from './commands/register';
+import { createServices, type Services } from './createServices';
 import { registerDraftLenses } from './editors/draftLenses';
 import { registerConfigurationDocuments } from './editors/configurationDocuments';
 import { registerConfigurationHovers } from './editors/configurationHovers';
@@ -37,15 +36,11 @@ export interface RunningExtension {
 export function wire(context: ExtensionContext): RunningExtension {
   const services = createServices(context);
   const access = configureAccess(services.locations, services.keys);
-  const { table, rows } = createCommands(services);
-  const api = createApi(table, services.log);
   const operations = new OperationPrompts(services);
+  const loadCommands = createCommandLoader(services, operations);
+  const api = createApi(loadCommands, services.log);
   context.subscriptions.push(
-    registerCommands(
-      table,
-      { ...rows, resolveOperation: (selection) => operations.chooseAndResolve(selection) },
-      services,
-    ),
+    registerCommands(loadCommands, services),
     operations.watchInterruptedOperations(),
     warnOfIgnoredSettings(context.globalStorageUri, services.notifier),
 
@@ -76,4 +71,13 @@ export function wire(context: ExtensionContext): RunningExtension {
       access.dispose();
     },
   };
+}
+
+function createCommandLoader(services: Services, operations: OperationPrompts): LoadCommands {
+  const create: LoadCommands = async () => {
+    const { table, rows } = (await import('./commands/index.js')).createCommands(services);
+    return { table, rows: { ...rows, resolveOperation: (selection) => operations.chooseAndResolve(selection) } };
+  };
+  let loading: ReturnType<LoadCommands> | undefined;
+  return () => (loading ??= create());
 }

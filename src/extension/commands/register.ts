@@ -3,9 +3,11 @@ import { commands } from 'vscode';
 import { toBackupError } from '../../engine';
 import type { JetStreamVerbs } from '../api';
 import {
+  apiCommandNames,
   commandId,
   messagesCommandNames,
   recoveryRowCommandNames,
+  rowCommandNames,
   screenCommandNames,
   storageCommandNames,
   titleCommandId,
@@ -19,38 +21,41 @@ import type { Log } from '../ui/log';
 import type { Notifier } from '../ui/notify';
 import { withBackNavigation } from '../ui/questions/backNavigation';
 import type { CommandTable, RowCommand } from './options/command';
-import { emptySelection, parseSelection, type Selection } from './options/selection';
+import { emptySelection, parseSelection } from './options/selection';
 
 /** A command with its types erased. The command table has already checked them. */
 interface AnyCommand {
   run(options: object): Promise<unknown>;
-  prompt(selection: Selection): Promise<unknown>;
 }
+
+/** Returns all commands. Their code is loaded by the first call, so that it does not slow down activation. */
+export type LoadCommands = () => Promise<{
+  table: CommandTable;
+  rows: Readonly<Record<RowCommandName | OperationCommandName, RowCommand>>;
+}>;
 
 /**
  * Registers each command as `jetstream.<name>`. When called with an options object, a command returns its result or
  * throws its error. When called in any other way (Command Palette, row, key binding without arguments), it shows the
  * error. Each button in a view's title bar has a separate command that ignores the selection.
  */
-export function registerCommands(
-  table: CommandTable,
-  rows: Readonly<Record<RowCommandName | OperationCommandName, RowCommand>>,
-  ui: { log: Log; notifier: Notifier },
-): Disposable {
+export function registerCommands(load: LoadCommands, ui: { log: Log; notifier: Notifier }): Disposable {
   const registrations = new Disposables();
-  for (const [commandName, command] of Object.entries(table) as [ApiCommandName, AnyCommand][]) {
+  for (const commandName of apiCommandNames) {
     const handler = (...args: unknown[]) => {
       const [first] = args;
-      if (isOptionsObject(first)) return runWithOptions(commandName, command, first, ui.log);
-      return runInteractively(commandName, ui.notifier, () => command.prompt(parseSelection(args)));
+      if (isOptionsObject(first)) return runWithOptions(commandName, load, first, ui.log);
+      return runInteractively(commandName, ui.notifier, async () =>
+        (await load()).table[commandName].prompt(parseSelection(args)),
+      );
     };
     registrations.add(commands.registerCommand(commandId(commandName), handler));
   }
   for (const commandName of titleCommandNames) {
-    const run = () =>
+    const run = async () =>
       commandName === 'addBackupLocation' || commandName === 'showBackupHistory'
-        ? rows[commandName](emptySelection)
-        : table[commandName].prompt(emptySelection);
+        ? (await load()).rows[commandName](emptySelection)
+        : (await load()).table[commandName].prompt(emptySelection);
     const handler = () => runInteractively(commandName, ui.notifier, run);
     registrations.add(commands.registerCommand(titleCommandId(commandName), handler));
   }
@@ -64,11 +69,12 @@ export function registerCommands(
     'resolveOperation',
     'showBackupFiles',
   ];
-  for (const [commandName, run] of Object.entries(rows) as [RowCommandName, RowCommand][]) {
+  for (const commandName of rowCommandNames) {
     const handler = (...args: unknown[]) =>
       runInteractively(commandName, ui.notifier, async () => {
         const selection = parseSelection(args);
-        if (selection !== emptySelection || commandsWithoutRow.includes(commandName)) await run(selection);
+        if (selection !== emptySelection || commandsWithoutRow.includes(commandName))
+          await (await load()).rows[commandName](selection);
       });
     registrations.add(commands.registerCommand(commandId(commandName), handler));
   }
@@ -76,21 +82,21 @@ export function registerCommands(
 }
 
 /** Exposes the commands as functions for the extension's API. */
-export function createApi(table: CommandTable, log: Log): JetStreamVerbs {
-  const apiEntries = (Object.entries(table) as [ApiCommandName, AnyCommand][]).map(
-    ([commandName, command]) =>
-      [commandName, (options: object = {}) => runWithOptions(commandName, command, options, log)] as const,
+export function createApi(load: LoadCommands, log: Log): JetStreamVerbs {
+  const apiEntries = apiCommandNames.map(
+    (commandName) => [commandName, (options: object = {}) => runWithOptions(commandName, load, options, log)] as const,
   );
   return Object.fromEntries(apiEntries) as unknown as JetStreamVerbs;
 }
 
 async function runWithOptions(
   commandName: ApiCommandName,
-  command: AnyCommand,
+  load: LoadCommands,
   options: object,
   log: Log,
 ): Promise<unknown> {
   try {
+    const command = (await load()).table[commandName] as AnyCommand;
     return await command.run(options);
   } catch (thrown) {
     const error = toBackupError(thrown);
@@ -100,7 +106,7 @@ async function runWithOptions(
 }
 
 async function runInteractively(
-  commandName: ApiCommandName | RowCommandName,
+  commandName: ApiCommandName | RowCommandName | OperationCommandName,
   notifier: Notifier,
   run: () => Promise<unknown>,
 ): Promise<unknown> {
