@@ -34,7 +34,7 @@ describe('durations and sizes in the editor @full', () => {
     const applyFix = async (written: string, title: string) => {
       await page.locator('.view-line').getByText(written).click();
       // VS Code cancels the request for fixes if the diagnostics of the file arrive in the meantime.
-      const menu = page.locator('.action-widget');
+      const menu = page.locator('.action-widget').first();
       await retryInputUntil(
         () => vscode.runCommand('Quick Fix...'),
         () => menu.isVisible(),
