@@ -2,8 +2,6 @@
 import type { ListMessage, ListView } from './list';
 import type { Note } from './note';
 
-export type { Note };
-
 /** The action for one stream. `rename` restores it next to the existing stream, under a new name. */
 export type RowAction = 'restore' | 'rename' | 'replace' | 'update' | 'skip';
 

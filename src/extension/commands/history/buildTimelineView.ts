@@ -1,9 +1,9 @@
 import type { HistoryEvent, StreamTimeline } from '../../../engine';
 import { groupDigits } from '../../../engine/helpers';
 import type { CellView, Mark, StreamView, TimelineView } from '../../../webview/protocol/backupHistory';
-import type { ListView } from '../../../webview/protocol/list';
 import { countOf, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { formatRange, paginate } from '../../ui/listView';
 import { sanitizeName } from '../../ui/sanitize';
 import { toDisplayText } from '../../ui/displayText';
 import { describeAbsence, labelOf, markOf, summarizeEvent } from './describeEvent';
@@ -27,8 +27,10 @@ export function buildTimelineView(state: HistoryState): TimelineView {
       ...(pauses.has(event) && { isAfterPause: true as const }),
     };
   });
-  const first = state.page * streamsPerPage;
-  const streams = state.streams.slice(first, first + streamsPerPage).map((stream) => buildStreamView(stream, shown));
+  const list = { query: state.query, hasOnlyWarnings: state.hasOnlyProblems, page: state.page };
+  const listLabels = { query: t('Find a stream'), onlyWarnings: t('Only streams with problems') };
+  const { items, view: listView } = paginate(state.streams, list, streamsPerPage, listLabels);
+  const streams = items.map((stream) => buildStreamView(stream, shown));
   const marks = new Set([...events, ...streams.flatMap(({ cells }) => cells)].flatMap(({ mark }) => mark ?? []));
   const legend: TimelineView['legend'] = [...marks].map((mark) => {
     return { mark, text: mark === 'absent' ? t('No backup') : labelOf(mark) };
@@ -40,7 +42,7 @@ export function buildTimelineView(state: HistoryState): TimelineView {
       ...{ range: formatRange(start, end, all.length), older: t('Older'), newer: t('Newer') },
     },
     ...{ pageSize: state.columns, hasOlder: start > 0, hasNewer: end < all.length, legend, events, streams },
-    ...(allStreams.length > streamsPerPage && { list: buildListView(state, first, first + streams.length) }),
+    ...(allStreams.length > streamsPerPage && { list: listView }),
   };
 }
 
@@ -70,20 +72,4 @@ function describeState({ state }: StreamTimeline): { mark: Mark; text: string } 
   return state === 'damaged' || state === 'reset' || state === 'failed'
     ? { mark: state, text: labelOf(state) }
     : undefined;
-}
-
-function buildListView(state: HistoryState, start: number, end: number): ListView {
-  const { query, hasOnlyProblems, page, pageCount, streams } = state;
-  return {
-    ...{ query, hasOnlyWarnings: hasOnlyProblems, page, pageCount },
-    labels: {
-      ...{ query: t('Find a stream'), onlyWarnings: t('Only streams with problems') },
-      ...{ previous: t('Previous'), next: t('Next') },
-      range: streams.length === 0 ? t('No matching streams') : formatRange(start, end, streams.length),
-    },
-  };
-}
-
-function formatRange(start: number, end: number, total: number): string {
-  return t('{0}–{1} of {2}', groupDigits(start + 1), groupDigits(end), groupDigits(total));
 }

@@ -1,5 +1,6 @@
 import type { BackupHistory, HistoryEvent, StreamTimeline } from '../../../engine';
 import type { HistoryMessage, Point } from '../../../webview/protocol/backupHistory';
+import { clampPage } from '../../ui/listView';
 
 export const streamsPerPage = 12;
 const [minColumns, maxColumns] = [4, 60];
@@ -44,14 +45,10 @@ export class HistoryState {
     return { start: Math.max(0, end - this.columns), end };
   }
 
-  get pageCount(): number {
-    return Math.max(1, Math.ceil(this.streams.length / streamsPerPage));
-  }
-
   get page(): number {
     const stream = this.selected?.stream;
     if (stream !== undefined) return Math.floor(this.streams.indexOf(stream) / streamsPerPage);
-    return clamp(this.chosenPage, 0, this.pageCount - 1);
+    return clampPage(this.chosenPage, this.streams.length, streamsPerPage).page;
   }
 
   /** Returns the event and stream that a message names, or undefined if either no longer exists. */

@@ -3,12 +3,13 @@ import type { GridView, MapView, Mark, ServerView } from '../../../../webview/pr
 import type { ContextRecovery } from '../../../services/recovery/contextRecovery';
 import { formatFirstNames, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
+import type { ListState } from '../../../ui/listView';
 import { conditionTitles, describeMetaGroup, describeOffline } from '../../../ui/recoveryTexts';
 import { sanitizeName } from '../../../ui/sanitize';
 import { toDisplayText } from '../../../ui/displayText';
 import { describeStream, markCondition, replicaMarks, type MapSource } from './describeStream';
 import { listContextActions, stopSimulationAction, toPageAction } from './mapActions';
-import { selectPage, type ListState } from './selectPage';
+import { selectPage } from './selectPage';
 import { maxNamedServers, summarizeMap } from './summarizeMap';
 
 /** The user's choices on the page. */

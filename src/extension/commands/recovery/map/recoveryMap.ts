@@ -1,10 +1,11 @@
 import { isObject } from '../../../../engine/helpers';
 import type { MapView } from '../../../../webview/protocol/recoveryMap';
 import type { ContextRecovery } from '../../../services/recovery/contextRecovery';
+import { parseListMessage, unfilteredList } from '../../../ui/listView';
 import { buildMapView, type MapState } from './buildMapView';
 import { listContextActions, listStreamActions, stopSimulationAction, type MapAction } from './mapActions';
 import { findEntry } from './mapEntries';
-import { findPageOf, unfilteredList } from './selectPage';
+import { findPageOf } from './selectPage';
 
 /** The state of one Recovery map. It does not depend on VS Code. */
 export class RecoveryMap {
@@ -30,9 +31,9 @@ export class RecoveryMap {
   /** Handles a message from the page. Ignores a malformed message, and an action that the map no longer offers. */
   async handleMessage(message: unknown): Promise<void> {
     if (!isObject(message)) return;
-    const { kind, id, isLost, action, query, hasOnlyWarnings, page } = message;
-    if (kind === 'list' && typeof query === 'string' && typeof hasOnlyWarnings === 'boolean') {
-      if (typeof page === 'number' && Number.isSafeInteger(page)) this.state.list = { query, hasOnlyWarnings, page };
+    const { kind, id, isLost, action } = message;
+    if (kind === 'list') {
+      this.state.list = parseListMessage(message) ?? this.state.list;
     } else if (kind === 'stream' && typeof id === 'string') {
       this.state.selectedStream = id === this.state.selectedStream ? undefined : id;
     } else if (kind === 'server' && typeof id === 'string' && typeof isLost === 'boolean') {

@@ -1,13 +1,9 @@
 import type { RecoveryReport } from '../../../../engine';
-import { groupDigits } from '../../../../engine/helpers';
 import type { ListView } from '../../../../webview/protocol/list';
 import type { Mark } from '../../../../webview/protocol/recoveryMap';
 import { t } from '../../../ui/l10n';
+import { paginate, unfilteredList, type ListState } from '../../../ui/listView';
 import { groupEntries, isLive, type MapEntry } from './mapEntries';
-
-export type ListState = Pick<ListView, 'query' | 'hasOnlyWarnings' | 'page'>;
-
-export const unfilteredList: ListState = { query: '', hasOnlyWarnings: false, page: 0 };
 
 /** Number of streams on one page. */
 const pageSize = 50;
@@ -30,10 +26,11 @@ export function selectPage(
   const matching = groupEntries(report)
     .filter(({ isAtRisk }) => isAtRisk || !list.hasOnlyWarnings)
     .flatMap(({ status, entries }) => entries.filter(isMatch).map((entry) => ({ entry, status })));
-  const view = describeList(list, matching.length);
+  const labels = { query: t('Find a stream or server'), onlyWarnings: t('Only at risk') };
+  const { items: rows, view } = paginate(matching, list, pageSize, labels);
   const total = report.streams.length + (report.onlyInBackups?.length ?? 0);
   const hasControls = total > maxUnsearchedRows || list.query !== '' || list.hasOnlyWarnings;
-  return { rows: matching.slice(view.page * pageSize, (view.page + 1) * pageSize), ...(hasControls && { list: view }) };
+  return { rows, ...(hasControls && { list: view }) };
 }
 
 /** Returns the unfiltered page that contains a stream. */
@@ -42,19 +39,4 @@ export function findPageOf(report: RecoveryReport, stream: string): ListState {
     .flatMap(({ entries }) => entries)
     .findIndex(({ name }) => name === stream);
   return { ...unfilteredList, page: Math.floor(Math.max(0, index) / pageSize) };
-}
-
-function describeList({ query, hasOnlyWarnings, page: requestedPage }: ListState, count: number): ListView {
-  const pageCount = Math.max(1, Math.ceil(count / pageSize));
-  const page = Math.max(0, Math.min(requestedPage, pageCount - 1));
-  const [first, last] = [page * pageSize + 1, Math.min(count, (page + 1) * pageSize)];
-  const range =
-    count === 0
-      ? t('No matching streams')
-      : t('{0}–{1} of {2}', groupDigits(first), groupDigits(last), groupDigits(count));
-  const labels = {
-    ...{ query: t('Find a stream or server'), onlyWarnings: t('Only at risk') },
-    ...{ previous: t('Previous'), next: t('Next'), range },
-  };
-  return { query, hasOnlyWarnings, page, pageCount, labels };
 }

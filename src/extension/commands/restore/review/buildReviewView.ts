@@ -1,9 +1,9 @@
 import { describeKnownServer } from '../../../../engine';
-import { groupDigits } from '../../../../engine/helpers';
-import type { ListView } from '../../../../webview/protocol/list';
-import type { Note, ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
+import type { Note } from '../../../../webview/protocol/note';
+import type { ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
 import { formatStreamNameOrCount, joinWithAnd } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
+import { paginate } from '../../../ui/listView';
 import { describeFields } from './describeFields';
 import { describeRow, listNotes, type RawNote } from './describeRow';
 import { createNote, toDisplayText } from '../../../ui/displayText';
@@ -32,8 +32,8 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     .filter(({ choice }) => choice.row.stream.toLowerCase().includes(query))
     // An expanded row stays, because it has no warnings while the user edits it.
     .filter(({ choice, hasWarnings }) => !list.hasOnlyWarnings || hasWarnings || choice.row.isExpanded);
-  const listView = describeList(review, matching.length);
-  const displayed = matching.slice(listView.page * pageSize, (listView.page + 1) * pageSize);
+  const labels = { query: t('Find a stream'), onlyWarnings: t('Only with warnings or errors') };
+  const { items: displayed, view: listView } = paginate(matching, list, pageSize, labels);
   const unseen = listed.flatMap((each) =>
     each.hasWarnings && !displayed.includes(each) ? each.choice.row.stream : [],
   );
@@ -98,21 +98,6 @@ function dropRepeats(notes: readonly RawNote[]): RawNote[] {
 function findSharedNotes([first = [], ...others]: readonly (readonly RawNote[])[]): Map<string, RawNote> {
   const isShared = ({ text }: RawNote) => others.every((notes) => notes.some((note) => note.text === text));
   return new Map((others.length === 0 ? [] : first.filter(isShared)).map((note) => [note.text, note]));
-}
-
-function describeList({ list }: RestoreReview, count: number): ListView {
-  const pageCount = Math.max(1, Math.ceil(count / pageSize));
-  const page = Math.max(0, Math.min(list.page, pageCount - 1));
-  const [first, last] = [page * pageSize + 1, Math.min(count, (page + 1) * pageSize)];
-  const range =
-    count === 0
-      ? t('No matching streams')
-      : t('{0}–{1} of {2}', groupDigits(first), groupDigits(last), groupDigits(count));
-  const labels = {
-    ...{ query: t('Find a stream'), onlyWarnings: t('Only with warnings or errors') },
-    ...{ previous: t('Previous'), next: t('Next'), range },
-  };
-  return { ...list, page, pageCount, labels };
 }
 
 /** Describes the row that changes every stream, including those that the search hides. */

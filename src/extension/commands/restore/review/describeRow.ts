@@ -1,6 +1,7 @@
 import type { PlannedStream } from '../../../../engine';
 import { formatBytes, groupDigits } from '../../../../engine/helpers';
-import type { Cell, Note, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
+import type { Note } from '../../../../webview/protocol/note';
+import type { Cell, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
 import { countOf } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { sanitizeName } from '../../../ui/sanitize';

@@ -1,5 +1,6 @@
 import { isObject } from '../../../../engine/helpers';
 import type { FieldName, LinkName, ReviewMessage, RowAction, RowId } from '../../../../webview/protocol/restoreReview';
+import { isInteger, parseListMessage } from '../../../ui/listView';
 
 const actions: readonly RowAction[] = ['restore', 'rename', 'replace', 'update', 'skip'];
 const links: readonly LinkName[] = ['compare', 'showConfiguration', 'resolveOperation'];
@@ -22,13 +23,10 @@ const listValues: Partial<Record<FieldName, RegExp>> = { replicas: /^[1-5]?$/, o
 /** Validates a message from the page. Returns undefined if the page could not have sent it. */
 export function parseReviewMessage(message: unknown, rowCount: number): ReviewMessage | undefined {
   if (!isObject(message)) return undefined;
-  const { kind, row, value, revision, query, hasOnlyWarnings, page } = message;
+  const { kind, row, value, revision } = message;
   if (kind === 'refresh') return { kind };
   if (kind === 'run') return isInteger(revision) ? { kind, revision } : undefined;
-  if (kind === 'list') {
-    const isValid = typeof query === 'string' && typeof hasOnlyWarnings === 'boolean' && isInteger(page);
-    return isValid ? { kind, query, hasOnlyWarnings, page } : undefined;
-  }
+  if (kind === 'list') return parseListMessage(message);
   if (!isRowId(row, rowCount)) return undefined;
   if (kind === 'toggle') return { kind, row };
   const [action, link] = [actions.find((each) => each === value), links.find((each) => each === message['link'])];
@@ -37,10 +35,6 @@ export function parseReviewMessage(message: unknown, rowCount: number): ReviewMe
   const field = (row === 'all' ? sharedFields : fields).find((each) => each === message['field']);
   if (kind !== 'edit' || field === undefined || typeof value !== 'string') return undefined;
   return listValues[field]?.test(value) === false ? undefined : { kind, row, field, value };
-}
-
-function isInteger(value: unknown): value is number {
-  return Number.isSafeInteger(value);
 }
 
 function isRowId(value: unknown, rowCount: number): value is RowId {

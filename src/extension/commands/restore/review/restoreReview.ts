@@ -1,5 +1,6 @@
 import { toBackupError, type BackupError, type PlannedStream, type RestorePlan } from '../../../../engine';
 import type { ReviewMessage, RowAction, RowId } from '../../../../webview/protocol/restoreReview';
+import { unfilteredList } from '../../../ui/listView';
 import { readChoices, type RowChoice } from './readChoices';
 import { ReviewPlanner, type PlanningEngine, type RowPlan } from './reviewPlanner';
 import { actionOf, isUpload, listActions, type ExistingStream, type ReviewRow } from './reviewRow';
@@ -35,7 +36,7 @@ export class RestoreReview {
   /** Number that changes with every change to the choices or the plan. */
   revision = 0;
   choices: RowChoice[] = [];
-  list = { query: '', hasOnlyWarnings: false, page: 0 };
+  list = unfilteredList;
   isAllExpanded = false;
   /** The action that was set for all rows, until the user changes a single row. */
   actionForAll: RowAction | undefined;
@@ -72,7 +73,7 @@ export class RestoreReview {
   apply(message: Extract<ReviewMessage, { kind: 'action' | 'edit' | 'toggle' | 'list' }>): void {
     if (this.phase === 'confirming' || this.phase === 'closed') return;
     if (message.kind === 'list') {
-      this.list = { query: message.query, hasOnlyWarnings: message.hasOnlyWarnings, page: message.page };
+      this.list = message;
     } else if (message.kind === 'toggle') {
       if (message.row === 'all') this.isAllExpanded = !this.isAllExpanded;
       else for (const row of this.rowsOf(message.row)) row.isExpanded = !row.isExpanded;
