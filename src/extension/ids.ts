@@ -272,7 +272,7 @@ export interface EntryListTarget {
 
 /**
  * The command target that a view row or an Explorer file specifies. Rows are class instances that implement this
- * interface, which distinguishes them from plain options objects.
+ * interface, which distinguishes them from plain options objects. Other callers use `createCommandTarget`.
  */
 export interface CommandTarget {
   readonly context?: string;

@@ -1,23 +1,12 @@
 import { CodeLens, EventEmitter, languages, Range, workspace, type Disposable, type TextDocument } from 'vscode';
 import { detectConfigurationKind } from '../../engine';
-import { commandId, type CommandTarget } from '../ids';
+import { commandId } from '../ids';
 import { parseFolderTimestamp } from '../services/configuration/comparisons';
 import type { FileContexts, ContextOfFile } from '../services/configuration/fileContexts';
 import { Disposables } from '../services/disposables';
+import { createCommandTarget } from '../ui/commandTarget';
 import { t } from '../ui/l10n';
 import { sanitizeLine, escapeIcons } from '../ui/sanitize';
-
-/** Command argument for a configuration file. It is a class so that it can be distinguished from an options object. */
-class FileTarget implements CommandTarget {
-  readonly context?: string;
-
-  constructor(
-    readonly source: string,
-    { context }: ContextOfFile,
-  ) {
-    if (context !== undefined) this.context = context;
-  }
-}
 
 const firstLine = new Range(0, 0, 0, 0);
 
@@ -45,7 +34,7 @@ async function buildLenses(document: TextDocument, contexts: FileContexts): Prom
     return [new CodeLens(firstLine, { title, command: 'workbench.action.files.save' })];
   }
   const found = await contexts.of(document.fileName);
-  const target = [new FileTarget(document.fileName, found)];
+  const target = [createCommandTarget({ source: document.fileName, context: found.context })];
   // A file in a backup can be compared and restored, but must not be presented as a working file to edit and apply.
   const isBackup = found.isBackup ?? parseFolderTimestamp(document.fileName) !== undefined;
   return [

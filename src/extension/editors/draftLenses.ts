@@ -1,11 +1,7 @@
 import { CodeLens, languages, Range, type Disposable } from 'vscode';
-import { commandId, uriSchemes, type CommandTarget } from '../ids';
+import { commandId, uriSchemes } from '../ids';
+import { createCommandTarget } from '../ui/commandTarget';
 import type { Drafts } from '../services/documents/drafts';
-
-/** Command argument for a draft. It is a class so that it can be distinguished from an options object. */
-class DraftTarget implements CommandTarget {
-  constructor(readonly draft: string) {}
-}
 
 /**
  * Registers the CodeLens that creates a plan from a draft, the document in which the user writes the requested changes.
@@ -21,7 +17,7 @@ export function registerDraftLenses(drafts: Drafts): Disposable {
         const command = {
           title: draft.title,
           command: commandId('planChange'),
-          arguments: [new DraftTarget(uri.toString())],
+          arguments: [createCommandTarget({ draft: uri.toString() })],
         };
         return [new CodeLens(new Range(0, 0, 0, 0), command)];
       },

@@ -1,15 +1,11 @@
 import { bucketOf, redact } from '../../engine/helpers';
-import { commandId, type CommandTarget, type MessagesCommandName } from '../ids';
+import { commandId, type MessagesCommandName } from '../ids';
 import type { MessagePages, ShownMessages } from '../services/documents/messagePages';
+import { createCommandTarget } from '../ui/commandTarget';
 import { t } from '../ui/l10n';
 import { renderMessagesDocument, type MessageButtons } from './messagesText';
 import type { PageButton } from './page/pageLine';
 import type { PageProvider } from './page/pageTexts';
-
-/** Command argument for a messages document. It is a class so that it can be distinguished from an options object. */
-class MessagesTarget implements CommandTarget {
-  constructor(readonly messages: string) {}
-}
 
 /** Creates the provider that shows messages. They are shown as stored, without redacting secrets. */
 export function createMessagesProvider(pages: MessagePages): PageProvider {
@@ -27,7 +23,7 @@ export function createMessagesProvider(pages: MessagePages): PageProvider {
 
 function buildButtons({ uri, of, query, form, page }: ShownMessages): MessageButtons {
   const canRollBack = 'context' in of && bucketOf(of.stream) === undefined && page.messages.length > 0;
-  const targets = [new MessagesTarget(uri.toString())];
+  const targets = [createCommandTarget({ messages: uri.toString() })];
   const createButton = (title: string, commandName: MessagesCommandName | 'rollBackStream'): PageButton => ({
     title: redact(title),
     command: commandId(commandName),

@@ -1,20 +1,16 @@
 import { workspace } from 'vscode';
 import { withUpdateStreams, type ConfigurationPlan, type PlanAction } from '../../engine';
 import { escapeInvisible } from '../../engine/helpers';
-import { commandId, type CommandTarget, type PlanCommandName } from '../ids';
+import { commandId, type PlanCommandName } from '../ids';
 import { renderPlannedConfiguration, hasDiffs } from '../services/documents/planDiffs';
 import type { PlanPage, PlanPages } from '../services/documents/planPages';
+import { createCommandTarget } from '../ui/commandTarget';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 import { sumLossesByStream } from '../ui/sumLossesByStream';
 import type { PageButton } from './page/pageLine';
 import type { PageProvider } from './page/pageTexts';
 import { renderPlan } from './planText';
-
-/** Command argument for a plan document. It is a class so that it can be distinguished from an options object. */
-class PlanTarget implements CommandTarget {
-  constructor(readonly plan: string) {}
-}
 
 /** Creates the provider that shows plans, and the planned configurations that have no file. */
 export function createPlanProvider(pages: PlanPages): PageProvider {
@@ -80,7 +76,7 @@ function buildReviewButtons(page: PlanPage): PageButton[] {
 }
 
 function createButton({ uri }: PlanPage, title: string, commandName: PlanCommandName): PageButton {
-  return { title, command: commandId(commandName), targets: [new PlanTarget(uri.toString())] };
+  return { title, command: commandId(commandName), targets: [createCommandTarget({ plan: uri.toString() })] };
 }
 
 function countActions({ items }: ConfigurationPlan, action: PlanAction): number {

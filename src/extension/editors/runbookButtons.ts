@@ -1,31 +1,22 @@
 import type { RunbookCommand, RunbookTarget } from '../../engine';
-import { commandId, type CommandTarget } from '../ids';
+import { commandId } from '../ids';
+import { createCommandTarget } from '../ui/commandTarget';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 import type { PageButton } from './page/pageLine';
 
-/** Command argument for the target of a step. It is a class so that it can be distinguished from an options object. */
-class StepTarget implements CommandTarget {
-  declare readonly context?: string;
-  declare readonly stream?: string;
-  declare readonly source?: string;
-  declare readonly server?: string;
-
-  constructor(target: RunbookTarget, context: string | undefined) {
-    Object.assign(this, target, context === undefined ? {} : { context });
-  }
-}
-
 /** Creates the button for a command of a runbook. Each of these commands prompts before it writes to a server. */
 export function createCommandButton(command: RunbookCommand, context: string, isPrimary: boolean): PageButton {
-  const targets = command.targets.map((target) => new StepTarget(target, command.elsewhere ? undefined : context));
+  const targets = command.targets.map((target) =>
+    createCommandTarget({ ...target, context: command.elsewhere ? undefined : context }),
+  );
   return { title: formatTitle(command), command: commandId(command.id), targets, isPrimary };
 }
 
 /** Creates the button that opens the runbook of a tab from a previous window. */
 export function createReopenButton(context: string): PageButton {
   const title = t('Open the Runbook for {0}', context);
-  return { title, command: commandId('openRunbook'), targets: [new StepTarget({}, context)], isPrimary: true };
+  return { title, command: commandId('openRunbook'), targets: [createCommandTarget({ context })], isPrimary: true };
 }
 
 function formatTitle({ id, targets }: RunbookCommand): string {

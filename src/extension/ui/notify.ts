@@ -1,6 +1,7 @@
 import { commands, window } from 'vscode';
 import { isBackupError, isCancelled, messageOf, type ErrorCode } from '../../engine';
-import { commandId, type CommandTarget } from '../ids';
+import { commandId } from '../ids';
+import { createCommandTarget } from './commandTarget';
 import { withLocalTimes } from './format';
 import { t } from './l10n';
 import type { Log } from './log';
@@ -12,11 +13,6 @@ export interface NotificationAction {
   title: string;
   /** Runs the action. Any error is shown to the user, so that a button never fails silently. */
   run(): unknown;
-}
-
-/** Command argument for a context, equivalent to what a tree item would pass. */
-class ContextTarget implements CommandTarget {
-  constructor(readonly context: string) {}
 }
 
 /** Shows notifications. All errors go through this class, so that they are presented consistently. */
@@ -95,6 +91,6 @@ const addContextAction: NotificationAction = {
 };
 
 function createEditContextAction(context: string): NotificationAction {
-  const run = () => commands.executeCommand(commandId('editContext'), new ContextTarget(context));
+  const run = () => commands.executeCommand(commandId('editContext'), createCommandTarget({ context }));
   return { title: t('Edit Context'), run };
 }

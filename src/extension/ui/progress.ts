@@ -1,7 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { commands, ProgressLocation, StatusBarAlignment, window, type CancellationToken } from 'vscode';
 import { RateLimiter, type RunProgress } from '../../engine';
-import { commandId, contextKeys, type CommandTarget } from '../ids';
+import { commandId, contextKeys } from '../ids';
+import { createCommandTarget } from './commandTarget';
 import { t } from './l10n';
 import type { Log } from './log';
 import { describeProgress, percentOf, staleAfterSeconds } from './progressText';
@@ -107,11 +108,6 @@ async function withNotificationProgress<T>(
  */
 const usedItemNumbers = new Set<number>();
 
-/** Command argument that identifies the run to cancel when its status bar item is clicked. */
-class CancelTarget implements CommandTarget {
-  constructor(readonly cancel: () => void) {}
-}
-
 /**
  * Logs progress lines, like `--no-progress` on the command line. A status bar item shows the run and cancels it when
  * clicked.
@@ -128,7 +124,7 @@ async function withLogProgress<T>(
   item.name = 'JetStream';
   item.text = `$(sync~spin) ${escapeIcons(title)}`;
   item.tooltip = t('Click to cancel');
-  item.command = { command: commandId('cancel'), title: t('Cancel'), arguments: [new CancelTarget(cancel)] };
+  item.command = { command: commandId('cancel'), title: t('Cancel'), arguments: [createCommandTarget({ cancel })] };
   item.show();
   log.info(title);
   let lastLogTime = performance.now();

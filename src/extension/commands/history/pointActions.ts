@@ -1,5 +1,6 @@
 import type { ActionName } from '../../../webview/protocol/backupHistory';
 import type { ApiCommandName } from '../../ids';
+import { createCommandTarget } from '../../ui/commandTarget';
 import { t } from '../../ui/l10n';
 import type { SelectedPoint } from './historyState';
 
@@ -46,20 +47,8 @@ function listActions(hasMessages: boolean, condition?: string): ActionName[] {
   ];
 }
 
-/** A command argument like a row of the Backups view. A plain object would count as options, and skip the prompts. */
-class BackupTarget {
-  declare readonly stream?: string;
-
-  constructor(
-    readonly source: string,
-    stream: string | undefined,
-  ) {
-    if (stream !== undefined) this.stream = stream;
-  }
-}
-
 /** Returns the arguments that VS Code would pass to a command if the backup's rows were selected. */
 export function toCommandArguments({ source, streams }: PointBackup): unknown[] {
-  const targets = (streams ?? [undefined]).map((stream) => new BackupTarget(source, stream));
+  const targets = (streams ?? [undefined]).map((stream) => createCommandTarget({ source, stream }));
   return [targets[0], targets];
 }

@@ -1,9 +1,9 @@
 import { simulateServerLoss } from '../../../engine';
 import { commandId, viewIds } from '../../ids';
+import { createCommandTarget } from '../../ui/commandTarget';
 import { t } from '../../ui/l10n';
 import { withViewProgress } from '../../ui/progress';
 import type { Recoveries } from '../../services/recovery/recoveries';
-import { RecoveryTarget } from '../../services/recovery/recoveryTarget';
 import { commands } from 'vscode';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readToken } from '../options/backupOptions';
@@ -46,7 +46,7 @@ export function createAssessRecoveryCommand(
       const assessment = recoveries.show(context);
       await Promise.all([
         withViewProgress(viewIds.recovery, () => assessment),
-        commands.executeCommand(commandId('showRecoveryMap'), new RecoveryTarget(context)),
+        commands.executeCommand(commandId('showRecoveryMap'), createCommandTarget({ context })),
       ]);
     },
   };

@@ -12,6 +12,7 @@ import { commandId, type ApiCommandName } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import type { RollbackPoint, Rollbacks } from '../../services/runs/rollbacks';
+import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createRemedyActions, type Notifier } from '../../ui/notify';
@@ -36,14 +37,6 @@ interface ChosenStream {
   context: string;
   stream: string;
   shown?: ShownMessages;
-}
-
-/** Command argument for a live stream. It is a class so that it can be distinguished from an options object. */
-class StreamTarget {
-  constructor(
-    readonly context: string,
-    readonly stream: string,
-  ) {}
 }
 
 /** Prompts for a stream and a point in time, shows the plan, and reports the result of the rollback. */
@@ -100,7 +93,7 @@ export class RollbackPrompts {
     try {
       assertCanRollBack(config);
     } catch (error) {
-      const target = new StreamTarget(context, config.name);
+      const target = createCommandTarget({ context, stream: config.name });
       const createAction = (title: string, command: ApiCommandName) => ({
         title,
         run: () => commands.executeCommand(commandId(command), target),

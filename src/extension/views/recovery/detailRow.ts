@@ -1,7 +1,6 @@
 import { ThemeColor, ThemeIcon, TreeItem, type Command, type MarkdownString } from 'vscode';
 import type { RecoveryCondition } from '../../../engine';
-import { commandId } from '../../ids';
-import type { RecoveryTarget } from '../../services/recovery/recoveryTarget';
+import { commandId, type CommandTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
@@ -13,7 +12,7 @@ interface Detail {
   /** The full text, for the tooltip. */
   sentences: readonly string[];
   /** The context or stream that a click opens in the Recovery map. */
-  opens?: RecoveryTarget;
+  opens?: CommandTarget;
 }
 
 /** A row that fits a narrow side bar, and has its sentences in its tooltip. */
@@ -44,7 +43,7 @@ export class DetailRow extends Row {
   }
 }
 
-export function createShowMapCommand(target: RecoveryTarget): Command {
+export function createShowMapCommand(target: CommandTarget): Command {
   return { title: t('Show Recovery Map'), command: commandId('showRecoveryMap'), arguments: [target] };
 }
 

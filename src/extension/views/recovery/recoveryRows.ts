@@ -2,7 +2,7 @@ import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type Markdow
 import { fromPlainError, type RecoveryReport, type RecoveryServer } from '../../../engine';
 import { groupDigits } from '../../../engine/helpers';
 import type { ShownRecovery } from '../../services/recovery/contextRecovery';
-import { RecoveryTarget } from '../../services/recovery/recoveryTarget';
+import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import {
@@ -81,7 +81,7 @@ class AccountRow extends Row {
       ? new ThemeIcon('beaker', new ThemeColor('charts.purple'))
       : new ThemeIcon('table');
     item.contextValue = this.isSimulated ? 'recovery supposed' : 'recovery';
-    item.command = createShowMapCommand(new RecoveryTarget(this.context));
+    item.command = createShowMapCommand(createCommandTarget({ context: this.context }));
     return item;
   }
 
@@ -105,7 +105,7 @@ class AccountRow extends Row {
     const { servers, notKnown, onlyInBackups = [] } = this.report;
     const notes = new DetailRow(this, {
       ...{ label: t('Not determined'), description: countOf(notKnown.length, 'note'), icon: new ThemeIcon('info') },
-      ...{ sentences: notKnown, opens: new RecoveryTarget(this.context) },
+      ...{ sentences: notKnown, opens: createCommandTarget({ context: this.context }) },
     });
     return Promise.resolve([
       this.createMetaGroupRow(),

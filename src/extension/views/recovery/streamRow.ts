@@ -1,6 +1,6 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import type { RecoveryPeer, RecoveryReport, StreamRecovery } from '../../../engine';
-import { RecoveryTarget } from '../../services/recovery/recoveryTarget';
+import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinWithDots } from '../../ui/format';
 import { formatBackupAge } from '../../ui/formatBackupAge';
 import { t } from '../../ui/l10n';
@@ -74,7 +74,7 @@ export class StreamRow extends Row {
 
   protected override load(): Promise<readonly Row[]> {
     const { why, conditions, peers } = this.recovery;
-    const opens = new RecoveryTarget(this.context, { stream: this.stream });
+    const opens = createCommandTarget({ context: this.context, stream: this.stream });
     return Promise.resolve([
       new DetailRow(this, { label: t('Show in Recovery Map'), icon: new ThemeIcon('table'), sentences: [why], opens }),
       ...conditionTitles.map(([name, label]) => {

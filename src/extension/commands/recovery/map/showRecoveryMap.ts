@@ -4,7 +4,7 @@ import { Disposables } from '../../../services/disposables';
 import type { ContextRecovery } from '../../../services/recovery/contextRecovery';
 import type { Recoveries } from '../../../services/recovery/recoveries';
 import type { RecoveryRefresher } from '../../../services/recovery/recoveryRefresher';
-import { RecoveryTarget } from '../../../services/recovery/recoveryTarget';
+import { createCommandTarget } from '../../../ui/commandTarget';
 import { t } from '../../../ui/l10n';
 import type { Notifier } from '../../../ui/notify';
 import { openWebviewPanel } from '../../../ui/webviewPanel';
@@ -86,7 +86,7 @@ function openMap(recovery: ContextRecovery, services: MapServices, onClose: () =
 
 async function runAction(recovery: ContextRecovery, { name, target }: MapAction, services: MapServices): Promise<void> {
   if (name === 'refresh') await refresh(recovery, services);
-  else await commands.executeCommand(commandId(name), new RecoveryTarget(recovery.context, target));
+  else await commands.executeCommand(commandId(name), createCommandTarget({ context: recovery.context, ...target }));
 }
 
 async function refresh(recovery: ContextRecovery, { recoveries }: MapServices): Promise<void> {
