@@ -16,7 +16,7 @@ export type {
 } from './backupSet/configuration/configurationSource';
 export { findUndoFolder } from './backupSet/configuration/findUndoFolder';
 export { undoFolderOf } from './backupSet/configuration/saveConfigurations';
-export { isSetFolderName } from './backupSet/layout/layout';
+export { isSetFolderName, parseSetFolderTime } from './backupSet/layout/layout';
 export { configurationFileName, contextFolderName } from './backupSet/layout/names';
 export { detectSetChanges, type ChangedFile, type SetChanges } from './backupSet/manifest/detectSetChanges';
 export { isPartial } from './backupSet/manifest/isPartial';

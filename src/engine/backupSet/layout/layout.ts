@@ -78,6 +78,11 @@ export function formatSetFolderName(startedAt: Date): string {
     .replaceAll(':', '-');
 }
 
+/** Returns the time in a name from {@link formatSetFolderName}, ignoring any suffix. NaN if it is not a time. */
+export function parseSetFolderTime(name: string): number {
+  return Date.parse(name.replace(/T(\d\d)-(\d\d)-(\d\d)Z.*/, 'T$1:$2:$3Z'));
+}
+
 export function partialFolderName(setName: string, randomSuffix: string): string {
   return `${setName}${partialSeparator}${randomSuffix}`;
 }

@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isSetFolderName, overwrittenFolderName } from '../../backupSet/layout/layout';
+import { isSetFolderName, overwrittenFolderName, parseSetFolderTime } from '../../backupSet/layout/layout';
 import { contextFolderName } from '../../backupSet/layout/names';
 import { readBackupJson } from '../../backupSet/read/backupJson';
 import { CatalogReader } from '../../catalog/catalogReader';
@@ -94,8 +94,7 @@ async function findOverwritten(parent: string, stream: string): Promise<DatedSou
     const source = join(parent, name);
     // A folder without a readable `backup.json` is from an interrupted restore, which overwrote nothing.
     const backupJson = await readBackupJson(source).catch(() => undefined);
-    const time = Date.parse(name.replace(/T(\d\d)-(\d\d)-(\d\d)Z.*/, 'T$1:$2:$3Z'));
-    if (backupJson?.config.name === stream) sources.push({ source, time });
+    if (backupJson?.config.name === stream) sources.push({ source, time: parseSetFolderTime(name) });
   }
   return sources;
 }

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { parseSetFolderTime } from '../../backupSet/layout/layout';
 import type { Catalog } from '../../catalog/catalog';
 import type { UnreadableSet } from '../../catalog/readLocation';
 import type { CatalogSet } from '../../catalog/restorePoint';
@@ -75,7 +76,7 @@ function toSetEvent(catalog: Catalog, set: CatalogSet): SetEvent {
 
 function toUnreadableEvent({ directory, problem, exceedsLimit }: UnreadableSet): SetEvent {
   // Only the folder's name still records the time.
-  const time = Date.parse(basename(directory).replace(/T(\d\d)-(\d\d)-(\d\d)Z.*/, 'T$1:$2:$3Z')) || 0;
+  const time = parseSetFolderTime(basename(directory)) || 0;
   return {
     ...{ kind: 'set', id: directory, time, directory, condition: exceedsLimit ? 'unverified' : 'damaged' },
     ...{ problems: [problem], affected: { count: 0, examples: [] } },

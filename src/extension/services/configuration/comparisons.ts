@@ -5,6 +5,8 @@ import {
   compareConfiguration,
   configurationFileName,
   identifySource,
+  isSetFolderName,
+  parseSetFolderTime,
   type BackupComparison,
   type CompareBackupsRequest,
   type ComparedConfiguration,
@@ -154,8 +156,8 @@ export async function describeComparisonSide(path: string, withSeconds = false):
  */
 export function parseFolderTimestamp(path: string): number | undefined {
   for (let each = path; dirname(each) !== each; each = dirname(each)) {
-    const [, day, time] = /^(\d{4}-\d\d-\d\d)T(\d\d-\d\d-\d\d)Z(?:-\d+)?$/.exec(basename(each)) ?? [];
-    if (day !== undefined && time !== undefined) return Date.parse(`${day}T${time.replaceAll('-', ':')}Z`);
+    const name = basename(each);
+    if (isSetFolderName(name)) return parseSetFolderTime(name);
   }
   return undefined;
 }

@@ -1,5 +1,6 @@
 import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
+import { parseSetFolderTime } from '../../../engine';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { nameOfContextFolder } from '../../ui/describeAccount';
 import { describeTime } from '../../ui/format';
@@ -24,7 +25,9 @@ export class PartialRow extends Row {
     const { path, abandoned } = this.backup;
     const item = {
       id: `partial:${path}`,
-      label: this.parent?.isGroup ? describeTime(parseStartTime(path)) : nameOfContextFolder(dirname(path)),
+      label: this.parent?.isGroup
+        ? describeTime(parseSetFolderTime(basename(path)))
+        : nameOfContextFolder(dirname(path)),
       description: abandoned ? t('abandoned, can be removed') : t('being written'),
       icon: abandoned ? icons.abandoned : icons.writing,
       contextValue: abandoned ? 'partial abandoned' : 'partial',
@@ -38,18 +41,9 @@ export class PartialRow extends Row {
           'The process that was writing this folder has exited. The folder contains no complete backup and can be removed.',
         )
       : t('A backup is being written here.');
-    return buildTooltip(describeTime(parseStartTime(this.path)), [
+    return buildTooltip(describeTime(parseSetFolderTime(basename(this.path))), [
       [t('State'), state],
       [t('Folder'), this.path],
     ]);
   }
-}
-
-/** Parses the start time from the name of a temporary folder, such as `2026-11-23T12-00-00Z.partial-…`. */
-function parseStartTime(path: string): number {
-  return Date.parse(
-    basename(path)
-      .slice(0, '2026-11-23T12-00-00Z'.length)
-      .replace(/(\d\d)-(\d\d)-(\d\d)Z$/, '$1:$2:$3Z'),
-  );
 }
