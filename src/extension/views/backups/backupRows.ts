@@ -125,20 +125,9 @@ function buildDrillNotes({ drills }: ListedBackup): TooltipNote[] {
 
 class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
-    const { path, summary, condition, drills, added = 0 } = this.backup;
+    const { path, summary, drills, added = 0 } = this.backup;
     const hasFailedDrill = (drills?.failures.size ?? 0) > 0;
-    const { failed, cancelled, backedUp } = summary.outcomes;
-    const [icon, state] =
-      condition.state === 'damaged'
-        ? [icons.damaged, stateNames.damaged]
-        : hasFailedDrill
-          ? [icons.damaged, stateNames[condition.state]]
-          : failed + cancelled + summary.partial > 0
-            ? [icons.incomplete, t('incomplete, {0}', stateNames[condition.state])]
-            : backedUp === 0
-              ? [icons.configuration, t('configuration only')]
-              : [(summary.encryption ? encryptedIcons : icons)[condition.state], stateNames[condition.state]];
-    const size = backedUp === 0 ? '' : formatBytes(summary.bytes);
+    const size = summary.outcomes.backedUp === 0 ? '' : formatBytes(summary.bytes);
     // A narrow view truncates the end of the description, so the least important part goes last.
     const more = added > 0 ? t('{0} added', countOf(added, 'file')) : '';
     const isRenamed = !isSetFolderName(basename(path));
@@ -154,9 +143,18 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
         summary.encryption && t('encrypted'),
         more,
       ),
-      icon,
-      state,
+      ...this.describeState(hasFailedDrill),
     };
+  }
+
+  private describeState(hasFailedDrill: boolean): Pick<RowItem, 'icon' | 'state'> {
+    const { summary, condition } = this.backup;
+    const { failed, cancelled, backedUp } = summary.outcomes;
+    const state = stateNames[condition.state];
+    if (condition.state === 'damaged' || hasFailedDrill) return { icon: icons.damaged, state };
+    if (failed + cancelled + summary.partial > 0) return { icon: icons.incomplete, state: t('incomplete, {0}', state) };
+    if (backedUp === 0) return { icon: icons.configuration, state: t('configuration only') };
+    return { icon: (summary.encryption ? encryptedIcons : icons)[condition.state], state };
   }
 
   protected tooltipLines(): readonly TooltipLine[] {
