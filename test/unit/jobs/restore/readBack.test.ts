@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { compareConsumerStart } from '../../../../src/engine/jobs/restore/upload/compareRestoredStream';
+import { compareConsumerStart } from '../../../../src/engine/jobs/restore/upload/compareConsumers';
 import type { ConsumerInfo } from '../../../../src/engine/model';
 
 describe('compareStart for a recreated consumer with a filter and start sequence 200', () => {

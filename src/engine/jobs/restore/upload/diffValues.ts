@@ -1,0 +1,6 @@
+import type { Difference } from '../../../results/runResults';
+
+/** Returns the difference between two values, or an empty list if they are equal. */
+export function diffValues(what: string, expected: string | number, actual: string | number): Difference[] {
+  return expected === actual ? [] : [{ what, expected: String(expected), actual: String(actual) }];
+}
