@@ -25,9 +25,21 @@ export const commandTable = {
     summary: 'Create a verified backup set',
     description: 'Backs up streams and consumers to <directory>/<name>/<UTC time>, and verifies them.',
     connects: true,
-    flags: [...selection, 'no-data', 'no-consumers', 'parallel', 'window-size', 'check', ...recipients, 'metrics-file'],
+    flags: [
+      ...selection,
+      'no-data',
+      'no-consumers',
+      'incremental',
+      'memory-streams',
+      'parallel',
+      'window-size',
+      'check',
+      ...recipients,
+      'metrics-file',
+    ],
     examples: [
       'backup --context prod --directory /mnt/backups',
+      'backup --context prod --directory /mnt/backups --incremental',
       'backup --context prod --directory s3://acme-backups/nats --recipients-file recipients.txt',
       "backup --server nats://nats.example.com:4222 --creds backup.creds --name prod --exclude 'TMP_*'",
     ],
@@ -123,8 +135,8 @@ export const commandTable = {
     arguments: ['<source>', '<target>'],
     summary: 'Copy a backup set to another location',
     description:
-      "Copies a set to <target>/<name>/<UTC time>, and verifies the copy. The source is a set's path, or its name in the location that --directory and --name select. An existing copy is verified, never replaced.",
-    flags: [],
+      "Copies a set to <target>/<name>/<UTC time>, and verifies the copy. The source is a set's path, or its name in the location that --directory and --name select. An existing copy is verified, never replaced. The sets that increments need are copied too.",
+    flags: ['full', 'identity'],
     examples: [
       'copy /mnt/backups/prod/2026-03-01T02-30-00Z /mnt/offsite',
       'copy 2026-03-01T02-30-00Z s3://acme-backups/nats --directory /mnt/backups --name prod',

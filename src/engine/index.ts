@@ -76,7 +76,7 @@ export { formatProxyForDisplay } from './contexts/socksProxy';
 export { formatUrlForDisplay } from './contexts/serverAddresses';
 export { backup } from './jobs/backup/backup';
 export { backupAccounts } from './jobs/backup/backupAccounts';
-export type { BackupRequest } from './jobs/backup/backupRequest';
+export type { BackupRequest } from './jobs/backup/common/backupRequest';
 export { describeComparison } from './jobs/backup/describeComparison';
 export { describeLosses } from './jobs/backup/describeLosses';
 export { BucketClient } from './jobs/buckets/bucketClient';
@@ -188,8 +188,14 @@ export { describeKnownServer } from './jobs/run/knownServer';
 export { minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduledBackup';
 export { canHaveTimeOfDay, isTimeOfDay } from './jobs/schedule/timeOfDay';
-export { assertSetNotInUse, assessSetDeletion, type SetDeletionImpact } from './jobs/sets/assessSetDeletion';
+export {
+  assertSetDeletable,
+  assertSetNotInUse,
+  assessSetDeletion,
+  type SetDeletionImpact,
+} from './jobs/sets/assessSetDeletion';
 export { copySet } from './jobs/sets/copy/copySet';
+export { copyStandaloneSet } from './jobs/sets/copy/copyStandaloneSet';
 export { deleteSet } from './jobs/sets/deleteSet';
 export { resolveRenameTarget, findSetNameProblem } from './jobs/sets/findSetNameProblem';
 export { planPruning, type PruneRequest } from './jobs/sets/planPruning';

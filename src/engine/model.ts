@@ -132,8 +132,27 @@ export interface SourcePosition {
   identity?: string;
 }
 
+/** Consecutive sequences, including both ends. */
+export type SequenceRange = [first: number, last: number];
+
+/** A message's sequence, and its timestamp in microseconds since the Unix epoch. */
+export type Checkpoint = [seq: number, microseconds: number];
+
+/** The messages of a restore point, in the form from which an increment continues. */
+export interface StoredSequences {
+  /** Sorted ranges that neither overlap nor touch. */
+  ranges: SequenceRange[];
+  /**
+   * Some of the messages, in sequence order. If the live stream has one of them, it has the same history up to that
+   * message.
+   */
+  checkpoints: Checkpoint[];
+}
+
 /** Contents of an intact, verified archive. */
 export interface ArchiveSummary {
+  /** The sequences of the messages. Present only if requested, and if there are not too many gaps. */
+  sequences?: StoredSequences;
   format: ArchiveFormat;
   /** Stream name from `meta.inf`. V1 only: a V2 archive does not contain it. */
   stream?: string;
@@ -279,6 +298,8 @@ export interface ConnectionSettings {
   apiPrefix: string;
   /** Whether the context is read-only. Requests that could change anything are rejected before they are sent. */
   readOnly?: boolean;
+  /** Whether a read-only connection may still create, read and delete the temporary consumer of a backup. */
+  allowsBackupConsumer?: boolean;
 }
 
 /** One replica of a Raft group, as reported by the group's leader. */

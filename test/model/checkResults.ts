@@ -78,6 +78,7 @@ function compareConsumers(backedUp: StreamBackupStates, restored: ObservedStream
     if (original === undefined) return inUse ? [] : [`consumer ${name} did not exist`];
     if (afterBackup === undefined || !isDeepStrictEqual(original, afterBackup)) return [];
     if (result.missingConsumers.includes(name)) return checkRecreatedPosition(original, actual, restored);
+    if (result.rolledBackConsumers?.includes(name)) return checkRolledBackPosition(original, actual, restored);
     if (wasResetToFirstMessage(original, actual, restored)) return [];
     const [saved, found] = [normalizePositions(original, restored), normalizePositions(actual, restored)];
     const expected = isFiltered ? allowFilterEffects(saved, found) : saved;
@@ -125,6 +126,24 @@ function checkRecreatedPosition(
   return expected === actual
     ? []
     : [`consumer ${original.name} was recreated to resume after ${actual}, not ${expected}`];
+}
+
+/** Checks that a consumer that was saved at its ack floor has its configuration, and delivers every later message. */
+function checkRolledBackPosition(
+  original: ObservedConsumer,
+  actual: ObservedConsumer,
+  restored: ObservedStream,
+): string[] {
+  const [saved, found] = [normalizePositions(original, restored), normalizePositions(actual, restored)];
+  // Without an acknowledgment, a server may report 0 as the ack floor instead of the start position.
+  const isPositionKnown = original.ack_floor.stream_seq > 0;
+  const [expectedSeq, actualSeq] = [saved.ack_floor.stream_seq, found.delivered.stream_seq];
+  const isAtFloor = isPositionKnown ? actualSeq === expectedSeq : actualSeq <= saved.delivered.stream_seq;
+  const changed = describeConsumerChanges({ ...found, config: original.config }, found, true);
+  return [
+    ...(isAtFloor ? [] : [`consumer ${original.name} was rolled back to ${actualSeq}, not ${expectedSeq}`]),
+    ...(changed === '' ? [] : [`consumer ${original.name}: ${changed}`]),
+  ];
 }
 
 /**

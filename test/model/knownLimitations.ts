@@ -135,8 +135,11 @@ const limitations: readonly Limitation[] = [
   },
 ];
 
-function isConvertedToV1({ origin, target }: DifferenceContext): boolean {
-  return hasArchiveV2(origin.version) && target !== undefined && !hasArchiveV2(target.version);
+/** An increment is merged into an archive that is written in the same way as a converted one. */
+function isConvertedToV1({ target, backedUp: { result } }: DifferenceContext): boolean {
+  return (
+    (result.format === 'v2' || result.increment !== undefined) && target !== undefined && !hasArchiveV2(target.version)
+  );
 }
 
 function isServer29({ version }: NatsServer): boolean {

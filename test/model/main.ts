@@ -9,17 +9,19 @@ const { values } = parseArgs({
     server: { type: 'string', multiple: true },
     target: { type: 'string', multiple: true },
     hazard: { type: 'string' },
+    chains: { type: 'boolean', default: false },
     quiet: { type: 'boolean', default: false },
   },
 });
 
 async function main(): Promise<void> {
-  const { server, target, quiet } = values;
+  const { server, target, chains, quiet } = values;
   const runOptions = {
     firstSeed: Number(values.seed),
     runs: Number(values.runs),
     servers: server,
     targets: target,
+    chains,
     quiet,
   };
   const faults = await runModels({ ...runOptions, hazard: parseHazard(values.hazard) }, (line) => console.log(line));

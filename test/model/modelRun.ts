@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { BackupRequest } from '../../src/engine';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../support/engine/engineRun';
 import type { NatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2 } from '../support/servers/tools';
@@ -37,6 +38,8 @@ export interface ModelReport {
   live: number;
   restores: number;
   refused: number;
+  /** Number of backups that were increments. */
+  increments?: number;
   faults: ModelFailure[];
 }
 
@@ -47,7 +50,9 @@ export interface ModelFailure {
   history: string[];
 }
 
-interface ModelStream extends OperationTarget {
+export interface ModelStream extends OperationTarget {
+  /** The configuration that the stream was created with. */
+  config: object;
   history: string[];
 }
 
@@ -76,28 +81,29 @@ export async function runModel({ seed, origin, targets, quiet }: ModelRunOptions
   }
 }
 
-async function createStreams(
+export async function createStreams(
   client: PlainClient,
   random: Random,
   prefix: string,
   minor: number,
+  overrides: object = {},
 ): Promise<ModelStream[]> {
   const streams: ModelStream[] = [];
   for (let streamNumber = random.between(1, 4); streamNumber > 0; streamNumber -= 1) {
     const stream = `${prefix}_${streamNumber}`;
-    const config = randomStreamConfig(random, stream, minor);
+    const config = { ...randomStreamConfig(random, stream, minor), ...overrides };
     const { error } = await client.sendRequest(`STREAM.CREATE.${stream}`, config);
     if (error !== undefined) continue;
     // Give each stream its own generator, so that concurrent changes are reproducible from the seed.
     const streamRandom = new Random(random.between(1, 2 ** 31));
     const ttl = 'allow_msg_ttl' in config;
     const history = [`make ${JSON.stringify(config)}`];
-    streams.push({ stream, client, random: streamRandom, minor, ttl, consumers: [], history });
+    streams.push({ stream, client, random: streamRandom, minor, ttl, consumers: [], config, history });
   }
   return streams;
 }
 
-async function applyRandomOperations(stream: ModelStream, steps: number, report: ModelReport): Promise<void> {
+export async function applyRandomOperations(stream: ModelStream, steps: number, report: ModelReport): Promise<void> {
   for (let step = 0; step < steps; step += 1) {
     stream.history.push(await applyRandomOperation(stream));
     report.steps += 1;
@@ -105,12 +111,13 @@ async function applyRandomOperations(stream: ModelStream, steps: number, report:
 }
 
 /** Backs up all streams, optionally while they are in use, and reads their state before and after. */
-async function backUp(
+export async function backUp(
   origin: NatsServer,
   streams: readonly ModelStream[],
   folder: string,
   inUse: boolean,
   report: ModelReport,
+  options: Partial<BackupRequest> = {},
 ): Promise<{ backedUp: Map<string, StreamBackupStates>; directory: string | undefined }> {
   const readStates = () => Promise.all(streams.map(({ client, stream }) => readObservedStream(client, stream)));
   const names = streams.map(({ stream }) => stream);
@@ -121,7 +128,7 @@ async function backUp(
     while (running) await applyRandomOperations(stream, 1, report);
   };
   const backup = runBackup(
-    backupRequest(plainSettings(origin.url), folder, { streams: names, parallel: 1 }),
+    backupRequest(plainSettings(origin.url), folder, { streams: names, parallel: 1, ...options }),
     createAbortSignal(),
   );
   const backgroundLoad = inUse ? Promise.all(streams.map(keepStreamBusy)) : undefined;
@@ -154,7 +161,7 @@ interface ModelRestore {
   filter: ModelFilter | undefined;
 }
 
-async function restoreAndCompare(
+export async function restoreAndCompare(
   { target, origin, directory, filter }: ModelRestore,
   backedUp: ReadonlyMap<string, StreamBackupStates>,
   streams: readonly ModelStream[],

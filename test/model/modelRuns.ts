@@ -5,6 +5,7 @@ import { startNatsServer, type NatsServer } from '../support/servers/natsServer'
 import { intermediateServerVersions, natsServerVersions } from '../support/servers/tools';
 import type { HazardKind } from '../soak/scenario';
 import { runBusyBucket } from './bucketRun';
+import { runChainModel } from './chainRun';
 import { runReplaceDuringElection, runBackupWithOfflineConsumer } from './clusterRuns';
 import { runModel, type ModelFailure, type ModelReport } from './modelRun';
 import { Random } from './random';
@@ -18,6 +19,8 @@ export interface ModelSuiteOptions {
   servers?: readonly string[] | undefined;
   /** Server versions to which each backup is restored. Default: the same version and one other, chosen by the seed. */
   targets?: readonly string[] | undefined;
+  /** Whether to take a series of incremental backups instead of one full backup. Default: false. */
+  chains?: boolean;
   /** Whether the streams are idle during the backup. */
   quiet: boolean;
   /**
@@ -52,7 +55,8 @@ export async function runModels(options: ModelSuiteOptions, log: (line: string) 
       const total = { runs: 0, steps: 0, backups: 0, live: 0, restores: 0, refused: 0, faults: 0 };
       for (let seed = options.firstSeed; seed < options.firstSeed + options.runs; seed += 1) {
         const reports = options.hazard === undefined ? [await runRandomStreams(servers, version, seed, options)] : [];
-        const hazard = options.hazard ?? (options.quiet ? undefined : hazardBySeed[seed % hazardBySeed.length]);
+        const hazard =
+          options.hazard ?? (options.quiet || options.chains ? undefined : hazardBySeed[seed % hazardBySeed.length]);
         if (hazard !== undefined) reports.push(await runHazard(servers, version, seed, hazard));
         for (const report of reports) {
           for (const fault of report.faults) log(formatFault(seed, fault));
@@ -79,7 +83,7 @@ async function runRandomStreams(
   const targets: NatsServer[] = [];
   for (const target of options.targets ?? pickTargetVersions(seed, version))
     targets.push(await servers.get('target', target));
-  return await runModel({ seed, origin, targets, quiet: options.quiet });
+  return await (options.chains ? runChainModel : runModel)({ seed, origin, targets, quiet: options.quiet });
 }
 
 async function runHazard(servers: ServerPool, version: string, seed: number, hazard: HazardKind): Promise<ModelReport> {

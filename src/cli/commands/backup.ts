@@ -11,13 +11,24 @@ const maxWindowBytes = 1024 ** 3;
 export async function runBackup(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   const { directory, streams, exclude, data, consumers, parallel, flags } = invocation;
   const { 'window-size': windowSize, 'metrics-file': metricsFile } = flags;
+  const [incremental, memoryStreams] = [flags.incremental === true, flags['memory-streams'] === true];
+  if (!data && (incremental || memoryStreams))
+    throw usageError(
+      `--${incremental ? 'incremental' : 'memory-streams'} saves messages, so it cannot be combined with --no-data.`,
+    );
+  const resolveSettings = async () => {
+    await loadKeys(invocation);
+    return {
+      ...(await resolveReadOnlySettings(invocation, signal)),
+      allowsBackupConsumer: incremental || memoryStreams,
+    };
+  };
   const request = {
     ...(windowSize !== undefined && { windowSize: readWindowSize(windowSize) }),
     metricsFile: metricsFile && resolveLocalPath(metricsFile, 'write', '--metrics-file'),
     context: await resolveBackupName(invocation),
-    resolveSettings: () => loadKeys(invocation).then(() => resolveReadOnlySettings(invocation, signal)),
     backupFolder: directory,
-    ...{ streams, exclude, data, consumers, parallel, workerFile },
+    ...{ streams, exclude, data, consumers, parallel, incremental, memoryStreams, resolveSettings, workerFile },
     checkMessages: flags.check === true,
     keepPartial: true,
     toolVersion: readVersion(),

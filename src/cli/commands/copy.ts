@@ -1,20 +1,30 @@
 import { dirname } from 'node:path';
-import { contextFolderName, copySet, forwardRunEvents } from '../../engine';
+import { contextFolderName, copySet, copyStandaloneSet, forwardRunEvents } from '../../engine';
 import { countOf, formatBytes, joinPath } from '../../engine/helpers';
 import { workerFile } from '../installation';
+import { loadKeys } from '../loadKeys';
 import { createEventLogger, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 import { usageError } from '../usageError';
 
 export async function runCopy(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
-  const { source = '', target = '' } = invocation;
+  const { source = '', target = '', flags } = invocation;
   await assertLocationFlagsApply(invocation, source);
   const request = { source, target, workerFile, removesLeftovers: true, acceptsExistingCopy: true };
-  const result = await forwardRunEvents(copySet(request, signal), createEventLogger(invocation));
+  if (flags.identity !== undefined && flags.full !== true)
+    throw usageError('The copy command uses --identity only with --full.');
+  if (flags.full === true) await loadKeys(invocation);
+  const run = flags.full === true ? copyStandaloneSet(request, signal) : copySet(request, signal);
+  const result = await forwardRunEvents(run, createEventLogger(invocation));
   const action = result.wasAlreadyCopied ? 'The copy already exists. Verified' : 'Copied and verified';
   const summary = `${action} ${countOf(result.files, 'file')} (${formatBytes(result.bytes)}): ${result.directory}`;
-  return { status: 'ok', details: [], summary, result };
+  return {
+    status: 'ok',
+    details: (result.ancestors ?? []).map((set) => `Also copied ${set}, which the increments need.`),
+    summary,
+    result,
+  };
 }
 
 /** Rejects flags that do not select the source, because the user may expect them to affect the copy's path. */

@@ -2,6 +2,7 @@ import { BackupError, isProcessFailure, toBackupError } from '../errors';
 import type { ArchiveFormat, ArchiveSummary, StreamConfig } from '../model';
 import { archiveTruncatedError } from './bytes/archiveErrors';
 import type { MessageObserver } from './bytes/messageObserver';
+import { SequenceRecorder } from './bytes/sequenceRecorder';
 import { NatsArchiveReader, natsArchiveMagic } from './v2/natsArchive';
 import { S2Decoder } from './s2/s2Stream';
 import { type ContentSummary, TarArchiveReader } from './v1/tarArchive';
@@ -51,10 +52,14 @@ export interface VerifierOptions {
    */
   sent?: Partial<StreamConfig>;
   observer?: MessageObserver | undefined;
+  /** Whether the summary includes `sequences`. Replaces `observer`. Default: false. */
+  recordsSequences?: boolean | undefined;
 }
 
 export function createArchiveVerifier(options: VerifierOptions = {}): ArchiveVerifier {
-  return new Verifier(options);
+  if (options.recordsSequences !== true) return new Verifier(options);
+  const recorder = new SequenceRecorder();
+  return new Verifier({ ...options, observer: recorder }, recorder);
 }
 
 interface ContentReader {
@@ -69,7 +74,10 @@ class Verifier implements ArchiveVerifier {
   private reader: ContentReader | undefined;
   private failure: BackupError | undefined;
 
-  constructor(private readonly options: VerifierOptions) {}
+  constructor(
+    private readonly options: VerifierOptions,
+    private readonly recorder?: SequenceRecorder,
+  ) {}
 
   get format(): ArchiveFormat | undefined {
     if (this.reader === undefined) return undefined;
@@ -97,7 +105,9 @@ class Verifier implements ArchiveVerifier {
       this.s2.end();
       if (this.reader === undefined) throw archiveTruncatedError('it is empty');
       const summary = this.reader.end();
-      return { ...summary, archiveBytes: this.archiveBytes, uncompressedBytes: this.uncompressedBytes };
+      const sequences = this.recorder?.end(summary.messages + (summary.uncounted ?? 0));
+      const { archiveBytes, uncompressedBytes } = this;
+      return { ...summary, archiveBytes, uncompressedBytes, ...(sequences && { sequences }) };
     });
   }
 

@@ -2,6 +2,7 @@ import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
 import { groupBy } from '../util/groupBy';
 import { mapYielding, EventLoopYielder } from '../util/eventLoopYielder';
 import { isStreamSelected } from '../util/streamSelection';
+import { Chains } from './chains';
 import { mergeHistoryLogs, type HistoryLog } from './historyLog';
 import { messageRangeOf, toVerifiedBackup, type CatalogSet, type RestorePoint } from './restorePoint';
 import { buildHistory, type StreamHistory } from './streamHistory';
@@ -38,14 +39,17 @@ export class Catalog {
   /** Time at which a backup last found none of its streams, in milliseconds since 1970, by stream name. */
   private readonly absences = new Map<string, number>();
 
-  private constructor(readonly input: CatalogInput) {
+  private constructor(
+    readonly input: CatalogInput,
+    readonly chains: Chains,
+  ) {
     this.regularSets = input.sets
       .filter((set) => set.safety === undefined && !this.isFuture(set))
       .sort((a, b) => b.started - a.started);
   }
 
   static async build(input: CatalogInput): Promise<Catalog> {
-    const catalog = new Catalog(input);
+    const catalog = new Catalog(input, await Chains.build(input.sets));
     const { sets, log, now } = input;
     const yielder = new EventLoopYielder();
     const points = new Map<string, RestorePoint[]>();
@@ -99,9 +103,10 @@ export class Catalog {
     return point.wasVerified && !this.isDamaged(point) && !this.isFuture(point.set);
   }
 
-  /** Returns whether a restore point has damaged files or has failed a drill. */
+  /** Returns whether a restore point or one that it needs is missing, has damaged files or has failed a drill. */
   isDamaged(point: RestorePoint): boolean {
-    return this.input.damaged.has(point) || this.input.drillFailures.has(point);
+    const isIntact = (each: RestorePoint) => !this.input.damaged.has(each) && !this.input.drillFailures.has(each);
+    return !isIntact(point) || !this.chains.hasIntactAncestors(point, isIntact);
   }
 
   /** Returns whether a set is not encrypted, or a backup with the same recipients has been decrypted. */

@@ -1,5 +1,5 @@
-import { dirname } from 'node:path';
-import { manifestName } from '../backupSet/layout/layout';
+import { basename, dirname } from 'node:path';
+import { dataFolder, manifestName } from '../backupSet/layout/layout';
 import { contextFolderName } from '../backupSet/layout/names';
 import { readStoredFingerprint } from '../backupSet/layout/storedFiles';
 import { detectSetChanges, type SetChanges } from '../backupSet/manifest/detectSetChanges';
@@ -31,6 +31,8 @@ export interface CatalogOptions {
   checksAllSets?: boolean;
   /** Directories of further sets whose files are checked. */
   alsoChecks?: ReadonlySet<string> | undefined;
+  /** Returns further sets whose files are checked. */
+  selectsChecked?: (catalog: Catalog) => CatalogSet[];
   /** The current time in milliseconds since 1970. Default: the system clock. */
   now?: number | undefined;
 }
@@ -40,6 +42,8 @@ interface CachedSet {
   stamp: string;
   content: Promise<{ set: CatalogSet; summary: SetSummary }>;
   changes?: SetChanges;
+  /** Streams whose archives were modified after their last verification. Only for a set that increments can continue. */
+  modifiedStreams?: ReadonlySet<string | undefined>;
 }
 
 /** Reads the catalog of a context from one location, without caching. Throws like {@link CatalogReader}. */
@@ -98,7 +102,7 @@ export class CatalogReader {
 
   /** Reads the catalog of a context from the sets in these directories. */
   async readSets(directories: Iterable<string>, context: string, options: CatalogOptions = {}): Promise<Catalog> {
-    const { signal, checksAllSets = false, alsoChecks, now = Date.now() } = options;
+    const { signal, checksAllSets = false, alsoChecks, selectsChecked, now = Date.now() } = options;
     // A set may have been deleted since it was found.
     const found = await mapSets([...directories], signal, (each) => this.readSet(each).catch(ignoreUnreadable));
     const sets = found.flatMap((each) => (each?.set.context === context ? [each.set] : []));
@@ -115,10 +119,16 @@ export class CatalogReader {
     for (;;) {
       const catalog = await Catalog.build(input);
       const previousDamagedCount = damaged.size;
-      const due = [...requested, ...catalog.findReferencedSets()].filter((set) => unchecked.delete(set));
+      const used = [...requested, ...catalog.findReferencedSets(), ...(selectsChecked?.(catalog) ?? [])];
+      const due = [...used, ...catalog.chains.findNeededSets(used).keys()].filter((set) => unchecked.delete(set));
       for (const point of (await mapSets(due, signal, (set) => this.findDamagedPoints(set))).flat()) damaged.add(point);
       if (damaged.size === previousDamagedCount) return catalog;
     }
+  }
+
+  /** Returns whether the last check of a restore point's set found its archive modified and not verified since. */
+  isModifiedSinceVerification({ set, stream }: RestorePoint): boolean {
+    return this.cache.get(set.directory)?.modifiedStreams?.has(stream) ?? false;
   }
 
   /** Releases the cached data of all sets except those in these directories. */
@@ -138,12 +148,17 @@ export class CatalogReader {
     return await content;
   }
 
-  private async findDamagedPoints({ directory, points }: CatalogSet): Promise<RestorePoint[]> {
+  private async findDamagedPoints({ directory, points, chainDepth }: CatalogSet): Promise<RestorePoint[]> {
     const cached = this.cache.get(directory);
     const changes = await detectSetChanges(directory, cached?.changes).catch(ignoreUnreadable);
     if (changes === undefined) return points;
     if (cached !== undefined) cached.changes = changes;
-    const { damage } = assessSet(directory, changes, await this.verifications.read(directory, 'failures'));
+    const needsSuccesses = chainDepth !== undefined && changes.unverified.size > 0;
+    const verifications = await this.verifications.read(directory, needsSuccesses ? 'all' : 'failures');
+    const { damage, unverified } = assessSet(directory, changes, verifications);
+    const modified = needsSuccesses ? [...unverified.keys()] : [];
+    const streamOf = (path: string) => changes.streamOf(`${dataFolder}/${basename(dirname(path))}`);
+    if (cached !== undefined) cached.modifiedStreams = new Set(modified.map(streamOf));
     // Invalidate the cache entry of a damaged set. If its manifest has no stream states, they were read from
     // `backup.json` files, which may be repaired later.
     if (damage.size > 0 && cached !== undefined) cached.stamp = '';

@@ -1,6 +1,7 @@
 import { dataFolder } from '../backupSet/layout/layout';
 import { isPartial } from '../backupSet/manifest/isPartial';
 import type { Manifest, ManifestStream } from '../backupSet/manifest/manifest';
+import { listChainPoints } from '../backupSet/read/ancestorFinder';
 import { readBackupJson } from '../backupSet/read/backupJson';
 import type { JsonObject } from '../model';
 import { joinPath } from '../storage/address';
@@ -31,6 +32,7 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
     scope: decodeScope(options),
     mayLackStreams: manifest.mayLackStreams !== undefined,
     failures: new Map(manifest.streams.flatMap(({ name, error }) => (error === undefined ? [] : [[name, error]]))),
+    ...(manifest.chain && { chainDepth: manifest.chain.depth }),
     points: [],
   };
   const fileCounts = new Map<string, number>();
@@ -41,8 +43,10 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
   const savedStreams = manifest.streams.filter(
     ({ outcome }) => outcome === 'backedUp' || outcome === 'configurationOnly',
   );
+  const chainPoints = listChainPoints(directory, manifest);
   set.points = await inParallel(savedStreams, maxConcurrentReads, async (entry): Promise<RestorePoint> => {
-    const { name: stream, takenAt = started, folder } = entry;
+    const { name: stream, takenAt = started, folder, increment } = entry;
+    const reference = chainPoints.get(stream)?.reference;
     const isListed = fileCounts.get(`${dataFolder}/${folder}`) === filesPerStream;
     return {
       ...{ set, stream, takenAt, time: Date.parse(takenAt) },
@@ -50,6 +54,8 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
       consumers: options['consumers'] === false ? undefined : entry.consumers + entry.missingConsumers.length,
       isComplete: !isPartial(entry) && entry.notRestorable === undefined,
       wasVerified: folder === undefined || (entry.verified && isListed),
+      ...(reference && { reference }),
+      ...(increment && { parent: increment.parent }),
     };
   });
   return set;

@@ -1,3 +1,4 @@
+import type { ParentReference } from '../backupSet/manifest/manifest';
 import type { PlainError } from '../errors';
 import type { MessageRange, SafetyReason, VerifiedBackup } from '../results/recoveryResults';
 import { numberOf } from '../nats/api/replies';
@@ -25,6 +26,8 @@ export interface CatalogSet {
   scope: BackupScope;
   /** ID of the recipients that the archives are encrypted to. Undefined if they are not encrypted. */
   recipientsId: string | undefined;
+  /** See `Manifest.chain`. Absent unless increments may continue the set. */
+  chainDepth?: number;
   /** Whether the set may omit a stream of its scope without a failure, because the listing was unreliable. */
   mayLackStreams: boolean;
   /** Errors of the requested streams that were not saved or only in part, by stream name. */
@@ -51,6 +54,10 @@ export interface RestorePoint {
   isComplete: boolean;
   /** Whether the archive was verified while it was written. */
   wasVerified: boolean;
+  /** The value with which an increment refers to this restore point. Absent if none can continue it. */
+  reference?: ParentReference;
+  /** The restore point that this one continues. Absent for a full backup. */
+  parent?: ParentReference;
 }
 
 /** A restore point that has messages. */

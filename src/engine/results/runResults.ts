@@ -39,6 +39,15 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
    * Whether the archive was verified to its last record. `compared` shows whether it matches what the server announced.
    */
   verified: boolean;
+  /**
+   * Present if only the changes since an earlier backup were saved. `messages` is the number of new messages. The
+   * stream's `messages` and `bytes` still cover the entire stream.
+   */
+  increment?: { messages: number };
+  /** Consumers that were saved at their ack floor because they had unacknowledged messages. Absent if there are none. */
+  rolledBackConsumers?: string[];
+  /** Reason why the stream got a full backup, although an increment was requested. */
+  fullBecause?: string;
   /** Reason why no server can restore the intact archive as is, and the workaround. Absent if it is restorable. */
   notRestorable?: string;
   /** Description of a check that was skipped for lack of permission, although the backup is complete. */
@@ -252,6 +261,8 @@ export interface ExtractToStoreResult {
 }
 
 export interface CopyBackupResult {
+  /** Copies of the sets that the set's increments need and that the target lacked. Absent if there are none. */
+  ancestors?: string[];
   /** Absolute path of the copy. Every file in it was read back and verified. */
   directory: string;
   files: number;

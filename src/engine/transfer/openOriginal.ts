@@ -8,7 +8,7 @@ import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/abort';
 import { EventLoopYielder } from '../util/eventLoopYielder';
 import { openArchiveBytes } from './archiveStream';
-import type { RewriteTask } from './threads/rewriteTask';
+import type { VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
 
 /** Share of a rewrite's progress that the verification of the original accounts for. */
@@ -39,13 +39,13 @@ class ContentIndexer extends MessageIndexer {
 }
 
 /**
- * Verifies and indexes the archive of a rewrite. Reports the verification and all later passes as a single run through
+ * Verifies and indexes the archive of a rewrite or merge. Reports the verification and all later passes as a single run through
  * the file, so that progress never goes backward.
  *
  * @throws The same errors as {@link transferVerify}.
  */
 export async function openOriginal(
-  task: RewriteTask,
+  task: Omit<VerifyTask, 'kind'>,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
   workerFile: string,

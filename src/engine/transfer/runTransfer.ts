@@ -2,6 +2,7 @@ import { RateLimiter, type TransferProgress } from '../progress';
 import type { BackupReceiver } from './backup/backupReceiver';
 import type { TaskContext } from './buckets/taskContext';
 import { runDrillTask } from './drill/runDrillTask';
+import { transferReadStream } from './increment/transferReadStream';
 import type { MessageReader } from './messageReader';
 import type { RestoreSender } from './restoreSender';
 import { runBucketTask } from './runBucketTask';
@@ -10,8 +11,10 @@ import { transferRewrite } from './transferRewrite';
 import { appendTail } from './tail/appendTail';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import { transferCopy } from './transferCopy';
+import { transferExport } from './transferExport';
 import { transferExtract } from './transferExtract';
 import { transferHash } from './transferHash';
+import { transferMerge } from './transferMerge';
 import type { TransferResult, TransferTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
 import type { WriteOutput } from './threads/workerPool';
@@ -50,6 +53,10 @@ export async function runTransfer(
         return await thread.backups.receive(task, progress, signal);
       case 'tail':
         return await appendTail(task, thread.connections, signal);
+      case 'readStream':
+        return await transferReadStream(task, thread.connections, progress, signal);
+      case 'merge':
+        return await transferMerge(task, progress, signal, thread.workerFile);
       case 'verify':
         return await transferVerify(task, progress, signal, { workerFile: thread.workerFile });
       case 'restore':
@@ -66,6 +73,8 @@ export async function runTransfer(
       case 'copy':
         await transferCopy(task, progress, signal);
         return undefined;
+      case 'export':
+        return await transferExport(task, progress, signal);
       case 'generateKey':
       case 'deriveRecipients':
       case 'proveKey':

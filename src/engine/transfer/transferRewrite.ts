@@ -1,11 +1,8 @@
-import { availableParallelism } from 'node:os';
 import { highestSequence } from '../archive/bytes/limits';
 import { BucketRenamer } from '../archive/change/bucketRenamer';
 import { createMessageFilter, keepsEntireRange } from '../archive/change/messageFilter';
 import type { MessageBatches } from '../archive/messages/messageSource';
-import type { LastMessage, StreamContent, WriteBytes } from '../archive/write/streamContent';
-import { writeArchiveV1 } from '../archive/write/writeArchiveV1';
-import { writeArchiveV2 } from '../archive/write/writeArchiveV2';
+import type { LastMessage, StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
 import { BackupError } from '../errors';
@@ -15,10 +12,7 @@ import type { TransferProgress } from '../progress';
 import { isServerTime, parseTimeToNanoseconds } from '../util/serverTime';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
 import { openOriginal, type OriginalArchive } from './openOriginal';
-import { writeVerifiedCopy } from './writeVerifiedCopy';
-
-/** Minimum uncompressed size at which verifying the copy takes much longer than starting a thread for it. */
-const minThreadedVerificationBytes = 128 * 1024 * 1024;
+import { countPasses, writeStreamCopy } from './writeVerifiedCopy';
 
 /**
  * Verifies an archive, and writes and verifies a changed copy. A second thread does the latter for a large archive.
@@ -41,7 +35,7 @@ export async function transferRewrite(
   let firstDroppedSeq: bigint | undefined;
   async function* readChangedMessages(): MessageBatches {
     dropped = 0;
-    for await (const batch of original.readMessages(format === 'v1' ? 1 : 2)) {
+    for await (const batch of original.readMessages(countPasses(format))) {
       const kept = batch.filter(isKept);
       dropped += batch.length - kept.length;
       if (dropped > 0) firstDroppedSeq ??= batch.find((message, index) => message !== kept[index])?.seq;
@@ -59,11 +53,8 @@ export async function transferRewrite(
       config: renamer?.renameConsumer(each.config) ?? each.config,
     })),
   };
-  const writeArchive = format === 'v1' ? writeArchiveV1 : writeArchiveV2;
-  const usesThread = summary.uncompressedBytes >= minThreadedVerificationBytes && availableParallelism() > 1;
-  const produce = (write: WriteBytes) => writeArchive(content, write);
-  const target = { ...task, isEncrypted: await shouldEncryptCopy(task) };
-  const { copy, state } = await writeVerifiedCopy(target, usesThread ? workerFile : undefined, produce);
+  const target = { ...task, format, isEncrypted: await shouldEncryptCopy(task), inputBytes: summary.uncompressedBytes };
+  const { copy, state } = await writeStreamCopy(target, content, workerFile);
   assertNothingLost(task, { ...summary, lastSeq: content.last.seq }, copy.summary, dropped);
   // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
   copy.summary.exact ||= summary.exact;

@@ -17,6 +17,8 @@ import { progressIntervalMs } from './threads/workerProtocol';
 
 interface VerifyOptions {
   observer?: MessageObserver;
+  /** Receives the decrypted archive. The bytes are valid only during the call. */
+  onChunk?: (bytes: Uint8Array) => void;
   /** Worker script. If set, a large archive is hashed on a separate thread. */
   workerFile?: string;
 }
@@ -32,12 +34,17 @@ export async function transferVerify(
   task: VerifyTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
-  { observer, workerFile }: VerifyOptions = {},
+  { workerFile, ...observers }: VerifyOptions = {},
 ): Promise<VerifyTaskResult> {
+  if (task.isIncrement === true)
+    throw new BackupError(
+      'internal',
+      `${task.archivePath} is an increment, and was about to be read without its base.`,
+    );
   const identity = await readFileIdentity(task.archivePath);
   const hash = await createArchiveHash(identity.size, workerFile);
   try {
-    const summary = await verifyAndHashArchive(task, { identity, hash, observer }, emit, signal);
+    const summary = await verifyAndHashArchive(task, { identity, hash, ...observers }, emit, signal);
     const sha256 = await hash.digest();
     checkHash(task, sha256);
     checkConfigurations(summary);
@@ -52,7 +59,7 @@ export async function transferVerify(
 
 async function verifyAndHashArchive(
   task: VerifyTask,
-  { identity, hash, observer }: { identity: FileIdentity; hash: Sha256; observer: MessageObserver | undefined },
+  { identity, hash, observer, onChunk }: VerifyOptions & { identity: FileIdentity; hash: Sha256 },
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
 ): Promise<ArchiveSummary> {
@@ -70,6 +77,7 @@ async function verifyAndHashArchive(
     emit({ stream: task.stream, phase: 'verify', ...progress });
   };
   for await (const bytes of archive.chunks) {
+    onChunk?.(bytes);
     for (let at = 0; at < bytes.length;) {
       at = verifier.writeChunk(bytes, at);
       if (!yieldTimer.checkAndResetIfDue()) continue;

@@ -1,15 +1,43 @@
 import { closeSync, openSync } from 'node:fs';
-import type { WriteBytes } from '../archive/write/streamContent';
+import { availableParallelism } from 'node:os';
+import type { StreamContent, WriteBytes } from '../archive/write/streamContent';
+import { writeArchiveV1 } from '../archive/write/writeArchiveV1';
+import { writeArchiveV2 } from '../archive/write/writeArchiveV2';
 import { readFileIdentity } from '../disk/archiveFile';
 import { exclusiveCreateFlags, privateFileMode } from '../disk/privateFile';
 import { createKeyForFile } from '../encryption/fileKeys';
-import type { JsonObject } from '../model';
+import type { ArchiveFormat, JsonObject } from '../model';
 import { startCopySink, withWriteErrors } from './threads/copySink';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
 import { removeNullFields } from './transferVerify';
 
+/** Minimum uncompressed size at which verifying the copy takes much longer than starting a thread for it. */
+const minThreadedVerificationBytes = 128 * 1024 * 1024;
+
+type CopyFile = Pick<RewriteTask, 'path' | 'stream' | 'sent'> & { isEncrypted?: boolean };
+
+/** Returns how often writing an archive reads its messages. */
+export function countPasses(format: ArchiveFormat): number {
+  return format === 'v1' ? 1 : 2;
+}
+
 /**
- * Creates the file `task.path`, and verifies and hashes the archive that `produce` writes to it. The file is temporary
+ * Writes a stream like {@link writeVerifiedCopy}, with a second thread if it is large.
+ *
+ * @param target.inputBytes Uncompressed size of the archives that the content comes from.
+ */
+export async function writeStreamCopy(
+  target: CopyFile & { format: ArchiveFormat; inputBytes: number },
+  content: StreamContent,
+  workerFile: string,
+): ReturnType<typeof writeVerifiedCopy> {
+  const writeArchive = target.format === 'v1' ? writeArchiveV1 : writeArchiveV2;
+  const usesThread = target.inputBytes >= minThreadedVerificationBytes && availableParallelism() > 1;
+  return await writeVerifiedCopy(target, usesThread ? workerFile : undefined, (write) => writeArchive(content, write));
+}
+
+/**
+ * Creates the file at `path`, and verifies and hashes the archive that `produce` writes to it. The file is temporary
  * and therefore not flushed; the upload or extraction that reads it compares the hash. An encrypted copy can be
  * decrypted only by this process.
  *
@@ -18,7 +46,7 @@ import { removeNullFields } from './transferVerify';
  * @throws BackupError `diskFull`, `fileAccess`; `internal` if the archive fails verification; any error from `produce`
  */
 export async function writeVerifiedCopy(
-  { path, stream, sent, isEncrypted }: RewriteTask & { isEncrypted?: boolean },
+  { path, stream, sent, isEncrypted }: CopyFile,
   workerFile: string | undefined,
   produce: (write: WriteBytes) => Promise<JsonObject>,
 ): Promise<Pick<RewriteTaskResult, 'copy' | 'state'>> {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
-import { createEmptyStreamResult } from '../../../src/engine/jobs/backup/backupStreams';
+import { createEmptyStreamResult } from '../../../src/engine/jobs/backup/common/backupStreams';
 import { compareWithServer } from '../../../src/engine/jobs/backup/compareWithServer';
 import { ServerWatch } from '../../../src/engine/jobs/run/serverWatch';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';

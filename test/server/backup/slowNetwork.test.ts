@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
+import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';

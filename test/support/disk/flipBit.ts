@@ -7,7 +7,7 @@ import { join } from 'node:path';
  */
 export function flipBit(set: string, stream: string): void {
   const folder = join(set, 'data', stream);
-  const path = join(folder, readdirSync(folder).find((name) => name.startsWith('stream.')) ?? '');
+  const path = join(folder, readdirSync(folder).find((name) => name.includes('.s2')) ?? '');
   const { atime, mtimeMs } = statSync(path);
   const bytes = readFileSync(path);
   const middle = bytes.length >> 1;

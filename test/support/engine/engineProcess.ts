@@ -5,7 +5,7 @@ import type { ErrorCode } from '../../../src/engine/errors';
 import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStream';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import type { BackupResult, RestoreResult, VerifyResult } from '../../../src/engine/results/runResults';
-import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
+import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
 import type { VerifyRequest } from '../../../src/engine/jobs/verify/verifyRequest';
 
 export type EngineCommand =

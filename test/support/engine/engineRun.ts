@@ -7,7 +7,7 @@ import type { ConnectionSettings } from '../../../src/engine/model';
 import type { RunEvent } from '../../../src/engine/progress';
 import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../../src/engine/results/runResults';
 import { repositoryRoot } from '../servers/tools';
-import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
+import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
 
 const neverAborted = new AbortController().signal;
 

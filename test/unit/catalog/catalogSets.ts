@@ -79,7 +79,7 @@ export async function writeSet(
     const [entry] = buildManifestContent([name], data ? {} : { [name]: 'configurationOnly' }).streams;
     if (data) {
       const folder = await set.createStreamFolder(name);
-      set.addDataFile(name, writeBackupJson(folder, { config, state }, false));
+      set.addDataFile(name, writeBackupJson(folder, { config, state }, { shouldFlush: false }));
       const archive = await openArchiveFile(folder);
       archive.write(setOptions.archive ?? archiveBytes);
       set.addDataFile(name, await archive.finish('v1'));

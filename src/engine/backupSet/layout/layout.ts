@@ -2,6 +2,9 @@ import type { ArchiveFormat } from '../../model';
 
 export const manifestName = 'manifest.json';
 export const backupJsonName = 'backup.json';
+/** Takes the place of `backup.json` in an increment, so that the NATS CLI cannot restore it as a complete stream. */
+export const incrementJsonName = 'increment.json';
+const incrementArchiveName = 'increment.arc.s2';
 
 /** Folder that contains one subfolder per stream and nothing else, as `nats account restore` requires. */
 export const dataFolder = 'data';
@@ -46,13 +49,19 @@ export const archiveNames: Record<ArchiveFormat, string> = { v1: 'stream.tar.s2'
 export const encryptedSuffix = '.age';
 
 /** Every name that the archive in a stream's folder can have. */
-export const archiveFileNames: readonly string[] = Object.values(archiveNames).flatMap((name) => [
-  name,
-  name + encryptedSuffix,
-]);
+export const archiveFileNames: readonly string[] = [...Object.values(archiveNames), incrementArchiveName].flatMap(
+  (name) => [name, name + encryptedSuffix],
+);
 
-export function archiveFileNameOf(format: ArchiveFormat, isEncrypted: boolean): string {
-  return archiveNames[format] + (isEncrypted ? encryptedSuffix : '');
+/** The content of an archive file: a complete stream in one of the formats, or an increment, which is always V2. */
+export type ArchiveKind = ArchiveFormat | 'increment';
+
+export function archiveFileNameOf(kind: ArchiveKind, isEncrypted: boolean): string {
+  return (kind === 'increment' ? incrementArchiveName : archiveNames[kind]) + (isEncrypted ? encryptedSuffix : '');
+}
+
+export function isIncrementFileName(name: string): boolean {
+  return name === incrementJsonName || name.replace(encryptedSuffix, '') === incrementArchiveName;
 }
 
 /** Name of the file that marks a set in object storage as written by this product. The manifest does not list it. */

@@ -9,6 +9,7 @@ import {
   configFolder,
   dataFolder,
   isConfigurationFileName,
+  isIncrementFileName,
   isSetFolderName,
   isSystemFolderName,
   manifestName,
@@ -149,7 +150,12 @@ export async function readListedSize({ path, objects }: FolderListing, name: str
 
 /** Returns whether a folder appears to hold one stream's data, complete or not. */
 export function isStreamFolder(listing: FolderListing): boolean {
-  return listing.hasBackupJson || listing.archives.length > 0;
+  return listing.hasBackupJson || listing.archives.length > 0 || isIncrementFolder(listing);
+}
+
+/** Returns whether a folder has a file of an increment. */
+export function isIncrementFolder({ files }: FolderListing): boolean {
+  return files.some(isIncrementFileName);
 }
 
 /** Returns whether a folder has the name or the subfolders of a backup set, with or without a manifest. */

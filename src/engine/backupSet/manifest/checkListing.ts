@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../errors';
 import type { FileProblem } from './checkFiles';
-import { backupJsonName, configFolder, dataFolder, manifestName } from '../layout/layout';
+import { configFolder, manifestName } from '../layout/layout';
 import {
   isEmptyFolder,
   isStreamFolder,
@@ -9,7 +9,7 @@ import {
   listOptionalFolder,
   listSubfolders,
 } from '../layout/listFolder';
-import type { Manifest, ManifestStream } from './manifest';
+import { dataFilesOf, type Manifest, type ManifestStream } from './manifest';
 import { assignStreamFileNameParts, parseConfigurationFileName, streamFileName } from '../layout/names';
 import { joinPath } from '../../storage/address';
 
@@ -37,16 +37,17 @@ export async function findUnlistedFiles({ streams, files }: Manifest): Promise<B
  * @param part The stream's escaped name, as used in file names.
  */
 function describeUnlistedFiles(
-  { name, outcome, folder, configurations }: ManifestStream,
+  stream: ManifestStream,
   part: string,
   listed: ReadonlySet<string>,
   configurationCounts: ReadonlyMap<string, number>,
 ): string[] {
+  const { name, outcome, folder, configurations } = stream;
   const streamConfigPath = `${configFolder}/${streamFileName(part)}`;
   const isSaved = outcome === 'backedUp' || outcome === 'configurationOnly';
   const required = [
     ...(isSaved ? [streamConfigPath] : []),
-    ...(folder === undefined ? [] : [`${dataFolder}/${folder}/${backupJsonName}`]),
+    ...(folder === undefined ? [] : [dataFilesOf({}, stream).json]),
   ];
   const missing = required.filter((path) => !listed.has(path));
   const count = configurationCounts.get(part) ?? 0;

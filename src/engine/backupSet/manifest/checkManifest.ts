@@ -5,6 +5,7 @@ import {
   newestManifestVersion,
   type Manifest,
   type ManifestFileEntry,
+  type ManifestIncrement,
   type ManifestStream,
   type SetEncryption,
 } from './manifest';
@@ -34,6 +35,7 @@ export async function checkManifest(value: JsonObject, path: string): Promise<Ma
   }
   const server = root.get('server');
   const encryption = root.find('encryption');
+  const chain = root.find('chain');
   const manifest: Manifest = {
     tool: { name: root.get('tool').get('name').text(), version: root.get('tool').get('version').text() },
     context: root.get('context').text(),
@@ -51,6 +53,7 @@ export async function checkManifest(value: JsonObject, path: string): Promise<Ma
     // unreadable.
     ...optionalProperty('safety', root.find('safety')?.text() as Manifest['safety']),
     ...optionalProperty('encryption', encryption && parseEncryption(encryption)),
+    ...optionalProperty('chain', chain && { depth: chain.get('depth').count() }),
     files: await root.get('files').readLongList(parseManifestFile),
   };
   await root.get('streams').assertDistinct(manifest.streams, ({ name }) => name);
@@ -66,6 +69,7 @@ function parseEncryption(encryption: JsonMember): SetEncryption {
   };
 }
 
+const sha256Pattern = /^[0-9a-f]{64}$/;
 const outcomes: readonly ManifestStream['outcome'][] = ['backedUp', 'configurationOnly', 'failed', 'cancelled'];
 
 function parseManifestStream(stream: JsonMember): ManifestStream {
@@ -73,6 +77,7 @@ function parseManifestStream(stream: JsonMember): ManifestStream {
   const outcome = stream.get('outcome').oneOf(outcomes);
   const folder = outcome === 'backedUp' ? stream.get('folder').fileName() : undefined;
   const name = stream.get('name');
+  const increment = stream.find('increment');
   return {
     // A stream that was not backed up may have been requested by an invalid name. That name is never used for a
     // restore.
@@ -82,6 +87,8 @@ function parseManifestStream(stream: JsonMember): ManifestStream {
     ...optionalProperty('folder', folder),
     ...optionalProperty('configurations', stream.find('configurations')?.count()),
     ...optionalProperty('format', stream.find('format')?.oneOf<ArchiveFormat>(['v1', 'v2'])),
+    ...optionalProperty('created', stream.find('created')?.text()),
+    ...optionalProperty('increment', increment && parseIncrement(increment)),
     messages: stream.get('messages').count(),
     bytes: stream.get('bytes').count(),
     firstSeq: String(stream.get('firstSeq').sequence()),
@@ -98,7 +105,20 @@ function parseManifestStream(stream: JsonMember): ManifestStream {
     ...optionalProperty('compared', stream.find('compared')?.oneOf<Compared>(['equal', 'differs', 'notCompared'])),
     ...optionalProperty('notComparedBecause', stream.find('notComparedBecause')?.text()),
     ...optionalProperty('differsBecause', stream.find('differsBecause')?.text()),
+    ...optionalProperty(
+      'rolledBackConsumers',
+      stream.find('rolledBackConsumers')?.list((each) => each.text()),
+    ),
     missingConsumers: stream.get('missingConsumers').list(parseConsumerSnapshot),
+  };
+}
+
+function parseIncrement(increment: JsonMember): ManifestIncrement {
+  const parent = increment.get('parent');
+  return {
+    messages: increment.get('messages').count(),
+    after: increment.get('after').count(),
+    parent: { started: parent.get('started').time(), sha256: parent.get('sha256').textMatching(sha256Pattern) },
   };
 }
 
@@ -135,7 +155,7 @@ function parseManifestFile(file: JsonMember): ManifestFileEntry {
   return {
     path: file.get('path').path(),
     size: file.get('size').count(),
-    sha256: file.get('sha256').textMatching(/^[0-9a-f]{64}$/),
+    sha256: file.get('sha256').textMatching(sha256Pattern),
   };
 }
 

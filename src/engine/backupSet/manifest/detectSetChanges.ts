@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../errors';
 import { mapYielding, EventLoopYielder } from '../../util/eventLoopYielder';
-import { backupJsonName, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
+import { dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
 import { checkFiles, type FileProblem } from './checkFiles';
 import type { Manifest } from './manifest';
 import { readManifest } from './manifestFile';
@@ -144,7 +144,7 @@ async function findUnverifiedArchives(
   for (const { path, size } of files) {
     await yielder.yieldIfDue();
     const folder = path.slice(0, path.lastIndexOf('/'));
-    if (!verified.has(folder) || path === `${folder}/${backupJsonName}`) continue;
+    if (!verified.has(folder) || path.endsWith('.json')) continue;
     const reason =
       size > maxHashedFileBytes && isModifiedAfterBackup(path)
         ? modifiedReason

@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../errors';
 import type { ArchiveFormat, ConsumerSnapshot, JsonObject } from '../../model';
+import { archiveFileNameOf, backupJsonName, dataFolder, incrementJsonName } from '../layout/layout';
 import type { SafetyReason } from '../../results/recoveryResults';
 import type { ComparedArchive } from '../../results/runResults';
 
@@ -7,10 +8,12 @@ import type { ComparedArchive } from '../../results/runResults';
 export const manifestKind = 'jetstream-backup-set';
 
 /** Newest format version. Increment it if an older reader would misread the new format. */
-export const newestManifestVersion = 2;
+export const newestManifestVersion = 3;
 
 /** Returns the lowest format version that can describe a set, so that older releases read as many sets as possible. */
-export function manifestVersionOf({ encryption }: Manifest): number {
+export function manifestVersionOf({ encryption, chain }: Manifest): number {
+  // The base of a chain needs this version too, because older releases prune only the sets that they can read.
+  if (chain !== undefined) return 3;
   return encryption === undefined ? 1 : 2;
 }
 
@@ -19,6 +22,23 @@ export interface SetEncryption {
   format: 'age';
   /** The public keys, sorted. */
   recipients: string[];
+}
+
+/** Identifies a stream's restore point in another set of the same folder, whatever that set's name. */
+export interface ParentReference {
+  /** Start time of the set, exactly as in its manifest. */
+  started: string;
+  /** SHA-256 of the archive. */
+  sha256: string;
+}
+
+/** How an increment continues its parent. */
+export interface ManifestIncrement {
+  /** Number of messages in the increment's own archive. */
+  messages: number;
+  /** The archive has the live messages above this sequence, and the parent has the others. */
+  after: number;
+  parent: ParentReference;
 }
 
 export type StreamOutcome = 'backedUp' | 'configurationOnly' | 'failed' | 'cancelled';
@@ -33,7 +53,12 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   folder?: string;
   /** Number of files in `config/` for the stream and its consumers. Absent in older sets. */
   configurations?: number;
+  /** Format of the archive. For an increment, the format of its base. */
   format?: ArchiveFormat;
+  /** Creation time of the stream. Present only in a set with `chain`. */
+  created?: string;
+  /** Present for an increment. The counts and sequences then describe the stream, and the sizes its own archive. */
+  increment?: ManifestIncrement;
   messages: number;
   bytes: number;
   firstSeq: string;
@@ -51,6 +76,8 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   sample?: JsonObject;
   /** Reason why no server can restore the archive without modification, even though the archive is intact. */
   notRestorable?: string;
+  /** Consumers that were saved at their ack floor, because a temporary consumer read the stream. */
+  rolledBackConsumers?: string[];
   /** Consumers that the server left out of the snapshot (nats-server#7829). */
   missingConsumers: ConsumerSnapshot[];
 }
@@ -81,6 +108,21 @@ export interface Manifest {
   safety?: SafetyReason;
   /** Absent if the archives are not encrypted. */
   encryption?: SetEncryption;
+  /**
+   * Present if increments may continue the set. `depth` is the number of incremental runs since the oldest base that the
+   * set needs, and 0 if it needs no other set.
+   */
+  chain?: { depth: number };
   /** Every file of the set except the manifest, `.gitignore` and `.gitattributes`. */
   files: ManifestFileEntry[];
+}
+
+/** Returns the paths of a stream's two data files, relative to the set. */
+export function dataFilesOf(
+  { encryption }: Pick<Manifest, 'encryption'>,
+  { folder, format = 'v1', increment }: ManifestStream,
+): { archive: string; json: string } {
+  const archive = archiveFileNameOf(increment ? 'increment' : format, encryption !== undefined);
+  const json = increment ? incrementJsonName : backupJsonName;
+  return { archive: `${dataFolder}/${folder}/${archive}`, json: `${dataFolder}/${folder}/${json}` };
 }

@@ -38,9 +38,10 @@ export async function readManifest(folder: string): Promise<Manifest> {
 }
 
 function serializeManifestStream(stream: ManifestStream): JsonObject {
-  const { missingConsumers, error, ...rest } = stream;
+  const { missingConsumers, error, increment, ...rest } = stream;
   return {
     ...rest,
+    ...(increment && { increment: { ...increment, parent: { ...increment.parent } } }),
     ...(error === undefined ? {} : { error: { ...error } }),
     missingConsumers: missingConsumers.map(({ name, config, position }) => {
       const { delivered, ackFloor, ...counts } = position;

@@ -14,6 +14,8 @@ export interface SetSummary {
   withoutConsumers?: true;
   /** Present if the archives are encrypted. */
   encryption?: Manifest['encryption'];
+  /** Number of streams that were saved as increments. Absent if there are none. */
+  increments?: number;
   /** Number of requested streams by outcome. */
   outcomes: Record<StreamOutcome, number>;
   /** Number of backed-up streams that were verified while they were written. */
@@ -46,6 +48,7 @@ export function summarizeManifest({
     summary.bytes += stream.bytes;
     summary.archiveBytes += stream.archiveBytes;
   }
+  const increments = streams.filter(({ increment }) => increment !== undefined).length;
   return {
     context,
     started,
@@ -53,6 +56,7 @@ export function summarizeManifest({
     serverVersion: server.version,
     outcomes,
     ...summary,
+    ...(increments > 0 && { increments }),
     ...(safety && { safety }),
     ...(encryption && { encryption }),
     ...(options['consumers'] === false && { withoutConsumers: true }),

@@ -5,7 +5,7 @@ import { checkFieldType, typeNames } from '../../config/fields/fieldTypes';
 import { newestKnownVersion } from '../../config/fields/serverFields';
 import { withoutNullFields } from '../../config/fields/withoutNullFields';
 import { BackupError } from '../../errors';
-import type { JsonObject, StreamConfig } from '../../model';
+import type { JsonObject, StoredSequences, StreamConfig } from '../../model';
 import { describeInvalidName } from '../../util/existingName';
 import { parseReplyJson, stringifyJson } from '../../util/json/losslessJson';
 import { fileError } from '../../disk/fileError';
@@ -16,6 +16,7 @@ import { parseJsonObject } from '../../disk/readJson';
 import { isObject } from '../../util/isObject';
 import { joinPath } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
+import { encodeStoredSequences } from './storedSequences';
 
 /** Maximum size of a `backup.json`. The state can list millions of deleted sequences. */
 const maxBackupJsonBytes = 64 * 1024 * 1024;
@@ -37,6 +38,15 @@ export interface BackupJson {
   state: JsonObject;
 }
 
+interface BackupJsonOptions {
+  /** Default: true. */
+  shouldFlush?: boolean;
+  /** The restore point's messages, for a later increment. The NATS CLI ignores them. Default: not written. */
+  sequences?: StoredSequences | undefined;
+  /** Default: `backup.json`. */
+  name?: string;
+}
+
 /**
  * Writes `backup.json` synchronously into a stream's folder, and flushes it by default. `response` is the server's
  * response, as text or parsed by `parseReplyJson`. Only its `config` and `state` are kept, exactly as the server sent
@@ -47,34 +57,45 @@ export interface BackupJson {
 export function writeBackupJson(
   folder: string,
   response: string | JsonObject | BackupJson,
-  shouldFlush = true,
+  { shouldFlush = true, sequences, name = backupJsonName }: BackupJsonOptions = {},
 ): WrittenFile {
-  const path = join(folder, backupJsonName);
+  const path = join(folder, name);
   const { config, state } = validateBackupJson(
     typeof response === 'string' ? parseReplyJson(response) : response,
     "The server's reply",
   );
   try {
-    const text = `${stringifyJson({ config, state }, 2)}\n`;
-    return { name: backupJsonName, ...writePrivateFileSync(path, text, shouldFlush) };
+    const text = `${stringifyJson({ config, state, sequences: sequences && encodeStoredSequences(sequences) }, 2)}\n`;
+    return { name, ...writePrivateFileSync(path, text, shouldFlush) };
   } catch (error) {
     throw fileError(error, 'write the file', path);
   }
 }
 
 /**
- * Reads the `backup.json` of a stream's folder, and the SHA-256 of its text from {@link sha256OfText}.
+ * Reads the `backup.json` or `increment.json` of a stream's folder, and the SHA-256 of its text from
+ * {@link sha256OfText}.
  *
  * @throws BackupError `fileAccess`, `limitExceeded`, `archiveDamaged`
  */
-export async function readBackupJson(folder: string): Promise<BackupJson & { sha256: string }> {
-  const path = joinPath(folder, backupJsonName);
+export async function readBackupJson(
+  folder: string,
+  name = backupJsonName,
+): Promise<BackupJson & { sha256: string; sequences?: JsonObject }> {
+  const path = joinPath(folder, name);
   const bytes = await storageOf(path).read(path, maxBackupJsonBytes);
-  const { config, state } = validateBackupJson(await parseJsonObject(bytes, path), path);
+  const json = await parseJsonObject(bytes, path);
+  const { config, state } = validateBackupJson(json, path);
   const invalid = findInvalidValue('stream', config);
   if (invalid !== undefined) throw new BackupError('archiveDamaged', `${path} ${invalid.message}`);
   assertValidState(state, path);
-  return { config: withoutNullFields(config), state, sha256: sha256OfText(bytes) };
+  const { sequences } = json;
+  return {
+    config: withoutNullFields(config),
+    state,
+    sha256: sha256OfText(bytes),
+    ...(isObject(sequences) && { sequences }),
+  };
 }
 
 /** Checks the state, which a restore sends to the server as it is. */

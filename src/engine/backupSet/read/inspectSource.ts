@@ -11,6 +11,7 @@ import {
   configFolder,
   dataFolder,
   isConfigurationFileName,
+  isIncrementFileName,
   isSetFolderName,
   manifestName,
 } from '../layout/layout';
@@ -155,7 +156,9 @@ function describeContents(listing: FolderListing): string {
  * configuration.
  */
 async function inspectArchiveFile(path: string): Promise<BackupSource> {
-  const isInStreamFolder = archiveFileNames.includes(basename(path)) && (await listFolder(dirname(path))).hasBackupJson;
+  const name = basename(path);
+  const isInStreamFolder =
+    isIncrementFileName(name) || (archiveFileNames.includes(name) && (await listFolder(dirname(path))).hasBackupJson);
   if (isInStreamFolder || (await readCompressionFormat(path)) === undefined) throw await notAFolderError(path);
   return { kind: 'flatFolder', path, streams: [await readStandaloneArchive(path)] };
 }

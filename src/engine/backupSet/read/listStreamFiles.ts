@@ -5,6 +5,7 @@ import {
   archiveFileNames,
   backupJsonName,
   configFolder,
+  incrementJsonName,
   isConfigurationFileName,
   streamNameOfStandaloneArchive,
 } from '../layout/layout';
@@ -70,7 +71,7 @@ function classifyDataFile(folder: string, name: string): StreamFile {
   if (configuration !== undefined) return { path: joinPath(folder, name), kind: configuration };
   return {
     path: joinPath(folder, name),
-    kind: isArchive ? 'archive' : name === backupJsonName ? 'backupJson' : 'other',
+    kind: isArchive ? 'archive' : name === backupJsonName || name === incrementJsonName ? 'backupJson' : 'other',
   };
 }
 

@@ -1,5 +1,6 @@
 import { mapYielding } from '../../util/eventLoopYielder';
-import { archiveFileNameOf, dataFolder } from '../layout/layout';
+import { dataFolder } from '../layout/layout';
+import { dataFilesOf } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
 import type { BackupSource, SourceStream } from './source';
 import { joinPath } from '../../storage/address';
@@ -14,9 +15,9 @@ export async function outlineSet(path: string): Promise<BackupSource> {
   const manifest = await readManifest(path);
   const entries = manifest.streams.filter(({ folder }) => folder !== undefined);
   const streams = await mapYielding(entries, (manifestEntry): SourceStream => {
-    const { name, format = 'v1', archiveBytes, missingConsumers } = manifestEntry;
+    const { name, archiveBytes, missingConsumers } = manifestEntry;
     const folder = joinPath(path, dataFolder, manifestEntry.folder ?? '');
-    const archivePath = joinPath(folder, archiveFileNameOf(format, manifest.encryption !== undefined));
+    const archivePath = joinPath(path, dataFilesOf(manifest, manifestEntry).archive);
     return { name, folder, archivePath, archiveBytes, manifestEntry, missingConsumers };
   });
   return { kind: 'set', path, manifest, streams, isOutline: true };

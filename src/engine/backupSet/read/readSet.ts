@@ -1,11 +1,12 @@
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
 import { inParallel } from '../../util/inParallel';
 import { mapYielding } from '../../util/eventLoopYielder';
-import { backupJsonName, dataFolder } from '../layout/layout';
+import { backupJsonName, dataFolder, incrementJsonName } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
 import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
+import { AncestorFinder } from './ancestorFinder';
 import { readAccountFolder } from './readAccountFolder';
 import { readStreamFolder } from './readStreamFolder';
 import { withUnreadableManifest, type BackupSource, type SourceStream } from './source';
@@ -52,10 +53,29 @@ export async function readListedStreams(
   if (entries.length === 0) return [];
   const files = new Map<string, ManifestFileEntry>();
   await mapYielding(manifest.files, (file) => void files.set(file.path, file));
-  const streams = await inParallel(entries, maxConcurrentFolders, (entry) => readListedStream(path, entry, files));
+  const finder = AncestorFinder.around(path);
+  const streams = await inParallel(entries, maxConcurrentFolders, async (entry) => {
+    const stream = await readListedStream(path, entry, files);
+    return entry.increment === undefined ? stream : await withAncestors(stream, entry, finder);
+  });
   if (streams.some(({ problem }) => problem !== undefined)) await assertNotDeleted(path);
   const userEncryption = manifest.safety === 'copy' ? undefined : manifest.encryption;
   return userEncryption === undefined ? streams : streams.map((stream) => ({ ...stream, userEncryption }));
+}
+
+async function withAncestors(
+  stream: SourceStream,
+  entry: ManifestStream,
+  finder: AncestorFinder,
+): Promise<SourceStream> {
+  const increment = { ...stream, isIncrement: true };
+  if (stream.problem !== undefined) return increment;
+  try {
+    return { ...increment, ancestors: await finder.findAncestors(entry) };
+  } catch (error) {
+    // The problem is outside the set, so a verification does not record it as damage to the set's files.
+    return { ...increment, problem: toFileProblem(error), problemPath: dirname(dirname(dirname(stream.folder))) };
+  }
 }
 
 async function readListedStream(
@@ -71,12 +91,13 @@ async function readListedStream(
   if (archivePath === undefined || stream.problem !== undefined) return stream;
   let currentPath = archivePath;
   try {
-    currentPath = joinPath(stream.folder, backupJsonName);
+    const jsonName = entry.increment === undefined ? backupJsonName : incrementJsonName;
+    currentPath = joinPath(stream.folder, jsonName);
     if (found.name !== entry.name) {
       const message = `${stream.folder} contains stream ${found.name}, but the manifest lists ${entry.name}.`;
       throw new BackupError('archiveMismatch', message);
     }
-    assertBackupJson(stream, listed(backupJsonName));
+    assertBackupJson(currentPath, stream, listed(jsonName));
     currentPath = archivePath;
     const archive = listed(basename(archivePath));
     assertArchive(archivePath, stream.archiveBytes, archive);
@@ -90,9 +111,8 @@ async function readListedStream(
  * Checks the hash of `backup.json`, which holds the configuration to restore. The archive is verified later, when it is
  * read.
  */
-function assertBackupJson({ folder, backupJsonSha256 }: SourceStream, file: ManifestFileEntry | undefined): void {
+function assertBackupJson(path: string, { backupJsonSha256 }: SourceStream, file: ManifestFileEntry | undefined): void {
   if (file !== undefined && file.sha256 === backupJsonSha256) return;
-  const path = joinPath(folder, backupJsonName);
   const remedy =
     'To restore with a different configuration, revert the file and specify the configuration when you restore.';
   throw new BackupError(

@@ -3,13 +3,21 @@ import { BackupError } from '../../errors';
 import { readBackupJson } from './backupJson';
 import { withFileErrors } from '../../disk/fileError';
 import {
+  archiveFileNameOf,
   archiveFileNames,
   archiveNames,
   backupJsonName,
   encryptedSuffix,
+  incrementJsonName,
   overwrittenMarkerField,
 } from '../layout/layout';
-import { describeMisnamedFile, isEmptyFolder, listFolder, type FolderListing } from '../layout/listFolder';
+import {
+  describeMisnamedFile,
+  isEmptyFolder,
+  isIncrementFolder,
+  listFolder,
+  type FolderListing,
+} from '../layout/listFolder';
 import { statRegularFile } from '../../disk/readJson';
 import type { SourceStream } from './source';
 import { joinPath } from '../../storage/address';
@@ -21,7 +29,7 @@ import { assertNoLinkOutside, toFileProblem } from '../layout/storedFiles';
  *
  * @param fallbackName Name to use if `backup.json` does not provide one.
  * @param backupRoot The folder that the user selected. No link may lead outside it.
- * @param isListed Returns whether the set's manifest lists a file of this folder.
+ * @param isListed Returns whether the set's manifest lists a file of this folder. An increment must be listed.
  * @throws BackupError only for a failure of the store.
  */
 export async function readStreamFolder(
@@ -34,15 +42,18 @@ export async function readStreamFolder(
   let currentPath = folder;
   try {
     const listing = await listFolder(folder);
-    if (listing.hasBackupJson) {
-      currentPath = joinPath(folder, backupJsonName);
+    const jsonName = isIncrementFolder(listing) ? incrementJsonName : backupJsonName;
+    if (listing.files.includes(jsonName)) {
+      currentPath = joinPath(folder, jsonName);
       await assertNoLinkOutside(backupRoot, currentPath);
-      const { config, state, sha256 } = await readBackupJson(folder);
-      Object.assign(stream, { name: config.name, config, state, backupJsonSha256: sha256 });
+      const { sha256, ...json } = await readBackupJson(folder, jsonName);
+      const { config, state } = json;
+      Object.assign(stream, { ...json, name: config.name, backupJsonSha256: sha256 });
       if (state[overwrittenMarkerField] === true) stream.isOverwrittenValues = true;
     }
     currentPath = folder;
-    const archive = requireSingleArchive(listing);
+    if (jsonName === incrementJsonName && !isListed(jsonName)) throw detachedIncrementError(folder);
+    const archive = requireSingleArchive(listing, jsonName);
     // A user may have encrypted the archive of an unencrypted set next to it.
     const plainName = basename(archive, encryptedSuffix);
     const name = isListed(plainName) && listing.files.includes(plainName) ? plainName : archive;
@@ -59,18 +70,27 @@ export async function readStreamFolder(
   return stream;
 }
 
-/** Returns the name of the folder's archive. Throws unless there is exactly one archive and a `backup.json`. */
-function requireSingleArchive(listing: FolderListing): string {
+function detachedIncrementError(folder: string): BackupError {
+  const text =
+    `${folder} is an increment, which has only the newest messages. It can be read only as part of its backup set, ` +
+    'next to the sets that it continues. Choose another backup, or move it back.';
+  return new BackupError('notABackup', text);
+}
+
+/** Returns the name of the folder's archive. Throws unless there is exactly one archive and the JSON file. */
+function requireSingleArchive(listing: FolderListing, jsonName: string): string {
   const [archive, secondArchive] = listing.archives;
+  const hasJson = listing.files.includes(jsonName);
   if (isEmptyFolder(listing)) {
     const cause = 'The NATS CLI leaves an empty folder when it cannot back up a memory stream';
     throw new BackupError('notABackup', `${listing.path} is empty. ${cause}. Remove the folder.`);
   }
-  const misnamed = describeMisnamedFile(listing, [backupJsonName, ...archiveFileNames]);
-  if (misnamed !== undefined && (archive === undefined || !listing.hasBackupJson))
+  const misnamed = describeMisnamedFile(listing, [jsonName, ...archiveFileNames]);
+  if (misnamed !== undefined && (archive === undefined || !hasJson))
     throw new BackupError('notABackup', `${listing.path} cannot be read: ${misnamed}`);
   if (archive === undefined) {
-    const expected = Object.values(archiveNames).join(' or ');
+    const expected =
+      jsonName === backupJsonName ? Object.values(archiveNames).join(' or ') : archiveFileNameOf('increment', false);
     throw new BackupError(
       'notABackup',
       `${listing.path} does not contain an archive (${expected}). The backup was interrupted, or the file was removed.`,
@@ -83,9 +103,9 @@ function requireSingleArchive(listing: FolderListing): string {
       `${listing.path} contains both ${both}. Remove the archive that does not belong to this backup.`,
     );
   }
-  if (!listing.hasBackupJson) {
-    const explanation = `Without ${backupJsonName}, the stream's configuration is unknown.`;
-    throw new BackupError('notABackup', `${listing.path} contains an archive but no ${backupJsonName}. ${explanation}`);
+  if (!hasJson) {
+    const explanation = `Without ${jsonName}, the stream's configuration is unknown.`;
+    throw new BackupError('notABackup', `${listing.path} contains an archive but no ${jsonName}. ${explanation}`);
   }
   return archive;
 }

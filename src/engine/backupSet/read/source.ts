@@ -3,6 +3,17 @@ import type { BackupError } from '../../errors';
 import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
 import type { Manifest, ManifestStream, SetEncryption } from '../manifest/manifest';
 
+/** An archive that an increment needs. */
+export interface ChainLink {
+  /** Absolute path of the archive's set. */
+  set: string;
+  archivePath: string;
+  archiveBytes: number;
+  sha256: string;
+  /** The archive has the live messages above this sequence. 0 for a base. */
+  after: number;
+}
+
 /**
  * A stream's data in a backup source. If `problem` is set, the stream cannot be restored and optional fields may be
  * missing.
@@ -24,6 +35,12 @@ export interface SourceStream {
   /** SHA-256 of the archive from the set's manifest, in lowercase hex. */
   sha256?: string;
   manifestEntry?: ManifestStream;
+  /** The restore point's messages, for `decodeStoredSequences`. Present if an increment can continue it. */
+  sequences?: JsonObject;
+  /** True if the archive has only the newest messages. Read it through `Downloads`, which merges it with `ancestors`. */
+  isIncrement?: boolean;
+  /** The archives that an increment needs, starting with the base. */
+  ancestors?: ChainLink[];
   /**
    * The encryption of the stream's set, if reading the archive proves that the user has a private key. Undefined for the
    * temporary backup of a copy, which a key in memory decrypts.

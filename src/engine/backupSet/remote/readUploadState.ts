@@ -1,5 +1,5 @@
 import { manifestName, uploadMarkerName } from '../layout/layout';
-import { readUploadMarker, type RecordedObject } from './uploadMarker';
+import { markerRefreshIntervalMs, readUploadMarker, type RecordedObject } from './uploadMarker';
 import type { StoredFile } from '../../storage/storage';
 import { storageOf } from '../../storage/storageOf';
 
@@ -28,6 +28,14 @@ export async function readUploadState(set: string, signal?: AbortSignal): Promis
   const isBusy = marker?.state === 'incomplete' && markerAgeMs < busyTimeoutMs;
   const condition = !stored.has(manifestName) ? 'deleted' : isBusy ? 'busy' : 'listed';
   return { condition, stored, recorded: marker?.objects ?? new Map() };
+}
+
+/** Returns whether a prefix has an upload or a deletion in progress. Lists only its top level. */
+export async function isBeingUploaded(prefix: string): Promise<boolean> {
+  const { files, time } = await storageOf(prefix).list(prefix);
+  const marker = files.find(({ name }) => name === uploadMarkerName);
+  const isRecent = marker !== undefined && time - marker.modified < 2 * markerRefreshIntervalMs;
+  return isRecent && (await readUploadMarker(prefix))?.state === 'incomplete';
 }
 
 export function isSameObject(a: RecordedObject | undefined, b: RecordedObject | undefined): boolean {

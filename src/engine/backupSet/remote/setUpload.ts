@@ -5,10 +5,7 @@ import { storageOf } from '../../storage/storageOf';
 import { inParallel } from '../../util/inParallel';
 import { Semaphore } from '../../util/semaphore';
 import { manifestName, uploadMarkerName } from '../layout/layout';
-import { writeUploadMarker, type RecordedObject } from './uploadMarker';
-
-/** Interval at which the marker is rewritten to show that the upload is alive, in milliseconds. */
-const refreshIntervalMs = 10 * 60_000;
+import { markerRefreshIntervalMs, writeUploadMarker, type RecordedObject } from './uploadMarker';
 
 /** Maximum number of concurrent uploads. Latency dominates for small files. */
 export const maxConcurrentUploads = 16;
@@ -38,7 +35,7 @@ export class SetUpload {
     await writeMarker();
     // A failed refresh is harmless, because every uploaded object is a sign of life too.
     const refresh = () => (this.lastRefresh = this.lastRefresh.then(writeMarker).catch(() => undefined));
-    this.refreshTimer = setInterval(() => void refresh(), refreshIntervalMs).unref();
+    this.refreshTimer = setInterval(() => void refresh(), markerRefreshIntervalMs).unref();
   }
 
   /**

@@ -11,7 +11,13 @@ import { readStoredFingerprint } from '../layout/storedFiles';
 import { assertDownloadSpace, downloadArchive, type DownloadedArchive } from './downloadArchive';
 import type { RemoteFile } from './downloadFile';
 
-const copies = new CopyCache<DownloadedArchive & TemporaryCopy>();
+/** An archive that is read through a temporary copy. */
+export interface SharedArchive extends RemoteFile {
+  /** Identifies the content of a copy that is not a plain download, such as an increment merged with its ancestors. */
+  contentId?: string;
+}
+
+const copies = new CopyCache<DownloadedArchive & TemporaryCopy & { contentId: string | undefined }>();
 /** The latest request for each address. It settles when that request and all earlier ones have finished. */
 const latestRequests = new Map<string, Promise<unknown>>();
 
@@ -19,15 +25,20 @@ const latestRequests = new Map<string, Promise<unknown>>();
  * Returns a local copy of an archive, and downloads it unless an earlier copy is still valid. Hold the address with
  * {@link holdDownload} while the copy is in use.
  *
- * @throws BackupError An error of {@link downloadArchive}.
+ * @param create Writes the copy. Default: downloads the archive.
+ * @throws BackupError An error of {@link downloadArchive} or of `create`.
  */
-export function getSharedDownload(archive: RemoteFile, options: FileTransferOptions): Promise<DownloadedArchive> {
+export function getSharedDownload(
+  archive: SharedArchive,
+  options: FileTransferOptions,
+  create = () => downloadArchive(archive, options),
+): Promise<DownloadedArchive> {
   const { path } = archive;
   const previous = latestRequests.get(path) ?? Promise.resolve();
   const request = raceWithAbort(previous, options.signal, `The download of ${path}`).then(async () => {
     const known = await findSharedDownload(archive);
     if (known !== undefined) return known;
-    const copy = { ...(await downloadArchive(archive, options)), file: path };
+    const copy = { ...(await create()), file: path, contentId: archive.contentId };
     copies.add(copy);
     return copy;
   });
@@ -39,10 +50,15 @@ export function getSharedDownload(archive: RemoteFile, options: FileTransferOpti
 }
 
 /** Returns an earlier copy that still has the archive's content. */
-export async function findSharedDownload({ path, sha256 }: RemoteFile): Promise<DownloadedArchive | undefined> {
-  for (const copy of copies.list(path)) {
+export async function findSharedDownload({
+  path,
+  sha256,
+  contentId,
+}: SharedArchive): Promise<DownloadedArchive | undefined> {
+  for (const copy of copies.list(path).filter((each) => each.contentId === contentId)) {
     const isCurrent =
-      sha256 === undefined ? copy.version === (await readStoredFingerprint(path)) : copy.sha256 === sha256;
+      contentId !== undefined ||
+      (sha256 === undefined ? copy.version === (await readStoredFingerprint(path)) : copy.sha256 === sha256);
     if (!isCurrent) continue;
     // The system may have cleaned its temporary folder.
     if (isDeepStrictEqual(await readFileIdentity(copy.path).catch(() => undefined), copy.identity)) return copy;
@@ -56,8 +72,8 @@ export function holdDownload(path: string): () => void {
   return copies.hold(path);
 }
 
-/** Removes the copies of these archives, unless they are held. Never throws. */
-export async function discardDownloads(paths: Iterable<string>): Promise<void> {
+/** Removes the copies of these archives, or of all archives, unless they are held. Never throws. */
+export async function discardDownloads(paths: Iterable<string> = copies.list().map(({ file }) => file)): Promise<void> {
   for (const path of paths) for (const copy of copies.list(path)) if (!copies.isHeld(path)) await copies.remove(copy);
 }
 
@@ -68,7 +84,7 @@ export async function discardDownloads(paths: Iterable<string>): Promise<void> {
  */
 export async function makeDownloadSpace(bytes: number): Promise<void> {
   await assertDownloadSpace(bytes).catch(async () => {
-    await discardDownloads(copies.list().map(({ file }) => file));
+    await discardDownloads();
     await assertDownloadSpace(bytes);
   });
 }

@@ -24,6 +24,8 @@ export interface UploadMarker {
   objects: ReadonlyMap<string, RecordedObject>;
 }
 
+/** Interval at which the marker is rewritten to show that the upload is alive, in milliseconds. */
+export const markerRefreshIntervalMs = 10 * 60_000;
 const markerKind = 'jetstream-backup-upload';
 export const maxMarkerBytes = 64 * 1024 * 1024;
 

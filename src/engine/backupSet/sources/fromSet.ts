@@ -2,7 +2,14 @@ import { BackupError } from '../../errors';
 import { mapYielding } from '../../util/eventLoopYielder';
 import type { ConfigurationArchive, ConfigurationProblem } from '../configuration/configurationSource';
 import type { FoundConfiguration, CollectedConfigurations } from '../configuration/collectedConfigurations';
-import { backupJsonName, configFolder, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
+import {
+  backupJsonName,
+  configFolder,
+  dataFolder,
+  incrementJsonName,
+  isSystemFolderName,
+  manifestName,
+} from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
 import { collapseMissingFiles } from '../manifest/collapseMissingFiles';
 import type { Manifest } from '../manifest/manifest';
@@ -172,11 +179,21 @@ function collectDataConfigurations(streams: readonly SourceStream[]): CollectedC
   const found: FoundConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
   const archives: ConfigurationArchive[] = [];
-  for (const { name, folder, config, archivePath, archiveBytes, sha256, problem, problemPath } of streams) {
+  for (const {
+    name,
+    folder,
+    config,
+    archivePath,
+    archiveBytes,
+    sha256,
+    problem,
+    problemPath,
+    isIncrement,
+  } of streams) {
     if (problem !== undefined)
       problems.push({ ...toConfigurationProblem(problemPath ?? folder, problem), stream: name });
     else if (config !== undefined && archivePath !== undefined) {
-      const file = joinPath(folder, backupJsonName);
+      const file = joinPath(folder, isIncrement === true ? incrementJsonName : backupJsonName);
       found.push({ kind: 'stream', stream: name, config, file, form: 'backupJson' });
       archives.push({
         path: archivePath,

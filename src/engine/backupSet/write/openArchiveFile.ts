@@ -4,9 +4,8 @@ import { join } from 'node:path';
 import type { FileKey } from '../../archive/age/ageHeader';
 import { AgeEncryptor } from '../../archive/age/agePayload';
 import { BackupError } from '../../errors';
-import type { ArchiveFormat } from '../../model';
 import { fileError, withFileErrors } from '../../disk/fileError';
-import { archiveFileNameOf, archiveFileNames } from '../layout/layout';
+import { archiveFileNameOf, archiveFileNames, type ArchiveKind } from '../layout/layout';
 import { exclusiveCreateFlags, privateFileMode, writeAllSync, type WrittenFile } from '../../disk/privateFile';
 import { renameWithRetry } from '../../disk/renameWithRetry';
 
@@ -34,12 +33,12 @@ export interface ArchiveSink {
    */
   end(): void;
   /**
-   * Flushes the file if requested, which may be slow, and renames it according to its format. Never overwrites a file.
+   * Flushes the file if requested, which may be slow, and renames it according to its content. Never overwrites a file.
    *
    * @param sha256 Hash of the file, if the caller computed it.
    * @throws BackupError `diskFull` or `fileAccess`. The file then remains for `abort` to remove.
    */
-  finish(format: ArchiveFormat, sha256?: string): Promise<WrittenFile>;
+  finish(kind: ArchiveKind, sha256?: string): Promise<WrittenFile>;
   /** Closes and removes the file unless it is finished. Never throws; safe to call twice. */
   abort(): void;
 }
@@ -108,9 +107,9 @@ class FileSink implements ArchiveSink {
     this.bytes += bytes.length;
   }
 
-  async finish(format: ArchiveFormat, sha256?: string): Promise<WrittenFile> {
+  async finish(kind: ArchiveKind, sha256?: string): Promise<WrittenFile> {
     this.end();
-    const name = archiveFileNameOf(format, this.key !== undefined);
+    const name = archiveFileNameOf(kind, this.key !== undefined);
     await withFileErrors('finish the archive', this.path, async () => {
       const descriptor = this.requireDescriptor();
       if (this.options.shouldFlush) fsyncSync(descriptor);

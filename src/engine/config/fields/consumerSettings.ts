@@ -1,4 +1,4 @@
-import type { ConsumerConfig, JsonObject } from '../../model';
+import type { ConsumerConfig, ConsumerSnapshot, JsonObject } from '../../model';
 
 /** The threshold of an ephemeral consumer that specifies none, in milliseconds. */
 const defaultThresholdMs = 5000;
@@ -20,4 +20,19 @@ export function configuredStartSequence({ deliver_policy: policy, opt_start_seq:
 export function filterSubjectsOf({ filter_subject: single, filter_subjects: list }: JsonObject): string[] {
   const filters = Array.isArray(list) ? list.filter((filter) => typeof filter === 'string') : [];
   return filters.length === 0 && typeof single === 'string' && single !== '' ? [single] : filters;
+}
+
+/**
+ * Returns the sequence after which a consumer resumes if only its position is known. Unacknowledged messages above it are redelivered.
+ * nats-server 2.9.10 reports an ack floor of 0 until the first acknowledgment, so the configured start is used then, if
+ * it is known.
+ */
+export function resumeAfterSequence({ config, position }: ConsumerSnapshot): bigint {
+  const { delivered, ackFloor } = position;
+  const isUnused = delivered.consumer === 0n;
+  // An unused consumer with deliver policy `all` starts at the stream's current first message.
+  if (isUnused && (config['deliver_policy'] ?? 'all') === 'all') return 0n;
+  const beforeStart = configuredStartSequence(config) - 1n;
+  const lastProcessedSeq = beforeStart > ackFloor.stream ? beforeStart : ackFloor.stream;
+  return isUnused || lastProcessedSeq > delivered.stream ? delivered.stream : lastProcessedSeq;
 }

@@ -7,13 +7,13 @@ import type { ComparedArchive, StreamBackupResult } from '../../results/runResul
 import { formatBytes } from '../../util/formatBytes';
 import { buildNotRestorableField } from '../run/notRestorable';
 import type { ServerWatch } from '../run/serverWatch';
-import type { ListedStream, StreamBackup } from './buildBackupManifest';
-import { getDurableConsumerConfigs, createEmptyStreamResult } from './backupStreams';
+import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
+import { getDurableConsumerConfigs, createEmptyStreamResult } from './common/backupStreams';
 import { compareWithServer } from './compareWithServer';
 import { completeSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
 import { describeLaggingConsumers, explainMissingMessages } from './completeness';
 import { describeComparison } from './describeComparison';
-import { offlineConsumersError, mergeIntoErrorField } from './incompleteBackup';
+import { offlineConsumersError, mergeIntoErrorField } from './common/incompleteBackup';
 
 export interface AcceptSnapshotContext extends TailContext {
   set: BackupSetWriter;

@@ -1,6 +1,7 @@
 import { assertFilesFitManifest } from '../../backupSet/manifest/manifestLimits';
 import { createRemoteSet } from '../../backupSet/write/writeRemoteSet';
 import { createSet, type BackupSetWriter } from '../../backupSet/write/writeSet';
+import { CatalogReader } from '../../catalog/catalogReader';
 import type { Encryption } from '../../encryption/fileKeys';
 import { requestKeys } from '../../encryption/keyRequests';
 import { BackupError, isCancelled, messageOf, toBackupError, type ErrorCode } from '../../errors';
@@ -11,20 +12,22 @@ import { isRemote } from '../../storage/address';
 import { checkStreamNames } from '../../util/existingName';
 import { abandonIfHungAfterAbort, throwIfAborted, raceWithAbort } from '../../util/abort';
 import { BackupScheduler } from './backupScheduler';
-import { buildBackupManifest, type StreamBackup } from './buildBackupManifest';
+import { buildBackupManifest, type StreamBackup } from './common/buildBackupManifest';
 import {
   createFailedStreamResult,
   getDurableConsumerConfigs,
   writeConfigurations,
   selectStreams,
   type SelectedStreams,
-} from './backupStreams';
+} from './common/backupStreams';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
-import type { BackupRequest, StartedBackupRequest } from './backupRequest';
+import { contextFolderOf, type BackupRequest, type StartedBackupRequest } from './common/backupRequest';
 import { compareWithCatalog } from './compareWithCatalog';
 import { describeLosses } from './describeLosses';
+import { failOrphanedIncrements } from './increments/failOrphanedIncrements';
+import { findPredecessors } from './increments/findPredecessors';
 import { reportPreflight } from './reportPreflight';
 import { selectMatchingStreams } from './selectMatchingStreams';
 
@@ -71,7 +74,7 @@ interface BackupRun extends SelectedStreams {
 
 async function runBackup(options: BackupRequest, emit: Emit, signal: AbortSignal): Promise<BackupResult> {
   checkStreamNames(options.streams);
-  const request = { ...options, encryption: await chooseEncryption(options) };
+  const request = { ...options, encryption: await chooseEncryption(options), catalogReader: new CatalogReader() };
   const result = request.data
     ? await withWorkers(request.workerFile, 'backup', (pool) => connectAndBackUp(pool, request, emit, signal))
     : await connectAndBackUp(undefined, request, emit, signal);
@@ -183,11 +186,19 @@ function describeUnresponsiveDisk(folder: string): string {
 
 async function writeStreamsToSet(set: BackupSetWriter, run: BackupRun): Promise<StreamBackup[]> {
   const { request, pool, server, api, streams, emit, signal } = run;
+  const isIncremental = request.incremental === true && request.data;
+  const predecessors = isIncremental ? findPredecessors(streamNamesOf(run), request, signal) : undefined;
   const saved = await writeConfigurations(set, api, streams, request, signal);
   const consumers = saved.reduce((sum, each) => sum + getDurableConsumerConfigs(each.consumers ?? []).length, 0);
   assertFilesFitManifest({ streams: saved.length, consumers, archives: pool === undefined ? 0 : saved.length });
   if (pool === undefined) return saved;
-  return await BackupScheduler.backUpAll({ set, server, api, request, pool, emit, signal }, saved);
+  const findPredecessor = await predecessors;
+  const backups = await BackupScheduler.backUpAll(
+    { set, server, api, request, pool, emit, signal },
+    saved,
+    findPredecessor,
+  );
+  return findPredecessor === undefined ? backups : await failOrphanedIncrements(backups, contextFolderOf(request));
 }
 
 /**

@@ -4,7 +4,7 @@ import type { AccountBackup, BackupResult } from '../../results/runResults';
 import { forwardRunEvents, type InterimRunEvent } from '../run/forwardRunEvents';
 import { runEvents } from '../run/runEvents';
 import { backup } from './backup';
-import type { BackupRequest } from './backupRequest';
+import type { BackupRequest } from './common/backupRequest';
 
 /**
  * Backs up accounts sequentially, each into its own set, as one run with one result. An account that fails is reported

@@ -1,5 +1,5 @@
 import { maxConcurrentFlushes } from '../../backupSet/write/writeSet';
-import { toBackupError, type BackupError } from '../../errors';
+import { messageOf, toBackupError, type BackupError } from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
 import { isApiImported } from '../../nats/api/importedApi';
 import { missingExportsError } from '../../nats/stream/missingExports';
@@ -7,13 +7,18 @@ import { maxSmallTransfersPerWorker } from '../../transfer/threads/workerPool';
 import { EventLoopYielder } from '../../util/eventLoopYielder';
 import { inParallel } from '../../util/inParallel';
 import { Semaphore } from '../../util/semaphore';
+import { maxSmallStreamBytes } from '../run/inFlightLimiter';
 import { RunMeter } from '../run/runMeter';
-import { createEmptyStreamResult, createFailedStreamResult } from './backupStreams';
-import type { ListedStream, StreamBackup } from './buildBackupManifest';
-import { mergeIntoErrorField } from './incompleteBackup';
+import { createEmptyStreamResult, createFailedStreamResult } from './common/backupStreams';
+import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
+import type { DataBackupRun } from './common/dataBackupRun';
+import { mergeIntoErrorField } from './common/incompleteBackup';
+import { estimateNewBytes } from './increments/backUpThroughConsumer';
+import type { FindPredecessor } from './increments/findPredecessors';
+import { IncrementTaker } from './increments/incrementTaker';
 import { runInReplicationOrder } from './runInReplicationOrder';
 import { diagnoseSnapshotError, mayRejectSnapshot } from './snapshotErrors';
-import { isSmallStream, SnapshotTaker, type DataBackupRun } from './snapshotTaker';
+import { isSmallStream, SnapshotTaker } from './snapshotTaker';
 
 /**
  * Schedules the data transfers of a backup. Streams run concurrently, largest first except as ordered by
@@ -28,26 +33,34 @@ export class BackupScheduler {
    * server while others are received.
    */
   private readonly smallStreamSemaphore = new Semaphore(2 * maxSmallTransfersPerWorker);
-  /** Streams whose files are written but not yet flushed. */
-  private readonly unflushedStreams = new Map<string, ListedStream>();
+  /** Streams whose files were flushed when they were written. */
+  private readonly flushedStreams = new Set<string>();
   /**
    * Helper that yields to the event loop. After cancellation, thousands of streams can finish in a row without any I/O.
    */
   private readonly yielder = new EventLoopYielder();
   private readonly snapshots: SnapshotTaker;
+  private readonly increments: IncrementTaker;
 
-  private constructor(private readonly run: DataBackupRun) {
+  private constructor(
+    private readonly run: DataBackupRun,
+    private readonly findPredecessor: FindPredecessor | undefined,
+  ) {
     this.snapshots = new SnapshotTaker(run);
+    this.increments = new IncrementTaker(run);
     this.largeStreamSemaphore = new Semaphore(run.request.parallel);
   }
 
   /**
    * Backs up the streams and returns one entry for each, in the same order. Streams that already failed are passed
    * through.
+   *
+   * @param findPredecessor Present if increments were requested.
    */
   static async backUpAll(
     run: Omit<DataBackupRun, 'meter' | 'isApiImported'>,
     backups: StreamBackup[],
+    findPredecessor?: FindPredecessor,
   ): Promise<StreamBackup[]> {
     const readable = backups.filter(
       (backup): backup is ListedStream => backup.info !== undefined && backup.result.outcome === 'configurationOnly',
@@ -56,7 +69,10 @@ export class BackupScheduler {
       'backup',
       readable.map(({ info }) => [info.config.name, info.state.bytes]),
     );
-    const scheduler = new BackupScheduler({ ...run, meter, isApiImported: await isApiImported(run.api.connection) });
+    const scheduler = new BackupScheduler(
+      { ...run, meter, isApiImported: await isApiImported(run.api.connection) },
+      findPredecessor,
+    );
     const finishedBackups = await scheduler.schedule(readable);
     return backups.map((backup) => finishedBackups.get(backup.result.name) ?? backup);
   }
@@ -68,40 +84,69 @@ export class BackupScheduler {
     const configOf = ({ info }: ListedStream) => info.config;
     await runInReplicationOrder(largestFirst, configOf, async (backup) => {
       const name = backup.info.config.name;
-      const semaphore = isSmallStream(backup.info) ? this.smallStreamSemaphore : this.largeStreamSemaphore;
-      finishedBackups.set(name, await semaphore.run(() => this.backUp(backup)));
+      finishedBackups.set(name, await this.backUp(backup));
       this.run.emit({ kind: 'progress', progress: this.run.meter.end(name) });
     });
     this.run.emit({ kind: 'progress', progress: { ...this.run.meter.current(), phase: 'flush' } });
-    await inParallel([...this.unflushedStreams.values()], maxConcurrentFlushes, async (backup) => {
+    const unflushed = readable.filter(
+      ({ result: { name } }) =>
+        finishedBackups.get(name)?.result.outcome === 'backedUp' && !this.flushedStreams.has(name),
+    );
+    await inParallel(unflushed, maxConcurrentFlushes, async (backup) => {
       const failed = await this.flush(backup);
       if (failed !== undefined) finishedBackups.set(backup.info.config.name, failed);
     });
     return finishedBackups;
   }
 
+  /** Takes an increment if that was requested and is possible, and otherwise a full backup. */
   private async backUp(backup: ListedStream): Promise<StreamBackup> {
+    const {
+      run: { api, request },
+      findPredecessor,
+    } = this;
+    const skipsMessages = mayRejectSnapshot(api, backup.info) && request.memoryStreams !== true;
+    const plan = skipsMessages
+      ? undefined
+      : findPredecessor && (await this.increments.plan(backup, findPredecessor).catch(messageOf));
+    const increment =
+      typeof plan === 'object'
+        ? await this.transfer(backup, estimateNewBytes(plan) <= maxSmallStreamBytes, () => this.increments.take(plan))
+        : plan;
+    if (typeof increment === 'object') return increment;
+    const full = await this.transfer<never>(backup, isSmallStream(backup.info), () => this.takeFullBackup(backup));
+    if (increment === undefined || full.result.outcome !== 'backedUp') return full;
+    this.run.emit({ kind: 'message', level: 'info', text: `Full backup of ${full.result.name}: ${increment}` });
+    return { ...full, result: { ...full.result, fullBecause: increment } };
+  }
+
+  private async takeFullBackup(backup: ListedStream): Promise<StreamBackup> {
+    const { api, request } = this.run;
+    if (mayRejectSnapshot(api, backup.info) && request.memoryStreams === true) {
+      const read = await this.increments.readMemoryStream(backup);
+      return typeof read === 'string' ? this.skipMemoryStreamData(backup, read) : read;
+    }
+    if (mayRejectSnapshot(api, backup.info) && !api.clustered) return this.skipMemoryStreamData(backup);
+    if (this.lacksExports) throw missingExportsError(backup.info.config.name, request.settings);
+    const { saved, isFlushed } = await this.snapshots.take(backup);
+    if (isFlushed) this.flushedStreams.add(saved.result.name);
+    return saved;
+  }
+
+  /** Runs `take` when the stream's turn has come, and uploads its files. An error becomes the stream's result. */
+  private async transfer<Declined extends string>(
+    backup: ListedStream,
+    isSmall: boolean,
+    take: () => Promise<StreamBackup | Declined>,
+  ): Promise<StreamBackup | Declined> {
     const name = backup.info.config.name;
-    await this.yielder.yieldIfDue();
+    const release = await (isSmall ? this.smallStreamSemaphore : this.largeStreamSemaphore).acquire();
     try {
-      if (mayRejectSnapshot(this.run.api, backup.info) && !this.run.api.clustered)
-        return this.skipMemoryStreamData(backup);
-      if (this.lacksExports) throw missingExportsError(name, this.run.request.settings);
+      await this.yielder.yieldIfDue();
       await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
-      const { saved, isFlushed } = await this.snapshots.take(backup);
-      if (!isFlushed) this.unflushedStreams.set(name, backup);
+      const saved = await take();
       // The stream keeps its concurrency slot until it is uploaded, which limits the temporary disk space.
-      await this.run.set.uploadStream?.(name, (bytes, total) => {
-        const progress = this.run.meter.report({
-          stream: name,
-          phase: 'store',
-          bytes,
-          total,
-          archiveBytes: bytes,
-          chunks: 0,
-        });
-        if (!isSmallStream(backup.info)) this.run.emit({ kind: 'progress', progress });
-      });
+      if (typeof saved === 'object' && saved.result.outcome === 'backedUp') await this.upload(name, isSmall);
       return saved;
     } catch (thrown) {
       const error = await diagnoseSnapshotError(this.run.api, backup.info, toBackupError(thrown));
@@ -109,11 +154,19 @@ export class BackupScheduler {
       // After cancellation, leave the cleanup to the set. Otherwise an unresponsive disk would be accessed once per
       // stream.
       if (error.code !== 'cancelled') await this.run.set.discardStream(name);
-      this.unflushedStreams.delete(name);
       if (mayRejectSnapshot(this.run.api, backup.info) && error.serverCode === serverCodes.snapshotFailed)
         return this.skipMemoryStreamData(backup);
       return this.reportFailure(backup, error);
+    } finally {
+      release();
     }
+  }
+
+  private async upload(stream: string, isSmall: boolean): Promise<void> {
+    await this.run.set.uploadStream?.(stream, (bytes, total) => {
+      const progress = this.run.meter.report({ stream, phase: 'store', bytes, total, archiveBytes: bytes, chunks: 0 });
+      if (!isSmall) this.run.emit({ kind: 'progress', progress });
+    });
   }
 
   private reportFailure(backup: ListedStream, error: BackupError): StreamBackup {
@@ -139,11 +192,12 @@ export class BackupScheduler {
     }
   }
 
-  private skipMemoryStreamData(backup: ListedStream): StreamBackup {
+  private skipMemoryStreamData(backup: ListedStream, readerProblem?: string): StreamBackup {
     const name = backup.info.config.name;
     const text =
       `Only the configuration of stream ${name} was saved, because nats-server ${this.run.api.rules.version} cannot ` +
-      'snapshot memory streams. That requires version 2.15 or later.';
+      'snapshot memory streams. That requires version 2.15 or later.' +
+      (readerProblem === undefined ? '' : ` Reading it through a consumer was not possible either. ${readerProblem}`);
     this.run.emit({ kind: 'message', level: 'warning', text });
     const errors = mergeIntoErrorField([backup.result.error, { code: 'notSupported', message: text }]);
     return { ...backup, result: { ...createEmptyStreamResult(name), ...errors } };

@@ -1,10 +1,9 @@
 import type { Catalog } from '../../catalog/catalog';
-import { readCatalog } from '../../catalog/catalogReader';
 import { recordObservations } from '../../catalog/recordObservations';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
 import type { BackupResult, FoundReset } from '../../results/runResults';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
-import type { BackupRequest } from './backupRequest';
+import { contextFolderOf, type StartedBackupRequest } from './common/backupRequest';
 
 type CatalogFindings = Pick<BackupResult, 'resets' | 'missingStreams' | 'isNoLongerEncrypted'>;
 
@@ -15,13 +14,14 @@ type CatalogFindings = Pick<BackupResult, 'resets' | 'missingStreams' | 'isNoLon
  * @throws BackupError `cancelled`
  */
 export async function compareWithCatalog(
-  request: BackupRequest,
+  request: StartedBackupRequest,
   result: BackupResult,
   signal: AbortSignal,
 ): Promise<CatalogFindings> {
   const { backupFolder, settings } = request;
   const started = Date.now() - result.seconds * 1000;
-  let catalog = await readCatalog(backupFolder, settings.context, { signal });
+  const readCatalog = () => request.catalogReader.read([contextFolderOf(request)], settings.context, { signal });
+  let catalog = await readCatalog();
   const listed = request.selection ?? (request.streams === undefined ? {} : undefined);
   const isListed = listed !== undefined && result.mayLackStreams === undefined;
   const missingStreams = isListed ? await findMissingStreams(catalog, result, listed, started) : [];
@@ -31,7 +31,7 @@ export async function compareWithCatalog(
     // catalog could detect this.
     const observations = missingStreams.map((stream) => ({ stream, time, isConfirmed: false }));
     await recordObservations([backupFolder], settings.context, observations);
-    catalog = await readCatalog(backupFolder, settings.context, { signal });
+    catalog = await readCatalog();
   }
   const resets = [...catalog.histories].flatMap(([stream, history]) =>
     history.resets.flatMap(({ lost, before, after, seenAt, reason }): FoundReset[] => {

@@ -6,7 +6,7 @@ import type { ComparedArchive } from '../../results/runResults';
 import type { BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { hasLostLastSequence, countRemovedMessages } from '../run/announcedState';
 import type { ServerWatch } from '../run/serverWatch';
-import type { ListedStream } from './buildBackupManifest';
+import type { ListedStream } from './common/buildBackupManifest';
 import { checkCompleteness, explainMissingMessages } from './completeness';
 import { findOmittedConsumers, type OmittedConsumers } from './omittedConsumers';
 import { countOf } from '../../util/countOf';

@@ -34,6 +34,8 @@ export interface TailContext {
   settings: ConnectionSettings;
   /** Undefined if the backup is not encrypted. */
   encryption: Encryption | undefined;
+  /** Whether increments may continue the backup. */
+  recordsSequences: boolean;
   /**
    * Limit on how many streams concurrently read the messages published during their snapshot, because each read queues
    * many requests on the server.
@@ -72,7 +74,7 @@ export async function completeSnapshot(
 }
 
 async function runTailTask(
-  { pool, settings, encryption, tailReadSemaphore, log, signal }: TailContext,
+  { pool, settings, encryption, recordsSequences, tailReadSemaphore, log, signal }: TailContext,
   { created }: StreamInfo,
   { config, state, summary, folder, seconds, key }: Snapshot,
 ): Promise<TailTaskResult> {
@@ -87,6 +89,7 @@ async function runTailTask(
     archivePath: join(folder, archiveFileNameOf('v2', key !== undefined)),
     key,
     encryption,
+    recordsSequences,
     after: summary.lastSeq,
     timeLimitMs: Math.max(minTimeLimitMs, 2000 * seconds),
   };

@@ -6,7 +6,7 @@ import type {
   SequencePair,
   StreamInfo,
 } from '../../model';
-import type { ListedStream } from './buildBackupManifest';
+import type { ListedStream } from './common/buildBackupManifest';
 
 /** Consumers of a stream that are missing from its archive. */
 export interface OmittedConsumers {

@@ -6,7 +6,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { isRemote } from '../../storage/address';
 import { formatBytes } from '../../util/formatBytes';
 import type { InterimRunEvent } from '../run/forwardRunEvents';
-import type { BackupRequest } from './backupRequest';
+import type { BackupRequest } from './common/backupRequest';
 
 /**
  * Reports which operations a snapshot blocks on this server version, and warns if the disk may be too small. Runs

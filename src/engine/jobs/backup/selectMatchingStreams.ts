@@ -1,6 +1,6 @@
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { isStreamPattern, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
-import { selectStreams, type SelectedStreams } from './backupStreams';
+import { selectStreams, type SelectedStreams } from './common/backupStreams';
 
 /** Returns the account's streams that match a selection. A named stream that does not exist is reported as failed. */
 export async function selectMatchingStreams(api: JetStreamApi, selection: StreamSelection): Promise<SelectedStreams> {

@@ -1,20 +1,15 @@
-import type { BackupSetWriter } from '../../backupSet/write/writeSet';
 import { toBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
-import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { RunEvent, TransferProgress } from '../../progress';
-import type { BackupResult } from '../../results/runResults';
+import type { TransferProgress } from '../../progress';
 import type { BackupTask, BackupTaskResult } from '../../transfer/threads/transferTasks';
-import { maxSmallTransfersPerWorker, type WorkerPool } from '../../transfer/threads/workerPool';
+import { maxSmallTransfersPerWorker } from '../../transfer/threads/workerPool';
 import { retry } from '../../util/retry';
 import { Semaphore } from '../../util/semaphore';
 import { InFlightLimiter, maxSmallStreamBytes } from '../run/inFlightLimiter';
-import type { RunMeter } from '../run/runMeter';
-import type { ServerWatch } from '../run/serverWatch';
 import { acceptSnapshot, type AcceptSnapshotContext } from './acceptSnapshot';
-import type { StartedBackupRequest } from './backupRequest';
-import type { ListedStream, StreamBackup } from './buildBackupManifest';
+import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
 import type { Snapshot } from './completeSnapshot';
+import type { DataBackupRun } from './common/dataBackupRun';
 import {
   diagnoseSnapshotError,
   isConsumerUnreachable,
@@ -39,20 +34,6 @@ const maxConcurrentTailReads = 2;
 /** Poll interval and timeout for waiting on another client's snapshot. A server may never release a snapshot. */
 const [busyPollIntervalMs, busyTimeoutMs] = [1000, 15 * 60_000];
 
-/** The values that all data transfers of a backup share. */
-export interface DataBackupRun {
-  set: BackupSetWriter;
-  server: ServerWatch;
-  api: JetStreamApi;
-  /** Whether the JetStream API is imported from another account. */
-  isApiImported: boolean;
-  request: StartedBackupRequest;
-  pool: WorkerPool;
-  meter: RunMeter;
-  emit: (event: RunEvent<BackupResult>) => void;
-  signal: AbortSignal;
-}
-
 interface TakenSnapshot {
   saved: StreamBackup;
   /** Whether the stream's files are flushed. Otherwise the caller must flush them. */
@@ -74,6 +55,7 @@ export class SnapshotTaker {
     this.window = new SnapshotWindow(api, request);
     this.context = {
       ...{ set, server, api, pool, settings, encryption, withConsumers, signal },
+      recordsSequences: request.incremental === true,
       tailReadSemaphore: new Semaphore(maxConcurrentTailReads),
       log: (level, text) => emit({ kind: 'message', level, text }),
     };
@@ -166,6 +148,7 @@ export class SnapshotTaker {
       isSmall: isSmallStream(info),
       shouldFlush: this.run.set.uploadStream === undefined,
       encryption,
+      recordsSequences: this.context.recordsSequences,
       ...attempt.sizes,
     };
     const progress = (value: TransferProgress) => {

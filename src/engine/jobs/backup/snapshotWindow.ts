@@ -6,7 +6,7 @@ import { isSlowNetworkError } from '../../nats/stream/slowNetwork';
 import type { SnapshotRequest } from '../../nats/stream/snapshot';
 import type { TransferProgress } from '../../progress';
 import { formatBytes } from '../../util/formatBytes';
-import type { BackupRequest } from './backupRequest';
+import type { BackupRequest } from './common/backupRequest';
 
 /** The parameters of one attempt to transfer a snapshot. */
 export interface SnapshotAttempt {

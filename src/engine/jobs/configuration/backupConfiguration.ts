@@ -21,7 +21,7 @@ import type { StreamBackupResult } from '../../results/runResults';
 import { checkStreamNames } from '../../util/existingName';
 import { inParallel } from '../../util/inParallel';
 import { throwIfAborted } from '../../util/abort';
-import { selectStreams } from '../backup/backupStreams';
+import { selectStreams } from '../backup/common/backupStreams';
 import { ServerWatch } from '../run/serverWatch';
 import { StreamCountMeter } from '../run/streamCountMeter';
 import { confirmOrphans } from './confirmOrphans';

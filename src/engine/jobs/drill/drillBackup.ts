@@ -24,8 +24,7 @@ export async function drillBackup(
   let serverFailure: BackupError | undefined;
   const drillOn = (server: DrillServer) =>
     withDownloads(
-      (progress) => emit({ kind: 'progress', progress }),
-      signal,
+      { report: (progress) => emit({ kind: 'progress', progress }), workerFile: run.workerFile, signal },
       async (downloads) => {
         try {
           const startTime = performance.now();

@@ -28,7 +28,7 @@ import { RunMeter } from '../run/runMeter';
 import type { ExtractRequest } from './extractRequest';
 import { buildStoredForm } from './storedForm';
 import { discardDownloads, holdDownload } from '../../backupSet/remote/sharedDownloads';
-import { toRemoteArchive } from '../run/remoteArchive';
+import { toCopiedArchive } from '../run/remoteArchive';
 
 /** An event that an extraction emits before its result. */
 export type ExtractEvent =
@@ -77,14 +77,14 @@ export async function extractStreams(
     const archives = new RewrittenArchives(pool, signal);
     assertFieldSpelling('config', request.config);
     const streams = await chooseStreams(request, signal);
-    const remotePaths = streams.chosen.flatMap((stream) => toRemoteArchive(stream)?.path ?? []);
-    const releases = remotePaths.map(holdDownload);
+    const copiedPaths = streams.chosen.flatMap((stream) => toCopiedArchive(stream)?.path ?? []);
+    const releases = copiedPaths.map(holdDownload);
     try {
       return await verifyAndExtract(request, streams, destination, { pool, archives }, emit, signal);
     } finally {
       await archives.close([]);
       for (const release of releases) release();
-      await discardDownloads(remotePaths);
+      await discardDownloads(copiedPaths);
     }
   };
   return await withReadLock(

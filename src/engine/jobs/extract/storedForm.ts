@@ -8,7 +8,7 @@ import { minServerVersionForIndex, serverRules } from '../../nats/api/serverRule
 import { withOverrides } from '../configuration/plan/overrides';
 import { checkArchive, buildReappearingMessageWarnings } from '../restore/checks/archiveChecks';
 import { describeLimitRemovals } from '../restore/checks/limitRemovals';
-import { resumeAfterSequence } from '../restore/upload/recreateConsumers';
+import { resumeAfterSequence } from '../../config/fields/consumerSettings';
 import type { VerifiedSource } from '../restore/plan/verifySources';
 import { describeMalformedMessages } from '../verify/compareArchive';
 import type { ExtractRequest } from './extractRequest';

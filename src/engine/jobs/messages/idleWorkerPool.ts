@@ -33,7 +33,7 @@ export class IdleWorkerPool {
     signal: AbortSignal,
     body: (downloads: Downloads) => Promise<T>,
   ): Promise<T> {
-    return await withDownloads(report, signal, (downloads) =>
+    return await withDownloads({ report, workerFile: this.workerFile, signal }, (downloads) =>
       body(downloads).finally(() => {
         for (const path of downloads.paths) this.downloadedPaths.add(path);
       }),

@@ -1,8 +1,11 @@
 import type { BackupResult, StreamBackupResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
+import { groupBy } from '../../util/groupBy';
+import { joinNames } from '../../util/joinNames';
 import { describeComparison } from '../backup/describeComparison';
 import { describeLosses } from '../backup/describeLosses';
+import { describeRolledBackConsumers } from '../run/describeRolledBackConsumers';
 import type { RunReport } from './report';
 
 const missingStreamAdvice = 'the stream does not exist. Check its name and the context.';
@@ -16,6 +19,7 @@ export function reportBackup(result: BackupResult): RunReport {
   const details = [
     ...describeLosses(result),
     ...streams.flatMap(describeStreamProblems),
+    ...describeFullBackups(streams),
     ...(mayLackStreams === undefined ? [] : [mayLackStreams]),
   ];
   const complete = streams.filter(isComplete);
@@ -54,12 +58,29 @@ function describeStreamProblems(stream: StreamBackupResult): string[] {
     describeComparison(stream),
     notChecked,
     consumers,
+    describeRolledBackConsumers(stream),
   ].filter((line) => line !== undefined);
+}
+
+/** Returns one line for each reason why streams got a full backup instead of an increment. */
+export function describeFullBackups(streams: readonly StreamBackupResult[]): string[] {
+  const full = streams.filter(({ fullBecause }) => fullBecause !== undefined);
+  return [...groupBy(full, ({ fullBecause }) => fullBecause)].map(([reason, group]) => {
+    const names = group.length <= 3 ? joinNames(group.map(({ name }) => name)) : countOf(group.length, 'stream');
+    return `Full backup of ${names}: ${reason}`;
+  });
 }
 
 function summarizeTotals(streams: readonly StreamBackupResult[]): string {
   const count = countOf(streams.length, 'stream');
   if (streams.every(({ outcome }) => outcome === 'configurationOnly')) return `Saved the configuration of ${count}`;
   const sumOf = (field: 'messages' | 'bytes') => streams.reduce((sum, stream) => sum + stream[field], 0);
-  return `Backed up and verified ${count} (${countOf(sumOf('messages'), 'message')}, ${formatBytes(sumOf('bytes'))})`;
+  const totals = `${countOf(sumOf('messages'), 'message')}, ${formatBytes(sumOf('bytes'))}`;
+  const increments = streams.flatMap(({ increment }) => increment ?? []);
+  if (increments.length === 0) return `Backed up and verified ${count} (${totals})`;
+  const added = countOf(
+    increments.reduce((sum, { messages }) => sum + messages, 0),
+    'new message',
+  );
+  return `Backed up and verified ${count} (${totals}; ${countOf(increments.length, 'increment')} with ${added})`;
 }

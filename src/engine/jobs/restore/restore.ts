@@ -32,8 +32,7 @@ export function restore(
   const run = (emit: Emit) =>
     withPlannedDownloads(
       plan,
-      (progress) => emit({ kind: 'progress', progress }),
-      signal,
+      { report: (progress) => emit({ kind: 'progress', progress }), workerFile: request.workerFile, signal },
       (local) => executePlan(request, local, emit, signal),
     );
   // Hold a read lock on the backup, because it may be the only copy of a stream that this run deletes.

@@ -8,15 +8,20 @@ import {
   holdDownload,
   makeDownloadSpace,
 } from '../../backupSet/remote/sharedDownloads';
-import { isDamageCode } from '../../catalog/verificationLog';
+import { isDamageCode, VerificationLog } from '../../catalog/verificationLog';
 import { getKeyring } from '../../encryption/keyring';
 import { BackupError, toBackupError } from '../../errors';
-import type { RunProgress } from '../../progress';
+import type { Phase, RunProgress } from '../../progress';
+import { isRemote } from '../../storage/address';
+import { WorkerPool } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/inParallel';
+import { Semaphore } from '../../util/semaphore';
+import { maxSmallStreamBytes } from './inFlightLimiter';
+import { mergeChain } from './mergeChain';
 import { RunMeter } from './runMeter';
 import {
+  toCopiedArchive,
   toDownloadProgress,
-  toRemoteArchive,
   withAddress,
   type NamedArchive,
   type StreamArchive,
@@ -25,16 +30,25 @@ import { requestKeys } from '../../encryption/keyRequests';
 
 const maxConcurrentDownloads = 8;
 
-/** The local copies of the remote archives that one operation reads. A local archive is read in place. */
+const maxConcurrentLargeMerges = 2;
+
+export interface DownloadOptions {
+  report: (progress: RunProgress) => void;
+  /** Script of the threads that merge increments. */
+  workerFile: string;
+  signal: AbortSignal;
+}
+
+/**
+ * The temporary copies of the archives that one operation reads: downloads of remote archives, and increments that are
+ * merged with their ancestors. Any other archive is read in place.
+ */
 export class Downloads {
   /** Each archive's copy, or the problem that prevents reading it, by address. */
   private readonly outcomes = new Map<string, DownloadedArchive | BackupError>();
   private readonly releases = new Map<string, () => void>();
 
-  constructor(
-    private readonly report: (progress: RunProgress) => void,
-    private readonly signal: AbortSignal,
-  ) {}
+  constructor(private readonly options: DownloadOptions) {}
 
   /** Addresses of the archives that this operation holds. */
   get paths(): string[] {
@@ -42,25 +56,33 @@ export class Downloads {
   }
 
   /**
-   * Downloads the remote archives of these streams, after checking the free space for all of them. The problem of a
+   * Downloads and merges the archives of these streams as necessary, after checking the free space for all of them. The problem of a
    * single archive is thrown by {@link copyOf}.
    *
    * @throws BackupError `diskFull`, `changedMeanwhile`, `cancelled`, or a failure of the store
    */
   async fetch(streams: readonly StreamArchive[]): Promise<void> {
-    const needed = await this.findNeeded(streams.flatMap((stream) => toRemoteArchive(stream) ?? []));
+    const { report, workerFile, signal } = this.options;
+    const needed = await this.findNeeded(streams.flatMap((stream) => toCopiedArchive(stream) ?? []));
     await makeDownloadSpace(needed.reduce((sum, { size }) => sum + size, 0));
     const meter = new RunMeter(
       'download',
       needed.map(({ stream, size }) => [stream, size]),
     );
-    await inParallel(needed, maxConcurrentDownloads, async (archive) => {
-      const onProgress = (bytes: number) => this.report(meter.report(toDownloadProgress(archive, bytes)));
-      onProgress(0);
-      const outcome = await getSharedDownload(archive, { signal: this.signal, onProgress }).catch(toArchiveProblem);
-      this.outcomes.set(archive.path, outcome);
-      this.report(meter.end(archive.stream));
-    });
+    const mergeRun = { pool: new WorkerPool(workerFile), verifications: new VerificationLog(), signal };
+    const largeMerges = new Semaphore(maxConcurrentLargeMerges);
+    const fetchArchive = async (archive: NamedArchive) => {
+      const { increment, path, size } = archive;
+      const onProgress = (phase: Phase, bytes: number) =>
+        report(meter.report({ ...toDownloadProgress(archive, bytes), phase }));
+      onProgress(isRemote(path) ? 'download' : 'verify', 0);
+      const merge = increment && (() => mergeChain(increment, { ...mergeRun, onProgress }));
+      const create = merge && size > maxSmallStreamBytes ? () => largeMerges.run(merge) : merge;
+      const options = { signal, onProgress: (bytes: number) => onProgress('download', bytes) };
+      this.outcomes.set(path, await getSharedDownload(archive, options, create).catch(toArchiveProblem));
+      report(meter.end(archive.stream));
+    };
+    await inParallel(needed, maxConcurrentDownloads, fetchArchive).finally(() => mergeRun.pool.dispose());
   }
 
   /**
@@ -74,10 +96,12 @@ export class Downloads {
     return outcome;
   }
 
-  /** Returns a stream or task with the path of its archive's copy. Throws like {@link copyOf}. */
+  /** Returns a stream or task that describes its archive's copy. Throws like {@link copyOf}. */
   toLocal<T extends { archivePath?: string }>(item: T): T {
     const copy = this.copyOf(item.archivePath);
-    return copy === undefined ? item : { ...item, archivePath: copy.path };
+    if (copy?.merged === undefined) return copy === undefined ? item : { ...item, archivePath: copy.path };
+    const { path: archivePath, size: archiveBytes, sha256, merged } = copy;
+    return { ...item, archivePath, archiveBytes, sha256, state: merged.state, isIncrement: false };
   }
 
   /** Converts an error about the copies of these archives into one that names the archives. */
@@ -121,11 +145,10 @@ export class Downloads {
 
 /** Runs `body` with the copies that it fetches. An error that it throws names the archives instead of their copies. */
 export async function withDownloads<T>(
-  report: (progress: RunProgress) => void,
-  signal: AbortSignal,
+  options: DownloadOptions,
   body: (downloads: Downloads) => Promise<T>,
 ): Promise<T> {
-  const downloads = new Downloads(report, signal);
+  const downloads = new Downloads(options);
   try {
     return await body(downloads);
   } catch (error) {
@@ -138,7 +161,7 @@ export async function withDownloads<T>(
 /** Returns an error that concerns only one archive, and throws any other. */
 function toArchiveProblem(thrown: unknown): BackupError {
   const error = toBackupError(thrown);
-  if (isDamageCode(error.code) || error.code === 'fileAccess') return error;
+  if (isDamageCode(error.code) || ['fileAccess', 'keyRequired', 'limitExceeded'].includes(error.code)) return error;
   throw error;
 }
 

@@ -1,14 +1,37 @@
 import type { SourceStream } from '../../backupSet/read/source';
+import type { SharedArchive } from '../../backupSet/remote/sharedDownloads';
 import type { RemoteFile } from '../../backupSet/remote/downloadFile';
 import { BackupError } from '../../errors';
 import type { TransferProgress } from '../../progress';
 import { isRemote } from '../../storage/address';
 
 /** The fields of a stream that describe its archive. */
-export type StreamArchive = Pick<SourceStream, 'name' | 'archivePath' | 'archiveBytes' | 'problem'> &
-  Pick<RemoteFile, 'sha256'>;
+export type StreamArchive =
+  SourceStream | (Pick<SourceStream, 'name' | 'archivePath' | 'archiveBytes' | 'problem'> & Pick<RemoteFile, 'sha256'>);
 
-export type NamedArchive = RemoteFile & { stream: string };
+export interface NamedArchive extends SharedArchive {
+  stream: string;
+  /** Present if the archive must be merged with its ancestors. `size` then includes those. */
+  increment?: SourceStream;
+}
+
+/** Returns a stream's archive if it must be downloaded or merged to be read. */
+export function toCopiedArchive(stream: StreamArchive): NamedArchive | undefined {
+  if (!('ancestors' in stream) || stream.archivePath === undefined) return toRemoteArchive(stream);
+  const { name, archivePath: path, sha256, backupJsonSha256 } = stream;
+  return {
+    stream: name,
+    path,
+    size: chainBytesOf(stream),
+    contentId: `${sha256} ${backupJsonSha256}`,
+    increment: stream,
+  };
+}
+
+/** Returns the size of a stream's archive and of those that it needs. */
+export function chainBytesOf({ archiveBytes, ancestors = [] }: SourceStream): number {
+  return ancestors.reduce((sum, link) => sum + link.archiveBytes, archiveBytes);
+}
 
 /** Returns a stream's archive if it must be downloaded to be read. A stream with a known problem is not read. */
 export function toRemoteArchive(stream: StreamArchive): NamedArchive | undefined {

@@ -14,6 +14,7 @@ import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import { findPointsBeforeKeyChange } from '../../catalog/keyChanges';
 import { BackupError, toBackupError } from '../../errors';
 import { isRemote, joinPath, resolvePath } from '../../storage/address';
+import { DependentFinder } from './dependentFinder';
 import { createOperationFinder } from './operationFinder';
 
 /** Data that would be lost by deleting a set. */
@@ -69,6 +70,14 @@ export async function assertSetNotInUse(
   }
 }
 
+/** Checks like {@link assertSetNotInUse}, and also that no increment needs the set. */
+export async function assertSetDeletable(directory: string, operationLocations?: readonly string[]): Promise<void> {
+  await new DependentFinder().assertNotNeeded(
+    resolvePath(directory),
+    await assertSetNotInUse(directory, operationLocations),
+  );
+}
+
 async function hasManifestFile(directory: string): Promise<boolean> {
   const path = joinPath(directory, manifestName);
   if (isRemote(directory)) return await pathExists(path);
@@ -85,7 +94,7 @@ async function hasManifestFile(directory: string): Promise<boolean> {
  *
  * @param directories Absolute paths of the sets.
  * @param folders The folders that are searched for other backups of their streams, and for unfinished operations.
- * @throws BackupError `notABackup` if a folder is not a backup set; `fileAccess` if a set is in use or cannot be read.
+ * @throws BackupError `notABackup` if a folder is not a backup set; `fileAccess` if a set is in use, is needed by an increment that stays, or cannot be read.
  */
 export async function assessSetDeletion(
   directories: readonly string[],
@@ -93,8 +102,10 @@ export async function assessSetDeletion(
   reader = new CatalogReader(),
 ): Promise<SetDeletionImpact[]> {
   const sets = new Map<string, SetDeletionImpact>();
-  for (const directory of directories.map(resolvePath)) {
+  const [paths, dependents] = [directories.map(resolvePath), new DependentFinder()];
+  for (const directory of paths) {
     const manifest = await assertSetNotInUse(directory, folders);
+    await dependents.assertNotNeeded(directory, manifest, paths);
     const bytes = (manifest?.files ?? []).reduce((sum, { size }) => sum + size, 0);
     sets.set(directory, {
       directory,

@@ -1,7 +1,8 @@
 import { lstat } from 'node:fs/promises';
+import { basename } from 'node:path';
 import type { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
-import type { CatalogSet, RestorePoint } from '../../catalog/restorePoint';
+import type { CatalogSet } from '../../catalog/restorePoint';
 import { applyRetention, type RetentionDecision } from '../../catalog/retention';
 import type { RetentionRule } from '../../catalog/retentionSlots';
 import { messageOf } from '../../errors';
@@ -10,7 +11,7 @@ import { isRemote, resolvePath } from '../../storage/address';
 import { inParallel } from '../../util/inParallel';
 import { createOperationFinder, type OperationFinder } from './operationFinder';
 import { readUploadState } from '../../backupSet/remote/readUploadState';
-import { ReplacementChecker } from './replacementChecker';
+import { listReliedPoints, ReplacementChecker, type ReliedPoint } from './replacementChecker';
 
 const maxConcurrentChecks = 8;
 
@@ -42,7 +43,7 @@ export interface PrunePlan {
   /** One catalog for each folder and context. */
   catalogs: Catalog[];
   /** The restore points that the plan keeps and assumes to be intact, without having hashed their files. */
-  reliedOn: RestorePoint[];
+  reliedOn: ReliedPoint[];
 }
 
 /**
@@ -79,18 +80,21 @@ export async function planPruningFromCatalogs(
 ): Promise<PrunePlan> {
   const findOperation = createOperationFinder(operationLocations);
   const sets = new Map<string, PrunedSet>();
-  let reliedOn: RestorePoint[] = [];
+  let reliedOn: ReliedPoint[] = [];
   for (const catalog of catalogs) {
     const plan = await applyRetention(catalog, rule);
-    reliedOn = [...reliedOn, ...plan.assumedGoodPoints];
+    const relied = listReliedPoints(catalog, plan.assumedGoodPoints);
+    reliedOn = [...reliedOn, ...relied];
+    keepNeededSets(catalog, plan.decisions);
     const removed = [...plan.decisions].flatMap(([set, { isKept }]) => (isKept ? [] : [set]));
-    const unreplaced = await checker.findUnreplacedSets([...plan.assumedGoodPoints], removed, !rehashes);
+    const unreplaced = await checker.findUnreplacedSets(relied, removed, !rehashes);
     await inParallel(removed, maxConcurrentChecks, async (set) => {
       const why = unreplaced.get(set);
       const obstacle = await findRemovalObstacle(set, findOperation);
       if (obstacle !== undefined) plan.decisions.set(set, obstacle);
       else if (why !== undefined) plan.decisions.set(set, { isKept: true, why, isHeldBack: true });
     });
+    keepNeededSets(catalog, plan.decisions);
     for (const [set, decision] of [...plan.decisions].sort(([a], [b]) => b.started - a.started)) {
       // One folder can be inside another, so a set can be evaluated twice. Keep it if the plan for either folder keeps
       // it.
@@ -98,6 +102,15 @@ export async function planPruningFromCatalogs(
     }
   }
   return { sets: [...sets.values()], catalogs, reliedOn };
+}
+
+/** Keeps the ancestors of every restore point in a kept set, so that all remaining restore points can be restored. */
+function keepNeededSets({ chains }: Catalog, decisions: Map<CatalogSet, RetentionDecision>): void {
+  const kept = [...decisions].flatMap(([set, { isKept }]) => (isKept ? [set] : []));
+  for (const [set, increment] of chains.findNeededSets(kept)) {
+    const why = `The increment of ${increment.stream} in ${basename(increment.set.directory)} needs it.`;
+    if (decisions.get(set)?.isKept === false) decisions.set(set, { isKept: true, why });
+  }
 }
 
 /** Returns the catalog entries of some sets of a plan. */

@@ -104,9 +104,9 @@ async function planWithVerifiedPoints(
   let catalogs = initialCatalogs;
   for (;;) {
     const plan = await planPruningFromCatalogs(request, catalogs, request.checker);
-    const unhashed = findReplacementPoints(plan.reliedOn, findCatalogSets(plan, plan.sets.filter(shouldRemove))).filter(
-      (point) => !hashed.has(point) && (request.rehashes === true || !isRemote(point.set.directory)),
-    );
+    const unhashed = findReplacementPoints(plan.reliedOn, findCatalogSets(plan, plan.sets.filter(shouldRemove)))
+      .map(({ point }) => point)
+      .filter((point) => !hashed.has(point) && (request.rehashes === true || !isRemote(point.set.directory)));
     const bySet = groupBy(unhashed, ({ set }) => set.directory);
     for (const directory of bySet.keys()) releases.push(await acquireReadLock(directory));
     const failed = await rehashRestorePoints(bySet, request, emit, signal);

@@ -6,6 +6,7 @@ import { isRemote } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
 import { assertSetNotInUse } from './assessSetDeletion';
 import { deleteSet } from './deleteSet';
+import { DependentFinder } from './dependentFinder';
 import { findCatalogSets, type PrunePlan, type PruneRequest } from './planPruning';
 import type { ReplacementChecker } from './replacementChecker';
 
@@ -26,25 +27,34 @@ export async function removePrunedSets(
   const sets: PrunedSet[] = [];
   // The client has already retried, so the remaining sets of an unavailable bucket are not attempted.
   const outages = new Map<string, PlainError>();
+  const dependents = new DependentFinder();
   for (const set of plan.sets) {
     const error = outages.get(dirname(set.directory));
     if (!shouldRemove(set) || signal.aborted) sets.push(set);
     else if (error !== undefined) sets.push({ ...set, outcome: 'failed', error });
-    else sets.push(await removePrunedSet(request, plan, set));
+    else sets.push(await removePrunedSet(request, plan, set, dependents));
     const lastError = sets.at(-1)?.error;
     if (lastError?.code === 'storageUnavailable') outages.set(dirname(set.directory), lastError);
   }
   return sets;
 }
 
-async function removePrunedSet(request: Removal, plan: PrunePlan, set: PrunedSet): Promise<PrunedSet> {
+async function removePrunedSet(
+  request: Removal,
+  plan: PrunePlan,
+  set: PrunedSet,
+  dependents: DependentFinder,
+): Promise<PrunedSet> {
   const { directory } = set;
   try {
     if (isRemote(directory)) {
       const [why] = (await request.checker.findUnreplacedSets(plan.reliedOn, findCatalogSets(plan, [set]))).values();
       if (why !== undefined) return { ...set, action: 'keep', why, isHeldBack: true };
     }
-    await assertSetNotInUse(directory, request.operationLocations);
+    const manifest = await assertSetNotInUse(directory, request.operationLocations);
+    // The plan lists increments before their parents. A parent is still needed if one was not removed, or is new.
+    const why = await dependents.explainNeed(directory, manifest);
+    if (why !== undefined) return { ...set, action: 'keep', why, isHeldBack: true };
     const outcome = await (request.remove?.(directory) ?? deleteSet(directory).then(() => 'deleted' as const));
     return { ...set, outcome };
   } catch (error) {

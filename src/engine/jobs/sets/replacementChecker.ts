@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { createStreamLookup } from '../../backupSet/manifest/streamLookup';
 import type { RecordedObject } from '../../backupSet/remote/uploadMarker';
+import type { Catalog } from '../../catalog/catalog';
 import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import type { CatalogSet, RestorePoint } from '../../catalog/restorePoint';
 import type { VerificationLog } from '../../catalog/verificationLog';
@@ -22,9 +23,15 @@ const doubts = {
   unrecorded: 'has no record of its upload. Verify that backup, or prune with --rehash.',
 };
 
-/** A restore point that cannot replace older ones, with the explanation for keeping those. */
-interface DoubtfulPoint {
+/** A kept restore point, or an ancestor of one, that must be intact for older restore points to be removed. */
+export interface ReliedPoint {
   point: RestorePoint;
+  /** Time of the newest kept restore point that is or needs `point`, in milliseconds since 1970. */
+  time: number;
+}
+
+/** A restore point that cannot replace older ones, with the explanation for keeping those. */
+interface DoubtfulPoint extends ReliedPoint {
   why: string;
 }
 
@@ -54,12 +61,12 @@ export class ReplacementChecker {
    * @throws BackupError `storageDenied`, `storageUnavailable`, `cancelled`
    */
   async findUnreplacedSets(
-    reliedOn: readonly RestorePoint[],
+    reliedOn: readonly ReliedPoint[],
     removed: readonly CatalogSet[],
     comparesObjects = true,
   ): Promise<Map<CatalogSet, string>> {
     const remotePoints = findReplacementPoints(
-      reliedOn.filter(({ set }) => isRemote(set.directory)),
+      reliedOn.filter(({ point }) => isRemote(point.set.directory)),
       removed,
     );
     const doubtful = groupBy(await this.findDoubtfulPoints(remotePoints, comparesObjects), ({ point }) => keyOf(point));
@@ -68,37 +75,45 @@ export class ReplacementChecker {
     await mapYielding(
       removed.flatMap(({ points }) => points),
       (older) => {
-        const doubt = doubtful.get(keyOf(older))?.find(({ point }) => point.time >= older.time);
+        const doubt = doubtful.get(keyOf(older))?.find(({ time }) => time >= older.time);
         if (doubt !== undefined) unreplaced.set(older.set, doubt.why);
       },
     );
     return unreplaced;
   }
 
-  private async findDoubtfulPoints(
-    points: readonly RestorePoint[],
-    comparesObjects: boolean,
-  ): Promise<DoubtfulPoint[]> {
-    const found = await inParallel([...groupBy(points, ({ set }) => set)], maxConcurrentSets, async ([set, group]) => {
-      const files = await this.readFilesByStream(set);
-      const failures = await this.verifications.read(set.directory, 'failures');
-      const failedFiles = new Set(failures.filter(({ isOutdated }) => !isOutdated).map(({ file }) => file));
-      const { condition, stored, ...state } = await readUploadState(set.directory, this.signal);
-      const recorded = this.hashed.get(set.directory) ?? state.recorded;
-      const findDoubt = ({ stream }: RestorePoint): keyof typeof doubts | undefined => {
-        if (condition !== 'listed') return condition;
-        if (files === undefined) return 'changed';
-        const paths = files.get(stream) ?? [];
-        if (paths.some((path) => failedFiles.has(path))) return 'damaged';
-        if (!comparesObjects) return undefined;
-        if (paths.some((path) => !recorded.has(path))) return 'unrecorded';
-        return paths.every((path) => isSameObject(stored.get(path), recorded.get(path))) ? undefined : 'changed';
-      };
-      return await mapYielding(group, (point) => {
-        const doubt = findDoubt(point);
-        return doubt ? [{ point, why: `The newer backup ${basename(set.directory)} ${doubts[doubt]}` }] : [];
-      });
-    });
+  private async findDoubtfulPoints(points: readonly ReliedPoint[], comparesObjects: boolean): Promise<DoubtfulPoint[]> {
+    const found = await inParallel(
+      [...groupBy(points, ({ point }) => point.set)],
+      maxConcurrentSets,
+      async ([set, group]) => {
+        const files = await this.readFilesByStream(set);
+        const failures = await this.verifications.read(set.directory, 'failures');
+        const failedFiles = new Set(failures.filter(({ isOutdated }) => !isOutdated).map(({ file }) => file));
+        const { condition, stored, ...state } = await readUploadState(set.directory, this.signal);
+        const recorded = this.hashed.get(set.directory) ?? state.recorded;
+        const findDoubt = ({ stream }: RestorePoint): keyof typeof doubts | undefined => {
+          if (condition !== 'listed') return condition;
+          if (files === undefined) return 'changed';
+          const paths = files.get(stream) ?? [];
+          if (paths.some((path) => failedFiles.has(path))) return 'damaged';
+          if (!comparesObjects) return undefined;
+          if (paths.some((path) => !recorded.has(path))) return 'unrecorded';
+          return paths.every((path) => isSameObject(stored.get(path), recorded.get(path))) ? undefined : 'changed';
+        };
+        return await mapYielding(group, (relied) => {
+          const doubt = findDoubt(relied.point);
+          return doubt
+            ? [
+                {
+                  ...relied,
+                  why: `The ${relied.time > relied.point.time ? 'needed' : 'newer'} backup ${basename(set.directory)} ${doubts[doubt]}`,
+                },
+              ]
+            : [];
+        });
+      },
+    );
     return found.flat(2);
   }
 
@@ -113,16 +128,23 @@ export class ReplacementChecker {
   }
 }
 
+/** Returns the given restore points and their ancestors. */
+export function listReliedPoints({ chains }: Catalog, kept: Iterable<RestorePoint>): ReliedPoint[] {
+  const times = new Map<RestorePoint, number>();
+  for (const point of kept) {
+    for (const each of [point, ...chains.listAncestors(point)])
+      times.set(each, Math.max(point.time, times.get(each) ?? 0));
+  }
+  return [...times].map(([point, time]) => ({ point, time }));
+}
+
 /** Returns the kept restore points that supersede a restore point of the given sets. */
-export function findReplacementPoints(
-  reliedOn: readonly RestorePoint[],
-  removed: readonly CatalogSet[],
-): RestorePoint[] {
+export function findReplacementPoints(reliedOn: readonly ReliedPoint[], removed: readonly CatalogSet[]): ReliedPoint[] {
   const oldestRemoved = new Map<string, number>();
   for (const point of removed.flatMap(({ points }) => points)) {
     oldestRemoved.set(keyOf(point), Math.min(point.time, oldestRemoved.get(keyOf(point)) ?? Infinity));
   }
-  return reliedOn.filter((point) => point.time >= (oldestRemoved.get(keyOf(point)) ?? Infinity));
+  return reliedOn.filter(({ point, time }) => time >= (oldestRemoved.get(keyOf(point)) ?? Infinity));
 }
 
 function keyOf({ set, stream }: RestorePoint): string {

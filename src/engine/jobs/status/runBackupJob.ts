@@ -12,7 +12,7 @@ import { raceWithAbort } from '../../util/abort';
 import { describeUnmatchedPatterns, hasPatternsOrExclusions } from '../../util/streamSelection';
 import { settledWithin } from '../../util/withTimeout';
 import { backup } from '../backup/backup';
-import type { BackupRequest } from '../backup/backupRequest';
+import type { BackupRequest } from '../backup/common/backupRequest';
 import { exitCodes, reportError, type RunReport } from '../report/report';
 import { isComplete, reportBackup } from '../report/reportBackup';
 import { forwardRunEvents, type InterimRunEvent } from '../run/forwardRunEvents';

@@ -11,13 +11,21 @@ import type { VerifyTask } from '../../transfer/threads/transferTasks';
  *
  * @throws BackupError if the stream has a known problem or no archive.
  */
-export function buildVerifyTask({ name, folder, archivePath, config, sha256, problem }: SourceStream): VerifyTask {
+export function buildVerifyTask(stream: SourceStream): VerifyTask {
+  const { name, folder, archivePath, config, sha256, isIncrement, problem } = stream;
   if (problem !== undefined) throw problem;
   if (archivePath === undefined) {
     throw new BackupError('notABackup', `${folder} does not contain a complete stream backup.`);
   }
   const anyStream = config === undefined;
-  return { kind: 'verify', archivePath, stream: name, anyStream, ...(sha256 === undefined ? {} : { sha256 }) };
+  return {
+    kind: 'verify',
+    archivePath,
+    stream: name,
+    anyStream,
+    ...(sha256 && { sha256 }),
+    ...(isIncrement && { isIncrement }),
+  };
 }
 
 /** Returns the expected statistics of a restored stream: the archive's contents plus the consumers that it omitted. */

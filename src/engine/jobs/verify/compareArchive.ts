@@ -3,11 +3,32 @@ import { streamNameOfStandaloneArchive } from '../../backupSet/layout/layout';
 import type { ManifestStream } from '../../backupSet/manifest/manifest';
 import { isStreamFileName, streamFileName } from '../../backupSet/layout/names';
 import type { SourceStream } from '../../backupSet/read/source';
+import { decodeStoredSequences } from '../../backupSet/read/storedSequences';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, JsonObject } from '../../model';
 import { toStreamState } from '../../nats/api/replies';
 import { hasLostLastSequence } from '../run/announcedState';
 import { countOf } from '../../util/countOf';
+import { clipRanges, countSequences } from '../../util/sequenceRanges';
+
+/**
+ * Returns the summary of an intact archive. For an increment, its counts are replaced with those of the entire stream.
+ *
+ * @throws BackupError `archiveMismatch` or `archiveDamaged` if an increment lacks messages that its JSON file lists.
+ */
+export function describeEntireStream(stream: SourceStream, archive: ArchiveSummary): ArchiveSummary {
+  const { name, folder, sequences, state = {}, manifestEntry } = stream;
+  if (manifestEntry?.increment === undefined) return archive;
+  const { ranges } = decodeStoredSequences(sequences, folder);
+  const listedCount = countSequences(clipRanges(ranges, manifestEntry.increment.after + 1));
+  if (listedCount !== archive.messages) {
+    const text = `The increment of stream ${name} has ${countOf(archive.messages, 'message')} instead of ${listedCount}.`;
+    throw new BackupError('archiveMismatch', `${text} Use another backup.`);
+  }
+  const { bytes, firstSeq } = toStreamState(state);
+  const { format = archive.format } = manifestEntry;
+  return { ...archive, format, messages: countSequences(ranges), bytes, firstSeq, declared: {} };
+}
 
 /**
  * Checks that an intact archive matches the manifest of its set. The manifest's values were computed by the same

@@ -1,4 +1,4 @@
-import { dirname, relative, sep } from 'node:path';
+import { dirname, posix, relative, sep } from 'node:path';
 import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
 import { isDamageCode, type FileVerificationResult, type VerificationLog } from '../../catalog/verificationLog';
 import type { BackupError } from '../../errors';
@@ -29,8 +29,10 @@ export async function recordVerification(
   });
   const allProblems = [...archives.flatMap((archive) => archive.problems), ...problems];
   const results = archives.flatMap(({ path, problems: archiveProblems }): FileVerificationResult[] => {
+    // The catalog derives the state of an increment from those of its ancestors, which are recorded in their own sets.
+    const ownProblems = archiveProblems.filter(({ file }) => !posix.join(prefix, file).startsWith('..'));
     if (archiveProblems.length === 0) return [{ file: toSetRelativePath(set, path) }];
-    const damage = archiveProblems.filter(({ code }) => isDamageCode(code)).map(toFailure);
+    const damage = ownProblems.filter(({ code }) => isDamageCode(code)).map(toFailure);
     // A mismatch with the manifest makes this one stream unusable.
     return damage.map((failure) =>
       failure.file.endsWith('manifest.json') ? { ...failure, file: toSetRelativePath(set, path) } : failure,
@@ -60,7 +62,9 @@ async function findUnresolvedFailures(
 
 /** Stores the damage that a restore found in the archive of a set, so that the restore point is not offered again. */
 export async function recordDamage(stream: SourceStream, error: BackupError, log: VerificationLog): Promise<void> {
-  const { manifestEntry, folder, archivePath, problem } = stream;
+  const { manifestEntry, folder, archivePath, problem, isIncrement } = stream;
+  // A merge records the damage itself, for the set that has it.
+  if (isIncrement === true) return;
   // A problem known before the archive was read needs no record, because every check of the set's files finds it.
   if (manifestEntry === undefined || archivePath === undefined || problem !== undefined || !isDamageCode(error.code))
     return;

@@ -1,6 +1,7 @@
 import type { SourceStream } from '../../backupSet/read/source';
 import { maxVerificationsPerWorker } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/inParallel';
+import { chainBytesOf } from '../run/remoteArchive';
 
 /** Maximum size of a small archive, in bytes. Many small archives are verified concurrently. */
 const maxSmallArchiveBytes = 256 * 1024;
@@ -19,7 +20,7 @@ export async function scheduleVerification<T extends object>(
   verify: (stream: SourceStream, isSmall: boolean) => Promise<T>,
 ): Promise<T[]> {
   const results = new Map<SourceStream, T>();
-  const isSmall = ({ archiveBytes }: SourceStream) => archiveBytes <= maxSmallArchiveBytes;
+  const isSmall = (stream: SourceStream) => chainBytesOf(stream) <= maxSmallArchiveBytes;
   const verifyOne = async (stream: SourceStream) => void results.set(stream, await verify(stream, isSmall(stream)));
   const [small, big] = [streams.filter(isSmall), streams.filter((stream) => !isSmall(stream))];
   const bytes = small.reduce((sum, { archiveBytes }) => sum + archiveBytes, 0);

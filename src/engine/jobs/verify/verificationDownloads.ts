@@ -3,7 +3,7 @@ import { assertDownloadSpace, downloadArchive } from '../../backupSet/remote/dow
 import { makeDownloadSpace } from '../../backupSet/remote/sharedDownloads';
 import { toBackupError, type BackupError } from '../../errors';
 import type { TransferProgress } from '../../progress';
-import { toDownloadProgress, toRemoteArchive, withAddress } from '../run/remoteArchive';
+import { chainBytesOf, toDownloadProgress, toRemoteArchive, withAddress } from '../run/remoteArchive';
 import { storageOf } from '../../storage/storageOf';
 
 type OnProgress = (progress: TransferProgress) => void;
@@ -14,7 +14,9 @@ type OnProgress = (progress: TransferProgress) => void;
  * @throws BackupError `diskFull` if the largest archive does not fit.
  */
 export async function fitToFreeSpace(streams: readonly SourceStream[], parallel: number): Promise<number> {
-  const sizes = streams.flatMap((stream) => toRemoteArchive(stream)?.size ?? []).sort((a, b) => b - a);
+  const sizes = streams
+    .flatMap((stream) => (toRemoteArchive(stream) === undefined ? [] : chainBytesOf(stream)))
+    .sort((a, b) => b - a);
   await makeDownloadSpace(sizes[0] ?? 0);
   return await assertDownloadSpace(sizes.slice(0, parallel).reduce((sum, size) => sum + size, 0)).then(
     () => parallel,

@@ -1,5 +1,6 @@
 import { backupJsonName, encryptedSuffix, manifestName } from '../../backupSet/layout/layout';
 import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
+import { VerificationLog } from '../../catalog/verificationLog';
 import { BackupError, isCancelled, toBackupError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
 import type { RunEvent, TransferProgress } from '../../progress';
@@ -11,12 +12,15 @@ import {
   checkAgainstManifest,
   checkAgainstState,
   checkMalformedMessages,
+  describeEntireStream,
 } from './compareArchive';
 import { buildNotRestorableField } from '../run/notRestorable';
 import { toVerifyProblem } from '../run/toVerifyProblem';
+import { chainBytesOf } from '../run/remoteArchive';
 import { RunMeter } from '../run/runMeter';
 import { WorkerPool } from '../../transfer/threads/workerPool';
 import { scheduleVerification } from './scheduleVerification';
+import { AncestorVerifier } from './ancestorVerifier';
 import type { VerifyRequest } from './verifyRequest';
 import { buildVerifyTask, emptyStatistics, statisticsOfArchive, statisticsOfManifestEntry } from './archiveStatistics';
 import { countOf } from '../../util/countOf';
@@ -32,7 +36,7 @@ type Emit = (event: RunEvent<VerifyResult>) => void;
  */
 export async function verifyArchives(
   source: BackupSource,
-  { parallel, workerFile }: Pick<VerifyRequest, 'parallel' | 'workerFile'>,
+  { parallel, workerFile, verifications = new VerificationLog() }: Omit<VerifyRequest, 'source'>,
   emit: Emit,
   signal: AbortSignal,
 ): Promise<VerifiedArchive[]> {
@@ -41,12 +45,14 @@ export async function verifyArchives(
   const isEncrypted = source.streams.some(({ archivePath }) => archivePath?.endsWith(encryptedSuffix));
   const hasKeys = isEncrypted && (await requestKeys('identities')).keys.length > 0;
   const pool = new WorkerPool(workerFile);
-  const sizes = source.streams.map((stream) => [stream.name, stream.archiveBytes] as const);
-  const verifier = new ArchivesVerifier(source, pool, new RunMeter('verify', sizes), hasKeys, emit, signal);
+  const sizes = source.streams.map((stream) => [stream.name, chainBytesOf(stream)] as const);
+  const ancestors = new AncestorVerifier(verifications, hasKeys);
+  const verifier = new ArchivesVerifier(source, pool, ancestors, new RunMeter('verify', sizes), hasKeys, emit, signal);
   try {
     return await scheduleVerification(source.streams, limit, (stream, isSmall) => verifier.verify(stream, isSmall));
   } finally {
     await pool.dispose();
+    await ancestors.recordIntactArchives();
   }
 }
 
@@ -56,6 +62,7 @@ class ArchivesVerifier {
   constructor(
     private readonly source: BackupSource,
     private readonly pool: WorkerPool,
+    private readonly ancestors: AncestorVerifier,
     private readonly meter: RunMeter,
     private readonly hasKeys: boolean,
     private readonly emit: Emit,
@@ -67,14 +74,26 @@ class ArchivesVerifier {
   async verify(stream: SourceStream, isSmall: boolean): Promise<VerifiedArchive> {
     const archiveLocation = stream.archivePath ?? stream.folder;
     const base = { stream: stream.name, path: archiveLocation };
-    try {
+    const total = chainBytesOf(stream);
+    const verifyFile = (file: SourceStream, bytesDone: number) => {
       const onProgress = (progress: TransferProgress) =>
-        this.emit({ kind: 'progress', progress: this.meter.report(progress) });
-      const { summary } = await this.downloads.read(stream, onProgress, (local, report) =>
-        this.pool.run({ ...buildVerifyTask(local), isSmall }, report, this.signal),
+        this.emit({
+          kind: 'progress',
+          progress: this.meter.report({ ...progress, bytes: bytesDone + progress.bytes, total }),
+        });
+      return this.downloads.read(file, onProgress, (local, report) =>
+        this.pool.run({ ...buildVerifyTask(local), isIncrement: false, isSmall }, report, this.signal),
       );
+    };
+    let inherited: VerifyProblem[] = [];
+    try {
+      inherited = (await this.ancestors.verify(stream, verifyFile)).map(({ link, error }) =>
+        toVerifyProblem(this.source.path, link.archivePath, error),
+      );
+      const { summary: archive } = await verifyFile(stream, total - stream.archiveBytes);
+      const summary = describeEntireStream(stream, archive);
       const { messages, bytes, firstSeq, lastSeq } = statisticsOfArchive(summary);
-      const problems = this.compareWithMetadata(stream, summary);
+      const problems = [...inherited, ...this.compareWithMetadata(stream, summary)];
       const consumers = summary.consumers.length;
       if (problems.length === 0) this.reportIntact(stream, summary);
       const statistics = { format: summary.format, messages, bytes, firstSeq, lastSeq, consumers };
@@ -86,9 +105,9 @@ class ArchivesVerifier {
       if (error.code === 'keyRequired' && !this.hasKeys && stream.manifestEntry !== undefined) {
         const text = `Stream ${stream.name} was not decrypted. Its archive has the size and SHA-256 that the manifest lists.`;
         this.emit({ kind: 'message', level: 'info', text });
-        return { ...base, ...statisticsOfManifestEntry(stream.manifestEntry), notDecrypted: true, problems: [] };
+        return { ...base, ...statisticsOfManifestEntry(stream.manifestEntry), notDecrypted: true, problems: inherited };
       }
-      const problems = [toVerifyProblem(this.source.path, stream.problemPath ?? archiveLocation, error)];
+      const problems = [...inherited, toVerifyProblem(this.source.path, stream.problemPath ?? archiveLocation, error)];
       return { ...base, ...emptyStatistics, problems };
     } finally {
       this.emit({ kind: 'progress', progress: this.meter.end(stream.name) });

@@ -26,6 +26,17 @@ export function generateUnusedName(): string {
   return `${unusedNamePrefix}${crypto.randomUUID()}`;
 }
 
+const backupConsumerPrefix = 'jetstream-backup-reader-';
+
+/** Returns a unique name for the temporary consumer with which a backup reads messages. */
+export function generateBackupConsumerName(): string {
+  return `${backupConsumerPrefix}${crypto.randomUUID()}`;
+}
+
+export function isBackupConsumerName(name: string): boolean {
+  return name.startsWith(backupConsumerPrefix) && name.length === backupConsumerPrefix.length + 36;
+}
+
 /**
  * Rejects a request that could change something in a read-only context. Only requests known to be read-only are
  * allowed.
@@ -33,9 +44,13 @@ export function generateUnusedName(): string {
  * @param tokens Subject tokens of a JetStream API request, without the prefix.
  * @throws BackupError `readOnlyContext`
  */
-export function assertReadOnlyRequest(context: string, tokens: readonly string[]): void {
+export function assertReadOnlyRequest(
+  { context, allowsBackupConsumer }: Pick<ConnectionSettings, 'context' | 'allowsBackupConsumer'>,
+  tokens: readonly string[],
+): void {
   if (readOnlyRequests.some((known) => known.every((token, index) => tokens[index] === token))) return;
   if (tokens.some((token) => token.startsWith(unusedNamePrefix))) return;
+  if (allowsBackupConsumer === true && tokens[0] === 'CONSUMER' && isBackupConsumerName(tokens.at(-1) ?? '')) return;
   throw readOnlyContextError(context);
 }
 

@@ -151,7 +151,7 @@ export class ServerConnection {
    * context
    */
   apiSubject(...tokens: readonly string[]): Subject {
-    if (this.settings.readOnly === true) assertReadOnlyRequest(this.settings.context, tokens);
+    if (this.settings.readOnly === true) assertReadOnlyRequest(this.settings, tokens);
     return appendSubjectTokens(this.prefixes.api, ...tokens);
   }
 

@@ -58,7 +58,7 @@ export class BackupReceiver {
 
   /** Receives a small stream into memory and then writes it. Returns undefined if the stream has grown too large. */
   private async receiveIntoMemory(task: BackupTask, emit: EmitProgress, signal: AbortSignal) {
-    const { stream, expectedBytes: total } = task;
+    const { stream, folder, expectedBytes: total, recordsSequences } = task;
     const archive = new InMemoryArchiveSink(stream, () => {
       emit({ stream, phase: 'backup', bytes: 0, total, archiveBytes: 0, chunks: 0 });
     });
@@ -73,7 +73,7 @@ export class BackupReceiver {
     return await this.writeSemaphore.run(async () => {
       const key = await createKeyForFile(task.encryption);
       throwIfAborted(signal, `The backup of stream ${stream}`);
-      const buffered = { stream, folder: task.folder, bytes: archive.toBytes(), announced: announcement, key };
+      const buffered = { stream, folder, bytes: archive.toBytes(), announced: announcement, key, recordsSequences };
       const { summary, files } = await this.thread.write(buffered, signal);
       return { summary, ...announcement, chunks: archive.chunkCount, files, key, isFlushed: false };
     });
@@ -104,12 +104,11 @@ export class BackupReceiver {
     signal: AbortSignal,
     fillSink: (sink: SpoolSink) => Promise<void>,
   ): Promise<Omit<BackupTaskResult, 'seconds'>> {
-    const { stream, folder, expectedBytes, shouldFlush = true } = task;
+    const { stream, folder, expectedBytes, shouldFlush = true, recordsSequences } = task;
     let chunks = 0;
     const key = await createKeyForFile(task.encryption);
-    const spool = this.thread.begin({ stream, folder, expectedBytes, key, shouldFlush }, ringBytes, (progress) =>
-      emit({ ...progress, chunks }),
-    );
+    const request = { stream, folder, expectedBytes, key, shouldFlush, recordsSequences };
+    const spool = this.thread.begin(request, ringBytes, (progress) => emit({ ...progress, chunks }));
     try {
       const sink = new SpoolSink(stream, spool, () => (chunks += 1));
       await fillSink(sink);

@@ -63,15 +63,15 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
 /** Verifies and writes an archive that was received into memory. */
 async function writeBufferedArchive(
   id: number,
-  { stream, folder, bytes, announced: announcement, key }: BufferedArchive,
+  { stream, folder, bytes, announced: announcement, key, recordsSequences }: BufferedArchive,
 ): Promise<FromSpoolMessage> {
   try {
-    const verifier = createArchiveVerifier({ stream });
+    const verifier = createArchiveVerifier({ stream, recordsSequences });
     verifier.write(bytes);
     const summary = verifier.end();
     const files = [
       await writeArchive(folder, summary.format, bytes, key),
-      writeBackupJson(folder, announcement, false),
+      writeBackupJson(folder, announcement, { shouldFlush: false, sequences: summary.sequences }),
     ];
     return { type: 'written', id, archive: { summary, files } };
   } catch (error) {
@@ -96,7 +96,10 @@ class ArchiveSpool {
     const summary = await this.received;
     if (this.file === undefined) throw new Error('the archive was aborted');
     const archive = await this.file.finish(summary.format, sha256);
-    return { summary, files: [archive, writeBackupJson(this.request.folder, announcement)] };
+    return {
+      summary,
+      files: [archive, writeBackupJson(this.request.folder, announcement, { sequences: summary.sequences })],
+    };
   }
 
   async abort(): Promise<void> {
@@ -105,9 +108,9 @@ class ArchiveSpool {
   }
 
   private async receive(ring: ByteRing): Promise<ArchiveSummary> {
-    const { stream, folder, expectedBytes, key, shouldFlush } = this.request;
+    const { stream, folder, expectedBytes, key, shouldFlush, recordsSequences } = this.request;
     const limiter = new RateLimiter(this.emit, progressIntervalMs);
-    const verifier = createArchiveVerifier({ stream });
+    const verifier = createArchiveVerifier({ stream, recordsSequences });
     try {
       // The transfer thread computes the hash of an unencrypted archive only, because it has no ciphertext.
       const file = await openArchiveFile(folder, { key, shouldHash: key !== undefined, shouldFlush });

@@ -15,6 +15,7 @@ export interface SpoolRequest {
   /** A new key, or undefined for an unencrypted archive. */
   key: FileKey | undefined;
   shouldFlush: boolean;
+  recordsSequences?: boolean | undefined;
   /** Shared memory of the {@link ByteRing} that carries the archive. */
   memory: SharedArrayBuffer;
 }
@@ -28,6 +29,7 @@ export interface BufferedArchive {
   announced: SnapshotAnnouncement;
   /** A new key, or undefined for an unencrypted archive. */
   key: FileKey | undefined;
+  recordsSequences?: boolean | undefined;
 }
 
 export interface SpooledArchive {

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import type { MessageFields } from '../../archive/messages/messageRecord';
-import { BackupError, isBackupError } from '../../errors';
+import { isBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { readNextRawMessage } from '../../nats/api/storedMessages';
+import { pullMessages } from '../../nats/stream/pullMessages';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
-import { withTimeout } from '../../util/withTimeout';
 
 const readTimeoutMs = 60_000;
 /** Maximum number of messages in one pull request, and of concurrent requests for single messages. */
@@ -62,31 +62,9 @@ export class StreamReader {
     if (consumer !== undefined) await this.api.deleteConsumer(this.stream, consumer).catch(() => undefined);
   }
 
-  private async pull(consumer: string, batch: number): Promise<MessageFields[]> {
-    const { connection } = this.api;
-    const inbox = connection.newInbox();
-    const messages: MessageFields[] = [];
-    const cleanUps: (() => void)[] = [];
-    const received = new Promise<void>((resolve, reject) => {
-      cleanUps.push(
-        connection.onClosed((cause) =>
-          reject(cause ?? new BackupError('connectionLost', 'The connection was closed.')),
-        ),
-        connection.subscribeToBytes(inbox, ({ reply, subject, headers, body }) => {
-          // Only the status that ends a pull request has no reply subject.
-          if (reply === '' || messages.push({ ...parseAckSubject(reply), subject, headers, body }) === batch) resolve();
-        }),
-      );
-      const subject = connection.apiSubject('CONSUMER', 'MSG', 'NEXT', this.stream, consumer);
-      connection.publish(subject, JSON.stringify({ batch, no_wait: true }), inbox);
-    });
-    const timeout = () => new BackupError('timeout', `The server stopped sending the messages of ${this.stream}.`);
-    try {
-      await withTimeout(received, readTimeoutMs, timeout);
-      return messages;
-    } finally {
-      for (const cleanUp of cleanUps) cleanUp();
-    }
+  private async pull(consumer: string, maxMessages: number): Promise<MessageFields[]> {
+    const request = { stream: this.stream, consumer, maxMessages, idleTimeoutMs: readTimeoutMs };
+    return (await pullMessages(this.api.connection, request)).messages;
   }
 
   /** Requests the next message, and concurrently the successor of each expected message. */
@@ -107,11 +85,4 @@ export class StreamReader {
     }
     return messages;
   }
-}
-
-/** Parses `$JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.consumerSequence.time.pending`. */
-function parseAckSubject(subject: string): Pick<MessageFields, 'seq' | 'nanoseconds'> {
-  const tokens = subject.split('.');
-  const at = tokens.length > 9 ? 7 : 5;
-  return { seq: BigInt(tokens[at] ?? 0), nanoseconds: BigInt(tokens[at + 2] ?? 0) };
 }

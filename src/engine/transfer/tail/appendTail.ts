@@ -44,7 +44,8 @@ export async function appendTail(
   try {
     await removeSnapshot(task.archivePath);
     const backupJson = { config: task.config, state: archive.state };
-    const files = [await archive.file.finish('v2'), writeBackupJson(task.folder, backupJson)];
+    const { sequences } = archive.summary;
+    const files = [await archive.file.finish('v2'), writeBackupJson(task.folder, backupJson, { sequences })];
     return { rewritten: { summary: archive.summary, files } };
   } finally {
     archive.file.abort();

@@ -23,12 +23,12 @@ export interface RewrittenArchive {
  * those messages. An encrypted archive gets a new key.
  */
 export async function rewriteArchive(
-  { stream, state, folder, encryption }: TailTask,
+  { stream, state, folder, encryption, recordsSequences }: TailTask,
   original: MessageBatches,
   messages: MessageBatches,
   measuredState: JsonObject,
 ): Promise<RewrittenArchive> {
-  const verifier = createArchiveVerifier({ stream });
+  const verifier = createArchiveVerifier({ stream, recordsSequences });
   const file = await openArchiveFile(folder, { key: await createKeyForFile(encryption) });
   try {
     const writer = new EntryWriter((chunk) => {

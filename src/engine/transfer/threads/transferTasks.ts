@@ -19,6 +19,7 @@ import type { RestoreStep } from '../../nats/stream/restoreStream';
 import type { SnapshotRequest } from '../../nats/stream/snapshot';
 import type { BucketResultsByKind, BucketTask } from './bucketTasks';
 import type { DrillTask, DrillTaskResult } from './drillTask';
+import type { MergeTask, MergeTaskResult, ReadStreamTask, ReadStreamTaskResult } from './incrementTasks';
 import type { KeyResultsByKind, KeyTask } from './keyTasks';
 import type { RewriteTask, RewriteTaskResult } from './rewriteTask';
 
@@ -41,6 +42,8 @@ export interface BackupTask extends SnapshotRequest {
   shouldFlush?: boolean;
   /** Undefined if the archive is not to be encrypted. */
   encryption: Encryption | undefined;
+  /** Whether to record the archive's sequences, so that an increment can continue it. Default: false. */
+  recordsSequences?: boolean;
 }
 
 export interface BackupTaskResult {
@@ -73,6 +76,7 @@ export interface TailTask {
   /** Key of the snapshot's archive, and the encryption of new files. Both are undefined for an unencrypted backup. */
   key: FileKey | undefined;
   encryption: Encryption | undefined;
+  recordsSequences?: boolean;
   /** The last sequence of the snapshot. */
   after: bigint;
   timeLimitMs: number;
@@ -98,6 +102,8 @@ export interface VerifyTask {
   sent?: Partial<StreamConfig>;
   /** Expected hash from the manifest. An intact archive with a different hash is not the one that was backed up. */
   sha256?: string;
+  /** True if the archive is an increment that has not been merged with its ancestors. The task then fails. */
+  isIncrement?: boolean;
   /**
    * Whether the archive is small enough to be verified concurrently with other small archives on one thread. Such a
    * task mostly waits for the disk.
@@ -205,6 +211,19 @@ export interface CopyTask {
   files: readonly CopiedFile[];
 }
 
+/** A task that verifies an archive and writes an unencrypted copy of it into a stream's empty folder. */
+export interface ExportTask {
+  kind: 'export';
+  stream: string;
+  archive: VerifyTask;
+  folder: string;
+  /** The content of `backup.json`. */
+  config: StreamConfig;
+  state: JsonObject;
+}
+
+export type ExportTaskResult = Pick<BackupTaskResult, 'summary' | 'files'>;
+
 /** A task that reads one page of messages from an archive. */
 export interface MessagesTask {
   kind: 'messages';
@@ -237,11 +256,14 @@ export type TransferTask =
   | HashTask
   | BackupTask
   | TailTask
+  | ReadStreamTask
+  | MergeTask
   | VerifyTask
   | RestoreTask
   | RewriteTask
   | ExtractTask
   | CopyTask
+  | ExportTask
   | MessagesTask
   | KeyTask
   | DrillTask<VerifyTask>
@@ -251,9 +273,12 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   backup: BackupTaskResult;
   copy: undefined;
   drill: DrillTaskResult;
+  export: ExportTaskResult;
   extract: undefined;
   hash: HashTaskResult;
+  merge: MergeTaskResult;
   messages: MessagesTaskResult;
+  readStream: ReadStreamTaskResult;
   restore: RestoreTaskResult;
   rewrite: RewriteTaskResult;
   tail: TailTaskResult;

@@ -112,7 +112,7 @@ async function readSingleSource(
     ({ stream, configurationKnown }) => streams === undefined || !configurationKnown || streams.includes(stream),
   );
   if (selected.length === 0) return source;
-  const read = await withDownloads(report, signal, (downloads) =>
+  const read = await withDownloads({ report, workerFile, signal }, (downloads) =>
     readArchives(selected, downloads, workerFile, report, signal),
   );
   const { configurations, problems } = await deduplicateConfigurations([

@@ -1,6 +1,7 @@
 import { BucketRenamer } from '../../../archive/change/bucketRenamer';
 import type { BackupError } from '../../../errors';
 import { toStreamState } from '../../../nats/api/replies';
+import { describeRolledBackConsumers } from '../../run/describeRolledBackConsumers';
 import { buildRestoreConfig } from '../checks/buildRestoreConfig';
 import { buildStateMismatchWarnings } from '../checks/buildStateMismatchWarnings';
 import type { TargetServer } from '../checks/targetServer';
@@ -63,6 +64,9 @@ export function prepareUpload(
     ...(rewritten?.changes.filter && { filtered: { kept: summary.messages, dropped: rewritten.dropped } }),
     warnings: [
       ...planned.warnings,
+      ...[source.manifestEntry && describeRolledBackConsumers(source.manifestEntry)].filter(
+        (text) => text !== undefined,
+      ),
       ...buildRenameWarnings(source.config, config, names, rename !== undefined),
       ...(rewritten === undefined
         ? []

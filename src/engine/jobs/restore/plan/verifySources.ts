@@ -6,6 +6,7 @@ import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import type { VerifyTaskResult } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { withOverrides } from '../../configuration/plan/overrides';
+import { chainBytesOf } from '../../run/remoteArchive';
 import { RunMeter } from '../../run/runMeter';
 import { buildVerifyTask } from '../../verify/archiveStatistics';
 import { checkAgainstDeclaredState, checkAgainstFileName } from '../../verify/compareArchive';
@@ -54,21 +55,21 @@ interface VerificationRun {
 
 /**
  * Verifies each archive to its last record, and counts the messages that the limits of the new configuration would
- * remove. Remote archives are downloaded first, and their copies are kept for the caller.
+ * remove. Remote archives are downloaded and increments are merged first, and their copies are kept for the caller.
  *
  * @param pool Worker pool, which the caller must close.
  * @throws BackupError `cancelled`, `diskFull`, `changedMeanwhile`, or a failure of the store. A problem with an individual stream is reported in its result.
  */
 export async function verifySources(
   chosen: SourceStream[],
-  request: Pick<RestoreRequest, 'overrides' | 'parallel'>,
+  request: Pick<RestoreRequest, 'overrides' | 'parallel' | 'workerFile'>,
   pool: WorkerPool,
   emit: (event: PlanEvent) => void,
   signal: AbortSignal,
   rewriting?: Rewriting,
 ): Promise<SourceVerification[]> {
   const reportProgress = (progress: RunProgress) => emit({ kind: 'progress', progress });
-  return await withDownloads(reportProgress, signal, async (downloads) => {
+  return await withDownloads({ report: reportProgress, workerFile: request.workerFile, signal }, async (downloads) => {
     await downloads.fetch(chosen);
     const verified = await verifyLocalCopies(chosen, request, { pool, downloads, reportProgress, signal }, rewriting);
     await recordDecryptedStreams(verified.flatMap((each) => ('error' in each ? [] : each.source)));
@@ -84,7 +85,7 @@ async function verifyLocalCopies(
 ): Promise<SourceVerification[]> {
   const meter = new RunMeter(
     'verify',
-    chosen.map((source) => [source.name, source.archiveBytes]),
+    chosen.map((source) => [source.name, chainBytesOf(source)]),
   );
   const verifications = new VerificationLog();
   return await scheduleVerification(chosen, request.parallel, async (source, isSmall): Promise<SourceVerification> => {
@@ -92,14 +93,16 @@ async function verifyLocalCopies(
     const onProgress = (progress: TransferProgress) => reportProgress(meter.report(progress));
     const verify = () => pool.run({ ...buildVerifyTask(downloads.toLocal(source)), sent, isSmall }, onProgress, signal);
     try {
+      const copy = downloads.copyOf(source.archivePath);
+      // A server's count of a stream's bytes can be off, so a merged archive has its own state.
+      const described = copy?.merged === undefined ? source : { ...source, state: copy.merged.state };
       // A rewrite verifies the archive itself.
       const found = rewriting?.findChanges(source) === undefined ? await verify() : undefined;
       const changes = rewriting?.findChanges(source, found?.summary.format);
       if (rewriting === undefined || changes === undefined) {
         const verified = found ?? (await verify());
-        const copy = downloads.copyOf(source.archivePath);
         return {
-          source: checkSource(source, verified.summary),
+          source: checkSource(described, verified.summary),
           found: verified,
           ...(copy && { download: { path: copy.path, sha256: copy.sha256 } }),
         };
@@ -107,7 +110,7 @@ async function verifyLocalCopies(
       const archive = await rewriting.archives
         .write(downloads.toLocal(source), changes, sent, onProgress)
         .catch(async (error: unknown) => await rethrowRewriteError(source, error, verify));
-      return toRewrittenSource(source, archive);
+      return toRewrittenSource(described, archive);
     } catch (error) {
       if (isCancelled(error)) throw error;
       const problem = downloads.toRemoteError(error, [source.archivePath ?? source.folder]);

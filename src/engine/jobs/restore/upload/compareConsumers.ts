@@ -4,7 +4,8 @@ import type { ConsumerInfo, ConsumerPosition, ConsumerSnapshot, SequencePair, St
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
-import { resumeAfterSequence, isWorkQueue } from './recreateConsumers';
+import { resumeAfterSequence } from '../../../config/fields/consumerSettings';
+import { isWorkQueue } from './recreateConsumers';
 
 /**
  * Compares the consumers of a restored stream, and their positions, with the backup.

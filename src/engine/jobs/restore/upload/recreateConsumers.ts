@@ -1,5 +1,5 @@
 import { adaptConsumer } from '../../../config/fields/adaptConsumer';
-import { configuredStartSequence } from '../../../config/fields/consumerSettings';
+import { configuredStartSequence, resumeAfterSequence } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { messageOf } from '../../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, JsonObject, JsonValue, StreamConfig } from '../../../model';
@@ -93,19 +93,4 @@ function buildConsumerConfig(consumer: ConsumerSnapshot, strategy: RecreationStr
 
 function resumeSequenceOf(consumer: ConsumerSnapshot): bigint {
   return resumeAfterSequence(consumer) + 1n;
-}
-
-/**
- * Returns the sequence after which a recreated consumer resumes. Unacknowledged messages above it are redelivered.
- * nats-server 2.9.10 reports an ack floor of 0 until the first acknowledgment, so the configured start is used then, if
- * it is known.
- */
-export function resumeAfterSequence({ config, position }: ConsumerSnapshot): bigint {
-  const { delivered, ackFloor } = position;
-  const isUnused = delivered.consumer === 0n;
-  // An unused consumer with deliver policy `all` starts at the stream's current first message.
-  if (isUnused && (config['deliver_policy'] ?? 'all') === 'all') return 0n;
-  const beforeStart = configuredStartSequence(config) - 1n;
-  const lastProcessedSeq = beforeStart > ackFloor.stream ? beforeStart : ackFloor.stream;
-  return isUnused || lastProcessedSeq > delivered.stream ? delivered.stream : lastProcessedSeq;
 }

@@ -27,6 +27,7 @@ import { assertIntactCopy } from './assertIntactCopy';
 import { claimPrefix } from './claimPrefix';
 import { copyIntoBucket } from './copyIntoBucket';
 import { copyIntoFolder } from './copyIntoFolder';
+import { findMissingAncestors } from './findMissingAncestors';
 import { alreadyExistsError, type SetCopy } from './setCopy';
 
 export interface CopySetRequest {
@@ -44,7 +45,8 @@ export interface CopySetRequest {
 type Emit = (event: RunEvent<CopyBackupResult>) => void;
 
 /**
- * Copies a backup set atomically to `<target>/<context>/<set name>` and verifies every file. Never overwrites anything.
+ * Copies a backup set atomically to `<target>/<context>/<set name>` and verifies every file. First copies the sets that
+ * its increments need, unless the target has them. Never overwrites anything.
  *
  * @throws BackupError `notABackup`; `archiveMismatch` or `archiveTruncated` if the set is damaged; `invalidOption` if
  * the target is inside a set; `diskFull`, `fileAccess`, `cancelled`, or an error of the storage.
@@ -53,18 +55,44 @@ export function copySet(
   request: CopySetRequest,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<CopyBackupResult>, void> {
-  return runEvents((emit) => withReadLock(request.source, () => copy(request, emit, signal), signal));
+  return runEvents((emit) => withReadLock(request.source, () => copyWithAncestors(request, emit, signal), signal));
+}
+
+async function copyWithAncestors(request: CopySetRequest, emit: Emit, signal: AbortSignal): Promise<CopyBackupResult> {
+  const { source, target } = request;
+  const manifest = await readCopySource(request);
+  const findMissing = () =>
+    findMissingAncestors(source, manifest, joinPath(target, contextFolderName(manifest.context)));
+  const ancestors: string[] = [];
+  for (const ancestor of await findMissing()) {
+    const ancestorRequest = { ...request, source: ancestor, acceptsExistingCopy: true };
+    ancestors.push((await copy(ancestorRequest, await readManifest(ancestor), emit, signal)).directory);
+  }
+  const result = await copy(request, manifest, emit, signal);
+  const [removed] = await findMissing();
+  if (removed === undefined) return { ...result, ...(ancestors.length > 0 && { ancestors }) };
+  const text = `${result.directory} cannot be restored, because the copy of ${removed} was removed during the copy. Copy again.`;
+  throw new BackupError('changedMeanwhile', text);
+}
+
+/**
+ * Checks the paths of a copy, and reads the manifest of its source.
+ *
+ * @throws BackupError `notABackup`, `invalidOption`, or an error of `readManifest`.
+ */
+export async function readCopySource({ source, target }: CopySetRequest): Promise<Manifest> {
+  await assertOutsideSets(target, 'target');
+  await assertHasManifest(source);
+  return await readManifest(source);
 }
 
 async function copy(
   { source, target, workerFile, removesLeftovers = false, acceptsExistingCopy = false }: CopySetRequest,
+  manifest: Manifest,
   emit: Emit,
   signal: AbortSignal,
 ): Promise<CopyBackupResult> {
   const startTime = performance.now();
-  await assertOutsideSets(target, 'target');
-  await assertHasManifest(source);
-  const manifest = await readManifest(source);
   const files = await listFilesToCopy(source, manifest);
   const bytes = files.reduce((sum, { size }) => sum + size, 0);
   const name = basename(source);

@@ -1,5 +1,5 @@
-import type { PlainError } from '../../errors';
-import { joinNames } from '../../util/joinNames';
+import type { PlainError } from '../../../errors';
+import { joinNames } from '../../../util/joinNames';
 
 /**
  * Returns the error for a backup that lacks consumers because they did not respond, or undefined if the list is empty.

@@ -1,6 +1,9 @@
-import type { Encryption } from '../../encryption/fileKeys';
-import type { ConnectionSettings } from '../../model';
-import type { SafetyReason } from '../../results/recoveryResults';
+import { contextFolderName } from '../../../backupSet/layout/names';
+import type { CatalogReader } from '../../../catalog/catalogReader';
+import type { Encryption } from '../../../encryption/fileKeys';
+import type { ConnectionSettings } from '../../../model';
+import type { SafetyReason } from '../../../results/recoveryResults';
+import { joinPath, resolvePath } from '../../../storage/address';
 
 export interface BackupRequest {
   settings: ConnectionSettings;
@@ -15,6 +18,12 @@ export interface BackupRequest {
   consumers: boolean;
   /** Whether the server verifies every record before it starts sending. */
   checkMessages: boolean;
+  /** Whether to save only the changes since a stream's last backup with this option, if possible. Default: false. */
+  incremental?: boolean;
+  /** Whether to read memory streams through a temporary consumer if the server cannot snapshot them. Default: false. */
+  memoryStreams?: boolean;
+  /** Whether to write an increment even if a full backup would not be much larger. Intended for tests. */
+  ignoresIncrementSize?: boolean;
   /** Chunk size in bytes. */
   chunkSize?: number;
   /** Window size in bytes. Requires server 2.12.5 or later. */
@@ -40,4 +49,11 @@ export interface BackupRequest {
 export interface StartedBackupRequest extends BackupRequest {
   /** Undefined if the run writes no encrypted archives. */
   encryption: Encryption | undefined;
+  /** The reader for the earlier backups, so that the run reads each manifest once. */
+  catalogReader: CatalogReader;
+}
+
+/** Returns the folder in which a backup creates its set. */
+export function contextFolderOf({ backupFolder, settings }: BackupRequest): string {
+  return resolvePath(joinPath(backupFolder, contextFolderName(settings.context)));
 }

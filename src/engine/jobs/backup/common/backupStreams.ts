@@ -1,18 +1,19 @@
-import type { BackupSetWriter } from '../../backupSet/write/writeSet';
-import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
-import { isServerOwnedConsumer } from '../../config/names/serverOwned';
-import { isBackupError, toBackupError, toPlainError, type BackupError } from '../../errors';
-import type { ConsumerConfig, ConsumerListing, ConsumerSnapshot, StreamInfo } from '../../model';
-import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import { orDenial } from '../../nats/api/orDenial';
-import type { StreamBackupResult } from '../../results/runResults';
-import { throwIfAborted } from '../../util/abort';
-import { inParallel } from '../../util/inParallel';
+import type { BackupSetWriter } from '../../../backupSet/write/writeSet';
+import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
+import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
+import { isBackupError, toBackupError, toPlainError, type BackupError } from '../../../errors';
+import type { ConsumerConfig, ConsumerListing, ConsumerSnapshot, StreamInfo } from '../../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { orDenial } from '../../../nats/api/orDenial';
+import { isBackupConsumerName } from '../../../nats/connection/readOnly';
+import type { StreamBackupResult } from '../../../results/runResults';
+import { throwIfAborted } from '../../../util/abort';
+import { inParallel } from '../../../util/inParallel';
 import type { BackupRequest } from './backupRequest';
 import type { StreamBackup } from './buildBackupManifest';
 import { offlineConsumersError, mergeIntoErrorField } from './incompleteBackup';
-import { hasNoConsumers } from '../run/hasNoConsumers';
-import { unavailableStreamError } from '../run/streamAvailability';
+import { hasNoConsumers } from '../../run/hasNoConsumers';
+import { unavailableStreamError } from '../../run/streamAvailability';
 
 export interface SelectedStreams {
   streams: StreamInfo[];
@@ -64,7 +65,8 @@ export async function writeConfigurations(
       const listing =
         request.consumers && !hasNoConsumers(api, info) ? await orDenial(api.readConsumerListing(name)) : noConsumers;
       if (isBackupError(listing) && !isListingOptional(api, info, request)) throw listing;
-      const { consumers, missing: offlineConsumers } = isBackupError(listing) ? noConsumers : listing;
+      const { consumers: listed, missing: offlineConsumers } = isBackupError(listing) ? noConsumers : listing;
+      const consumers = listed.filter((consumer) => !isBackupConsumerName(consumer.name));
       await set.writeConfiguration(name, info.config, getDurableConsumerConfigs(consumers));
       const result = {
         ...createEmptyStreamResult(name),

@@ -1,7 +1,8 @@
-import type { ManifestContent } from '../../backupSet/write/writeSet';
-import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, JsonObject, StreamInfo } from '../../model';
-import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { StreamBackupResult } from '../../results/runResults';
+import type { ManifestIncrement } from '../../../backupSet/manifest/manifest';
+import type { ManifestContent } from '../../../backupSet/write/writeSet';
+import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, JsonObject, StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { StreamBackupResult } from '../../../results/runResults';
 import type { StartedBackupRequest } from './backupRequest';
 
 /** One stream of a run: its result and the additional data for the manifest. */
@@ -15,7 +16,10 @@ export interface StreamBackup {
   offlineConsumers?: string[];
   /** Error message if the user may not list the consumers. They are then known only from the snapshot. */
   listingDenial?: string;
-  summary?: ArchiveSummary;
+  /** The restore point. For an increment, the sequences are those of the entire stream. */
+  summary?: Pick<ArchiveSummary, 'firstSeq' | 'lastSeq' | 'consumers'>;
+  /** Present for an increment. `depth` is the chain depth that it requires of its set. */
+  link?: { increment: ManifestIncrement; depth: number };
   /** The stream's state at the start of the snapshot, as the catalog stores it. */
   sample?: JsonObject;
   missingConsumers: ConsumerSnapshot[];
@@ -37,6 +41,7 @@ export function buildBackupManifest(
   const cluster = api.isHandledLocally && api.clustered && clusterName !== undefined ? { cluster: clusterName } : {};
   const { data, consumers, checkMessages, selection, safety, encryption } = request;
   const hasArchives = backups.some(({ result }) => result.outcome === 'backedUp');
+  const isChain = request.incremental === true && hasArchives;
   // Also list the matching streams by name, so that a release without patterns does not assume an account backup.
   const streams = selection === undefined ? request.streams : backups.map(({ result }) => result.name);
   return {
@@ -54,8 +59,11 @@ export function buildBackupManifest(
     },
     ...(safety && { safety }),
     ...(encryption && hasArchives && { encryption: { format: 'age', recipients: [...encryption.recipients] } }),
-    streams: backups.map(({ result, summary, sample, missingConsumers }) => ({
+    ...(isChain && { chain: { depth: backups.reduce((max, { link }) => Math.max(max, link?.depth ?? 0), 0) } }),
+    streams: backups.map(({ result: { increment, ...result }, info, link, summary, sample, missingConsumers }) => ({
       ...result,
+      ...(isChain && info && { created: info.created }),
+      ...(increment && link && { increment: link.increment }),
       ...(sample && { sample }),
       missingConsumers,
       firstSeq: String(summary?.firstSeq ?? 0n),

@@ -1,0 +1,114 @@
+import { basename, dirname } from 'node:path';
+import { BackupError } from '../../errors';
+import { joinPath } from '../../storage/address';
+import { formatSetFolderName, isPartialFolderName, isSetFolderName } from '../layout/layout';
+import { listFolder } from '../layout/listFolder';
+import { toFileProblem } from '../layout/storedFiles';
+import { dataFilesOf, type Manifest, type ManifestStream, type ParentReference } from '../manifest/manifest';
+import { readManifest } from '../manifest/manifestFile';
+import type { ChainLink } from './source';
+
+/** Maximum number of ancestors. Backups write far fewer, so this only ends a cycle in edited manifests. */
+const maxAncestors = 1000;
+
+/** A restore point that increments can continue. */
+export interface ChainPoint {
+  entry: ManifestStream;
+  link: ChainLink;
+  /** The value with which an increment refers to this restore point. */
+  reference: ParentReference;
+}
+
+/** Returns a key that is equal for a restore point and for every reference to it. */
+export function parentKeyOf(stream: string, { started, sha256 }: ParentReference): string {
+  return `${stream}\n${started}\n${sha256}`;
+}
+
+/** Returns the restore points of a set that increments can continue, by stream name. */
+export function listChainPoints(set: string, manifest: Manifest): Map<string, ChainPoint> {
+  if (manifest.chain === undefined) return new Map();
+  const files = new Map(manifest.files.map((file) => [file.path, file]));
+  const points = manifest.streams.flatMap((entry): [string, ChainPoint][] => {
+    const file = files.get(dataFilesOf(manifest, entry).archive);
+    if (entry.folder === undefined || file === undefined) return [];
+    const { path, size: archiveBytes, sha256 } = file;
+    const link = { set, archivePath: joinPath(set, path), archiveBytes, sha256, after: entry.increment?.after ?? 0 };
+    return [[entry.name, { entry, link, reference: { started: manifest.started, sha256 } }]];
+  });
+  return new Map(points);
+}
+
+/** Returns the folders that can hold a parent, in the order of preference: with its original name, and then renamed. */
+export function selectParentFolders(folders: readonly string[], { started }: ParentReference): string[] {
+  const time = formatSetFolderName(new Date(started));
+  const finished = folders.filter((folder) => !isPartialFolderName(basename(folder))).sort();
+  const hasTime = (folder: string) => basename(folder).startsWith(time);
+  const renamed = finished.filter((folder) => !hasTime(folder) && !isSetFolderName(basename(folder)));
+  return [...finished.filter(hasTime), ...renamed];
+}
+
+/** Finds the ancestors of increments among the sets of one folder. Reads each manifest at most once. */
+export class AncestorFinder {
+  private folders: Promise<string[]> | undefined;
+  private readonly candidates = new Map<string, string[]>();
+  private readonly points = new Map<string, Promise<Map<string, ChainPoint>>>();
+
+  constructor(private readonly contextFolder: string) {}
+
+  /** Returns a finder for the increments of a set. */
+  static around(set: string): AncestorFinder {
+    return new AncestorFinder(dirname(set));
+  }
+
+  /**
+   * Returns the archives that a restore point needs, starting with the base. Does not check their files.
+   *
+   * @throws BackupError `archiveMismatch` if one is missing; a failure of the store.
+   */
+  async findAncestors({ name, increment }: ManifestStream): Promise<ChainLink[]> {
+    const ancestors: ChainLink[] = [];
+    for (let parent = increment?.parent; parent !== undefined;) {
+      const point = ancestors.length < maxAncestors ? await this.findPoint(name, parent) : undefined;
+      if (point === undefined) throw this.createMissingParentError(name, parent);
+      ancestors.unshift(point.link);
+      parent = point.entry.increment?.parent;
+    }
+    return ancestors;
+  }
+
+  /** @throws BackupError A failure of the store. */
+  async findPoint(stream: string, reference: ParentReference): Promise<ChainPoint | undefined> {
+    const folders = await (this.folders ??= this.listSets());
+    const candidates = this.candidates.get(reference.started) ?? selectParentFolders(folders, reference);
+    this.candidates.set(reference.started, candidates);
+    for (const set of candidates) {
+      const point = (await this.readPoints(set)).get(stream);
+      if (point !== undefined && parentKeyOf(stream, point.reference) === parentKeyOf(stream, reference)) return point;
+    }
+    return undefined;
+  }
+
+  private async listSets(): Promise<string[]> {
+    const listing = await listFolder(this.contextFolder).catch((error: unknown) => void toFileProblem(error));
+    const names = listing === undefined ? [] : [...listing.folders, ...listing.linkedFolders];
+    return names.map((name) => joinPath(this.contextFolder, name));
+  }
+
+  private readPoints(set: string): Promise<Map<string, ChainPoint>> {
+    const read = async () => {
+      const manifest = await readManifest(set).catch((error: unknown) => void toFileProblem(error));
+      return manifest === undefined ? new Map<string, ChainPoint>() : listChainPoints(set, manifest);
+    };
+    const points = this.points.get(set) ?? read();
+    this.points.set(set, points);
+    return points;
+  }
+
+  private createMissingParentError(stream: string, { started }: ParentReference): BackupError {
+    const text =
+      `The backup of stream ${stream} is an increment, and the backup set that it needs, ` +
+      `${formatSetFolderName(new Date(started))}, is missing from ${this.contextFolder} or has an unreadable manifest. ` +
+      'Put that set back, or use another backup.';
+    return new BackupError('archiveMismatch', text);
+  }
+}

@@ -1,0 +1,78 @@
+import { dirname } from 'node:path';
+import { parentKeyOf, selectParentFolders } from '../backupSet/read/ancestorFinder';
+import { EventLoopYielder } from '../util/eventLoopYielder';
+import { groupBy } from '../util/groupBy';
+import type { CatalogSet, RestorePoint } from './restorePoint';
+
+/** The dependencies between increments and the restore points that they continue. */
+export class Chains {
+  private constructor(private readonly parents: ReadonlyMap<RestorePoint, RestorePoint>) {}
+
+  /** Finds each increment's parent in the same way as a restore does. */
+  static async build(sets: readonly CatalogSet[]): Promise<Chains> {
+    const parents = new Map<RestorePoint, RestorePoint>();
+    const yielder = new EventLoopYielder();
+    const chainSets = sets.filter(({ chainDepth }) => chainDepth !== undefined);
+    for (const siblings of groupBy(chainSets, ({ directory }) => dirname(directory)).values()) {
+      // A set that was duplicated under another name has the same keys as its original.
+      const byKey = new Map<string, RestorePoint[]>();
+      for (const { points } of siblings) {
+        await yielder.yieldIfDue();
+        groupBy(points, ({ stream, reference }) => (reference ? parentKeyOf(stream, reference) : ''), byKey);
+      }
+      for (const { points } of siblings) {
+        await yielder.yieldIfDue();
+        for (const point of points) {
+          const parent = findParent(point, byKey);
+          if (parent !== undefined) parents.set(point, parent);
+        }
+      }
+    }
+    return new Chains(parents);
+  }
+
+  /** Returns the restore points that a restore point needs, starting with its parent and ending where one is missing. */
+  listAncestors(point: RestorePoint): RestorePoint[] {
+    const ancestors: RestorePoint[] = [];
+    // Edited manifests can form a cycle.
+    for (let next = this.parents.get(point); next && !ancestors.includes(next); next = this.parents.get(next))
+      ancestors.push(next);
+    return ancestors;
+  }
+
+  /** Returns whether a restore point is a full backup, or has all its ancestors and none of them fails a test. */
+  hasIntactAncestors(point: RestorePoint, isIntact: (ancestor: RestorePoint) => boolean): boolean {
+    if (point.parent === undefined) return true;
+    const ancestors = this.listAncestors(point);
+    return (ancestors.at(-1) ?? point).parent === undefined && ancestors.every(isIntact);
+  }
+
+  /**
+   * Returns the sets that any restore point of the given sets needs, and those that these sets need in turn. Each is
+   * mapped to an increment that needs it.
+   */
+  findNeededSets(sets: Iterable<CatalogSet>): Map<CatalogSet, RestorePoint> {
+    const needed = new Map<CatalogSet, RestorePoint>();
+    const visited = new Set(sets);
+    for (const set of visited) {
+      if (set.chainDepth === undefined) continue;
+      for (const point of set.points) {
+        const parentSet = this.parents.get(point)?.set;
+        if (parentSet === undefined || needed.has(parentSet)) continue;
+        needed.set(parentSet, point);
+        visited.add(parentSet);
+      }
+    }
+    return needed;
+  }
+}
+
+function findParent({ stream, parent }: RestorePoint, byKey: Map<string, RestorePoint[]>): RestorePoint | undefined {
+  const candidates = parent && byKey.get(parentKeyOf(stream, parent));
+  if (parent === undefined || candidates === undefined) return undefined;
+  const [folder] = selectParentFolders(
+    candidates.map(({ set }) => set.directory),
+    parent,
+  );
+  return candidates.find(({ set }) => set.directory === folder);
+}

@@ -1,0 +1,22 @@
+import type { BackupSetWriter } from '../../../backupSet/write/writeSet';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { RunEvent } from '../../../progress';
+import type { BackupResult } from '../../../results/runResults';
+import type { WorkerPool } from '../../../transfer/threads/workerPool';
+import type { RunMeter } from '../../run/runMeter';
+import type { ServerWatch } from '../../run/serverWatch';
+import type { StartedBackupRequest } from './backupRequest';
+
+/** The values that all data transfers of a backup share. */
+export interface DataBackupRun {
+  set: BackupSetWriter;
+  server: ServerWatch;
+  api: JetStreamApi;
+  /** Whether the JetStream API is imported from another account. */
+  isApiImported: boolean;
+  request: StartedBackupRequest;
+  pool: WorkerPool;
+  meter: RunMeter;
+  emit: (event: RunEvent<BackupResult>) => void;
+  signal: AbortSignal;
+}

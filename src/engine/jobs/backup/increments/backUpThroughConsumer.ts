@@ -1,0 +1,113 @@
+import { encodeArchiveSample, encodeSample } from '../../../catalog/streamSample';
+import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../config/names/pausedSubject';
+import { canonicalStreamConfig } from '../../../config/text/canonicalJson';
+import { toBackupError, type ErrorCode } from '../../../errors';
+import type { ArchiveFormat, ConsumerInfo } from '../../../model';
+import { toStreamState } from '../../../nats/api/replies';
+import type { TransferProgress } from '../../../progress';
+import type { StreamBackupResult } from '../../../results/runResults';
+import type { IncrementParent, ReadStreamTask, StreamArchiveWritten } from '../../../transfer/threads/incrementTasks';
+import { countOf } from '../../../util/countOf';
+import { formatBytes } from '../../../util/formatBytes';
+import { describeRolledBackConsumers } from '../../run/describeRolledBackConsumers';
+import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
+import { buildNotRestorableField } from '../../run/notRestorable';
+import { createEmptyStreamResult, getDurableConsumerConfigs } from '../common/backupStreams';
+import type { ListedStream, StreamBackup } from '../common/buildBackupManifest';
+import type { DataBackupRun } from '../common/dataBackupRun';
+import { toArchivedConsumer } from './toArchivedConsumer';
+
+/** Errors that another kind of backup would not avoid. */
+const fatalErrorCodes = new Set<ErrorCode>(['cancelled', 'diskFull', 'storageDenied', 'storageUnavailable']);
+
+export interface StreamRead {
+  backup: ListedStream;
+  /** Format in which the restore point is restored. */
+  format: ArchiveFormat;
+  /** Undefined for a full backup. */
+  parent: IncrementParent | undefined;
+}
+
+/** Estimates the bytes that a consumer must read. */
+export function estimateNewBytes({ backup: { info }, parent }: StreamRead): number {
+  const { bytes, messages, lastSeq } = info.state;
+  const newCount = Math.max(0, Number(lastSeq - (parent?.lastSeq ?? 0n)));
+  return Math.round(bytes * Math.min(1, newCount / Math.max(1, messages)));
+}
+
+/**
+ * Backs up a stream through a temporary consumer, and adds its files to the set without flushing them.
+ *
+ * @returns The backup and the sequence after which its archive starts, or a sentence that explains why there is none.
+ * @throws BackupError if no other kind of backup should be attempted
+ */
+export async function backUpThroughConsumer(
+  read: StreamRead,
+  run: DataBackupRun,
+): Promise<{ saved: StreamBackup; after: number } | string> {
+  const { backup, format, parent } = read;
+  const { set, pool, server, meter, emit, signal, request } = run;
+  const stream = backup.info.config.name;
+  // A V1 archive has only consumers with file storage. The others are recreated from the manifest.
+  const isOmitted = ({ config }: ConsumerInfo) => format === 'v1' && config['mem_storage'] === true;
+  const { consumers = [] } = backup;
+  const task: ReadStreamTask = {
+    ...{ kind: 'readStream', settings: request.settings, stream, parent, encryption: request.encryption },
+    folder: await set.createStreamFolder(stream),
+    consumers: consumers.filter((consumer) => !isOmitted(consumer)).map(toArchivedConsumer),
+    recordsSequences: request.incremental === true,
+    isSmall: estimateNewBytes(read) <= maxSmallStreamBytes,
+  };
+  const onProgress = (progress: TransferProgress) => {
+    server.recordActivity();
+    emit({ kind: 'progress', progress: meter.report(progress) });
+  };
+  const result = await pool.run(task, onProgress, signal).catch((thrown: unknown) => {
+    const error = toBackupError(thrown);
+    if (fatalErrorCodes.has(error.code)) throw error;
+    return { declinedBecause: error.message };
+  });
+  if ('files' in result && result.created === backup.info.created)
+    return { saved: await acceptArchive(read, result, consumers.filter(isOmitted), run), after: result.after };
+  await set.discardStream(stream);
+  return 'files' in result ? 'The stream was recreated during the backup.' : result.declinedBecause;
+}
+
+async function acceptArchive(
+  { backup, format, parent }: StreamRead,
+  { summary, config, state, takenAt, files }: StreamArchiveWritten,
+  missingConsumers: ConsumerInfo[],
+  { set, emit }: DataBackupRun,
+): Promise<StreamBackup> {
+  const { name } = config;
+  if (hasPlaceholderSubject(config)) throw createPlaceholderSubjectError(name);
+  if (canonicalStreamConfig(config) !== canonicalStreamConfig(backup.info.config))
+    await set.writeConfiguration(name, config, getDurableConsumerConfigs(backup.consumers ?? []));
+  for (const file of files) set.addDataFile(name, file);
+  const { messages, bytes, firstSeq } = parent === undefined ? summary : toStreamState(state);
+  const { archiveBytes, uncompressedBytes, lastSeq, consumers } = summary;
+  const rolledBack = (backup.consumers ?? []).filter(({ position }) => position.ackPending + position.redelivered > 0);
+  const result: StreamBackupResult = {
+    ...createEmptyStreamResult(name),
+    ...{ outcome: 'backedUp', format, messages, bytes, archiveBytes, uncompressedBytes, verified: true, takenAt },
+    ...{ announced: messages, compared: 'equal' },
+    ...(parent && { increment: { messages: summary.messages } }),
+    ...(rolledBack.length > 0 && { rolledBackConsumers: rolledBack.map((consumer) => consumer.name) }),
+    ...buildNotRestorableField(name, { ...summary, format }),
+    missingConsumers: missingConsumers.map((consumer) => consumer.name),
+  };
+  const content = parent === undefined ? countOf(messages, 'message') : countOf(summary.messages, 'new message');
+  const text = `Saved ${content} of stream "${name}" in ${formatBytes(archiveBytes)}; state at ${takenAt}`;
+  emit({ kind: 'message', level: 'info', text });
+  for (const warning of [result.notRestorable, describeRolledBackConsumers(result)])
+    if (warning !== undefined) emit({ kind: 'message', level: 'warning', text: warning });
+  return {
+    ...{ ...backup, result, summary: { firstSeq, lastSeq, consumers } },
+    missingConsumers: missingConsumers.map((each) => ({
+      name: each.name,
+      config: each.config,
+      position: each.position,
+    })),
+    sample: parent === undefined ? encodeArchiveSample(config, state, summary) : encodeSample(config, state),
+  };
+}

@@ -1,0 +1,101 @@
+import { dirname } from 'node:path';
+import type { ManifestStream, ParentReference } from '../../../backupSet/manifest/manifest';
+import { readManifest } from '../../../backupSet/manifest/manifestFile';
+import { readListedStreams } from '../../../backupSet/read/readSet';
+import type { SourceStream } from '../../../backupSet/read/source';
+import type { Catalog } from '../../../catalog/catalog';
+import { recipientsIdOf } from '../../../catalog/decryptionLog';
+import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
+import { messageOf } from '../../../errors';
+import { groupBy } from '../../../util/groupBy';
+import { contextFolderOf, type StartedBackupRequest } from '../common/backupRequest';
+
+/**
+ * Maximum number of incremental runs between full ones. It counts sets and not the links of one stream. Otherwise the
+ * chains of different streams could overlap indefinitely, and prune could never remove a set.
+ */
+export const maxChainDepth = 30;
+
+/** A stream's latest restore point that was written with the incremental option. */
+export interface Predecessor {
+  stream: SourceStream;
+  entry: ManifestStream;
+  reference: ParentReference;
+  /** Chain depth of its set. */
+  depth: number;
+}
+
+/** Returns a stream's predecessor, or a sentence that explains why it has none. */
+export type FindPredecessor = (stream: string) => Predecessor | string;
+
+/**
+ * Finds the restore points that the increments of a run can continue. Call it after the run has started its set, which
+ * keeps a prune from removing them. Never throws.
+ */
+export async function findPredecessors(
+  streams: readonly string[],
+  request: StartedBackupRequest,
+  signal: AbortSignal,
+): Promise<FindPredecessor> {
+  const found = new Map<string, Predecessor | string>();
+  try {
+    const { catalog, points } = await readLatestChainPoints(streams, request, signal);
+    const obstacles = points.map((point) => findObstacle(point, catalog, request));
+    for (const [at, { stream }] of points.entries()) if (obstacles[at] !== undefined) found.set(stream, obstacles[at]);
+    const usable = points.filter(({ stream }) => !found.has(stream));
+    for (const [set, group] of groupBy(usable, (point) => point.set)) await readPredecessors(set, group, found);
+  } catch (error) {
+    return () => `The earlier backups could not be read: ${messageOf(error)}`;
+  }
+  return (stream) => found.get(stream) ?? 'This is its first backup with the incremental option in this location.';
+}
+
+async function readLatestChainPoints(
+  streams: readonly string[],
+  request: StartedBackupRequest,
+  signal: AbortSignal,
+): Promise<{ catalog: Catalog; points: RestorePoint[] }> {
+  const [folder, { context }] = [contextFolderOf(request), request.settings];
+  const found =
+    (await request.catalogReader.findSetsByContext([folder], signal, { skipsLinks: true })).get(context) ?? [];
+  const directories = [...found].filter((directory) => dirname(directory) === folder);
+  const selectPoints = ({ histories }: Catalog) =>
+    streams.flatMap((stream) => histories.get(stream)?.points.findLast(({ reference }) => reference) ?? []);
+  const catalog = await request.catalogReader.readSets(directories, context, {
+    signal,
+    selectsChecked: (each) => selectPoints(each).map(({ set }) => set),
+  });
+  return { catalog, points: selectPoints(catalog) };
+}
+
+function findObstacle(
+  point: RestorePoint,
+  catalog: Catalog,
+  { encryption, catalogReader }: StartedBackupRequest,
+): string | undefined {
+  const { chainDepth = 0, recipientsId } = point.set;
+  if (!catalog.isGood(point)) return 'The previous backup, or one that it needs, is damaged or missing.';
+  if (!point.isComplete) return 'The previous backup is incomplete.';
+  if (recipientsId !== (encryption && recipientsIdOf({ format: 'age', recipients: [...encryption.recipients] })))
+    return 'The encryption keys have changed.';
+  if (chainDepth >= maxChainDepth) return `The chain has reached ${maxChainDepth} increments.`;
+  if ([point, ...catalog.chains.listAncestors(point)].some((each) => catalogReader.isModifiedSinceVerification(each)))
+    return 'An earlier backup was modified or copied, and has not been verified since.';
+  return undefined;
+}
+
+async function readPredecessors(
+  { directory, chainDepth: depth = 0 }: CatalogSet,
+  points: readonly RestorePoint[],
+  found: Map<string, Predecessor | string>,
+): Promise<void> {
+  const references = new Map(points.map(({ stream, reference }) => [stream, reference]));
+  const manifest = await readManifest(directory);
+  const entries = manifest.streams.filter(({ name }) => references.has(name));
+  for (const stream of await readListedStreams(directory, manifest, entries)) {
+    const { name, manifestEntry: entry, problem } = stream;
+    const reference = references.get(name);
+    if (problem !== undefined) found.set(name, `The previous backup cannot be read: ${problem.message}`);
+    else if (entry !== undefined && reference !== undefined) found.set(name, { stream, entry, reference, depth });
+  }
+}

@@ -1,0 +1,58 @@
+import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool';
+import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
+import type { ListedStream, StreamBackup } from '../common/buildBackupManifest';
+import type { DataBackupRun } from '../common/dataBackupRun';
+import { backUpThroughConsumer, estimateNewBytes, type StreamRead } from './backUpThroughConsumer';
+import type { FindPredecessor, Predecessor } from './findPredecessors';
+import { findReaderObstacle, fullFormatOf, planIncrement } from './planIncrement';
+
+/** Maximum total bytes in flight for small increments. */
+const maxInFlightBytes = 4 * 1024 * 1024;
+
+export interface PlannedIncrement extends StreamRead {
+  predecessor: Predecessor;
+}
+
+/**
+ * Takes the backups of a run that use a temporary consumer instead of a snapshot. Their files are not flushed. A method
+ * that returns a string declines, and the string is a sentence with the reason.
+ */
+export class IncrementTaker {
+  private readonly smallReads = new InFlightLimiter({ streams: maxSmallTransfersPerWorker, bytes: maxInFlightBytes });
+
+  constructor(private readonly run: DataBackupRun) {}
+
+  async plan(backup: ListedStream, findPredecessor: FindPredecessor): Promise<PlannedIncrement | string> {
+    const predecessor = (await findReaderObstacle(backup, this.run)) ?? findPredecessor(backup.info.config.name);
+    if (typeof predecessor === 'string') return predecessor;
+    const format = fullFormatOf(this.run.api, backup);
+    const parent = planIncrement(predecessor, format, this.run.request);
+    return typeof parent === 'string' ? parent : { backup, format, parent, predecessor };
+  }
+
+  /** @throws BackupError if a full backup should not be attempted either */
+  async take(plan: PlannedIncrement): Promise<StreamBackup | string> {
+    const outcome = await this.read(plan);
+    return typeof outcome === 'string' ? outcome : linkTo(plan.predecessor, outcome.saved, outcome.after);
+  }
+
+  /** Reads all messages of a memory stream. Throws like {@link take}. */
+  async readMemoryStream(backup: ListedStream): Promise<StreamBackup | string> {
+    const read: StreamRead = { backup, format: 'v2', parent: undefined };
+    const outcome = (await findReaderObstacle(backup, this.run)) ?? (await this.read(read));
+    return typeof outcome === 'string' ? outcome : outcome.saved;
+  }
+
+  private async read(read: StreamRead): ReturnType<typeof backUpThroughConsumer> {
+    const [bytes, transfer] = [estimateNewBytes(read), () => backUpThroughConsumer(read, this.run)];
+    if (bytes > maxSmallStreamBytes) return await transfer();
+    return await this.smallReads.run(bytes, transfer, (outcome) => (typeof outcome === 'string' ? 0 : bytes));
+  }
+}
+
+function linkTo({ entry, reference, depth }: Predecessor, saved: StreamBackup, after: number): StreamBackup {
+  const messages = saved.result.increment?.messages ?? 0;
+  // An increment without messages adds nothing that its successor needs, so it is left out of the chain.
+  const parent = entry.increment?.messages === 0 ? entry.increment.parent : reference;
+  return { ...saved, link: { increment: { messages, after, parent }, depth: depth + 1 } };
+}

@@ -1,0 +1,63 @@
+import { decodeStoredSequences } from '../../../backupSet/read/storedSequences';
+import type { ArchiveFormat } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { safeReplyBytes } from '../../../nats/api/leafNodeLimits';
+import type { IncrementParent } from '../../../transfer/threads/incrementTasks';
+import type { BackupRequest } from '../common/backupRequest';
+import type { ListedStream } from '../common/buildBackupManifest';
+import type { Predecessor } from './findPredecessors';
+
+/** Share of new messages above which a snapshot is about as fast, because a consumer is slower for each message. */
+const maxNewShare = 0.25;
+
+interface ReaderConditions {
+  api: JetStreamApi;
+  isApiImported: boolean;
+  request: BackupRequest;
+}
+
+/** Returns why a stream cannot be backed up through a temporary consumer, as a sentence, or undefined if it can. */
+export async function findReaderObstacle(
+  { info, offlineConsumers = [], listingDenial }: ListedStream,
+  { api, isApiImported, request: { settings, checkMessages } }: ReaderConditions,
+): Promise<string | undefined> {
+  const { retention = 'limits', sources } = info.config;
+  if (retention !== 'limits') return `A consumer would affect a stream with ${retention} retention.`;
+  if (settings.readOnly === true && settings.allowsBackupConsumer !== true) return 'The context is read-only.';
+  if (isApiImported) return 'The JetStream API is imported from another account.';
+  if (checkMessages && info.config.storage !== 'memory') return 'The server checks messages only during a snapshot.';
+  if (listingDenial !== undefined || offlineConsumers.length > 0) return 'Not all consumers could be listed.';
+  // A server adds a header to each sourced message, which can push it above `max_payload`.
+  if (sources !== undefined && (await safeReplyBytes(api, info)) !== Infinity)
+    return 'Reading its sourced messages could close a leaf node connection.';
+  return undefined;
+}
+
+/** Returns the format of a full backup of a stream. */
+export function fullFormatOf({ rules }: JetStreamApi, { info }: ListedStream): ArchiveFormat {
+  return rules.readsArchiveV2 || info.config.storage === 'memory' ? 'v2' : 'v1';
+}
+
+/**
+ * Returns what a worker needs to continue a predecessor, or a sentence that explains why it should not.
+ *
+ * @throws BackupError `archiveDamaged`
+ */
+export function planIncrement(
+  { stream, entry }: Predecessor,
+  format: ArchiveFormat,
+  { ignoresIncrementSize = false }: BackupRequest,
+): IncrementParent | string {
+  const { sequences, folder, ancestors = [] } = stream;
+  if (entry.format !== format) return 'The archive format of the server has changed.';
+  if (sequences === undefined) return 'The previous backup has too many gaps between its sequences.';
+  const [baseBytes = 0, ...incrementBytes] = [...ancestors, stream].map(({ archiveBytes }) => archiveBytes);
+  if (!ignoresIncrementSize && incrementBytes.reduce((sum, bytes) => sum + bytes, 0) > baseBytes)
+    return 'The increments have become larger than their base.';
+  return {
+    ...decodeStoredSequences(sequences, folder),
+    created: entry.created ?? '',
+    lastSeq: BigInt(entry.lastSeq),
+    maxNewShare: ignoresIncrementSize ? 1 : maxNewShare,
+  };
+}

@@ -1,0 +1,77 @@
+import { basename, dirname } from 'node:path';
+import { isPartialFolderName } from '../../backupSet/layout/layout';
+import { listFolder } from '../../backupSet/layout/listFolder';
+import type { Manifest, ManifestStream } from '../../backupSet/manifest/manifest';
+import { readManifest } from '../../backupSet/manifest/manifestFile';
+import { AncestorFinder } from '../../backupSet/read/ancestorFinder';
+import { isBeingUploaded } from '../../backupSet/remote/readUploadState';
+import { ignoreUnreadable } from '../../catalog/catalogFolder';
+import { isAbandoned } from '../../disk/owner';
+import { BackupError } from '../../errors';
+import { isRemote, joinPath } from '../../storage/address';
+import { groupBy } from '../../util/groupBy';
+import { inParallel } from '../../util/inParallel';
+import { joinNames } from '../../util/joinNames';
+
+const maxConcurrentSets = 8;
+
+/** The streams of a set that are increments, by the start time of their parent's set. */
+type IncrementsByParent = Map<string, ManifestStream[]>;
+
+/** Finds out whether increments need a set. Reads each manifest once, so that a prune can check before each removal. */
+export class DependentFinder {
+  private readonly increments = new Map<string, IncrementsByParent>();
+
+  /**
+   * Returns a sentence that explains why a set must stay, or undefined if no other set depends on it.
+   *
+   * @param manifest The set's manifest, or undefined if it is damaged. No increment can use such a set.
+   * @param alsoDeleted Sets that are deleted first.
+   * @throws BackupError `fileAccess`; an error of the storage.
+   */
+  async explainNeed(
+    set: string,
+    manifest?: Manifest,
+    alsoDeleted: readonly string[] = [],
+  ): Promise<string | undefined> {
+    if (manifest?.chain === undefined) return undefined;
+    const { folders, linkedFolders } = await listFolder(dirname(set));
+    const others = [...folders, ...linkedFolders]
+      .map((name) => joinPath(dirname(set), name))
+      .filter((other) => other !== set && !alsoDeleted.includes(other));
+    const found = await inParallel(others, maxConcurrentSets, (other) => this.readIncrements(other));
+    if (found.includes('inProgress')) return 'A backup or copy that is in progress may need it.';
+    const finder = AncestorFinder.around(set);
+    const dependents = new Set<string>();
+    for (const [index, increments] of found.entries()) {
+      for (const { name, increment } of (increments !== 'inProgress' && increments.get(manifest.started)) || []) {
+        if (increment === undefined || (await finder.findPoint(name, increment.parent))?.link.set !== set) continue;
+        dependents.add(basename(others[index]!));
+      }
+    }
+    const names = [...dependents];
+    const list = names.length <= 3 ? joinNames(names) : `${names[0]} and ${names.length - 1} other sets`;
+    return names.length === 0 ? undefined : `The increments in ${list} need it.`;
+  }
+
+  /** Throws BackupError `fileAccess` unless {@link explainNeed} returns undefined. */
+  async assertNotNeeded(...[set, ...rest]: Parameters<DependentFinder['explainNeed']>): Promise<void> {
+    const why = await this.explainNeed(set, ...rest);
+    if (why === undefined) return;
+    const advice = 'Delete it together with its increments, after any running backup has finished.';
+    throw new BackupError('fileAccess', `${set} cannot be deleted. ${why} ${advice}`);
+  }
+
+  private async readIncrements(set: string): Promise<IncrementsByParent | 'inProgress'> {
+    const known = this.increments.get(set);
+    if (known !== undefined) return known;
+    const isPartial = isPartialFolderName(basename(set));
+    // A backup starts its set before it chooses the parents, and ends by writing the manifest.
+    if (isPartial ? !(await isAbandoned(set)) : isRemote(set) && (await isBeingUploaded(set))) return 'inProgress';
+    const manifest = isPartial ? undefined : await readManifest(set).catch(ignoreUnreadable);
+    const streams = manifest?.streams.filter(({ increment }) => increment !== undefined) ?? [];
+    const increments = groupBy(streams, ({ increment }) => increment?.parent.started ?? '');
+    if (manifest !== undefined) this.increments.set(set, increments);
+    return increments;
+  }
+}

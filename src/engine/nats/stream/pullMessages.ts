@@ -1,0 +1,81 @@
+import { BackupError } from '../../errors';
+import { onAbort } from '../../util/abort';
+import type { MessageBytes, ServerConnection } from '../connection/serverConnection';
+
+/** A message that a consumer delivered, with its exact bytes. */
+export interface PulledMessage extends Omit<MessageBytes, 'reply'> {
+  seq: bigint;
+  consumerSeq: bigint;
+  /** Timestamp in nanoseconds since the Unix epoch. */
+  nanoseconds: bigint;
+}
+
+export interface PullRequest {
+  stream: string;
+  consumer: string;
+  maxMessages: number;
+  /** Default: unlimited. */
+  maxBytes?: number;
+  /** Time without a message after which the request fails, in milliseconds. */
+  idleTimeoutMs: number;
+  signal?: AbortSignal;
+}
+
+export interface PullResult {
+  messages: PulledMessage[];
+  /** The status that ended the request, such as `404 No Messages`. Absent if the request was filled. */
+  status?: string;
+}
+
+/**
+ * Requests the next messages of a pull consumer, without waiting for new ones.
+ *
+ * @throws BackupError `timeout`, `connectionLost`, `permissionDenied`, `cancelled`
+ */
+export async function pullMessages(connection: ServerConnection, request: PullRequest): Promise<PullResult> {
+  const { stream, consumer, maxMessages, maxBytes, idleTimeoutMs, signal } = request;
+  const [subject, inbox] = [connection.apiSubject('CONSUMER', 'MSG', 'NEXT', stream, consumer), connection.newInbox()];
+  const messages: PulledMessage[] = [];
+  const cleanUps: (() => void)[] = [];
+  const received = new Promise<PullResult>((resolve, reject) => {
+    const fail = () => reject(new BackupError('timeout', `The server stopped sending the messages of ${stream}.`));
+    const timer = setTimeout(fail, idleTimeoutMs);
+    let [bytes, replyBytes] = [0, 0];
+    const receive = ({ reply, subject: messageSubject, headers, body }: MessageBytes) => {
+      // Only the status that ends a request has no reply subject.
+      if (reply === '') return resolve({ messages, status: readStatus(headers) });
+      messages.push({ ...parseAckSubject(reply), subject: messageSubject, headers, body });
+      timer.refresh();
+      bytes += messageSubject.length + headers.length + body.length;
+      replyBytes += Buffer.byteLength(reply);
+      // A request that is filled to the last byte gets no status. Whether reply subjects count depends on the version.
+      if (messages.length === maxMessages || bytes === maxBytes || bytes + replyBytes === maxBytes)
+        resolve({ messages });
+    };
+    cleanUps.push(
+      () => clearTimeout(timer),
+      onAbort(signal, () => reject(new BackupError('cancelled', `Reading stream ${stream} was canceled.`))),
+      connection.onClosed((cause) => reject(cause ?? new BackupError('connectionLost', 'The connection was closed.'))),
+      connection.onPermissionError((error, denied) => void ((denied === subject || denied === inbox) && reject(error))),
+      connection.subscribeToBytes(inbox, receive),
+    );
+    connection.publish(subject, JSON.stringify({ batch: maxMessages, max_bytes: maxBytes, no_wait: true }), inbox);
+  });
+  try {
+    return await received;
+  } finally {
+    for (const cleanUp of cleanUps) cleanUp();
+  }
+}
+
+function readStatus(headers: Uint8Array): string {
+  return /^NATS\/1\.0 (.*)/.exec(Buffer.from(headers).toString())?.[1] ?? '';
+}
+
+/** Parses `$JS.ACK.[domain.account.]stream.consumer.deliveries.sequence.consumerSequence.time.pending`. */
+function parseAckSubject(subject: string): Pick<PulledMessage, 'seq' | 'consumerSeq' | 'nanoseconds'> {
+  const tokens = subject.split('.');
+  const at = tokens.length > 9 ? 7 : 5;
+  const readNumber = (index: number) => (/^\d+$/.test(tokens[index] ?? '') ? BigInt(tokens[index]!) : 0n);
+  return { seq: readNumber(at), consumerSeq: readNumber(at + 1), nanoseconds: readNumber(at + 2) };
+}

@@ -1,0 +1,97 @@
+import { BackupError, isBackupError } from '../../errors';
+import type { StreamConfig } from '../../model';
+import { apiRequest, serverCodes } from '../api/apiRequest';
+import { numberOf, objectOf } from '../api/replies';
+import { generateBackupConsumerName } from '../connection/readOnly';
+import type { ServerConnection } from '../connection/serverConnection';
+import { pullMessages, type PulledMessage } from './pullMessages';
+
+/** Time without a request after which the server removes the consumer of a killed backup, in nanoseconds. */
+const inactiveThreshold = 30e9;
+const idleTimeoutMs = 30_000;
+const maxPullMessages = 16_384;
+/** Bounds on the bytes of one request. The first is small, because a server drops a client that falls 10 s behind. */
+const [minPullBytes, maxPullBytes] = [256 * 1024, 8 * 1024 * 1024];
+/** Size above which a request cannot be too small for the next message. */
+const maxMessageBytes = 128 * 1024 * 1024;
+/** Maximum duration of a request after which the next one is larger, in milliseconds. */
+const fastPullMs = 500;
+
+/** The consumer with which a backup reads the exact bytes of a stream's messages. Only for limits retention. */
+export class TemporaryConsumer {
+  private pullBytes = minPullBytes;
+  private consumerSeq = 0n;
+
+  private constructor(
+    private readonly connection: ServerConnection,
+    private readonly stream: string,
+    private readonly name: string,
+    private readonly maxMessages: number,
+  ) {}
+
+  /** @throws BackupError as `apiRequest` */
+  static async create(
+    connection: ServerConnection,
+    stream: StreamConfig,
+    firstSeq: number,
+  ): Promise<TemporaryConsumer> {
+    const name = generateBackupConsumerName();
+    const streamLimit = numberOf(objectOf(stream['consumer_limits'])['inactive_threshold']);
+    // Never set `direct`: a work queue accepts such a consumer, which then removes every message that it reads.
+    const config = {
+      ...{ name, description: 'Temporary consumer of JetStream Backup', ack_policy: 'none' },
+      ...{ deliver_policy: 'by_start_sequence', opt_start_seq: firstSeq, mem_storage: true, num_replicas: 1 },
+      inactive_threshold: Math.min(inactiveThreshold, streamLimit || Infinity),
+    };
+    const [tokens, body] = [['CONSUMER', 'CREATE', stream.name, name], { stream_name: stream.name, config }];
+    const reply = await apiRequest(connection, tokens, 'Creating a temporary consumer', body, 20_000);
+    const serverLimit = numberOf(objectOf(reply['config'])['max_batch']);
+    return new TemporaryConsumer(connection, stream.name, name, Math.min(maxPullMessages, serverLimit || Infinity));
+  }
+
+  /**
+   * Returns the next messages, or none if the consumer has reached the end of the stream.
+   *
+   * @throws BackupError `serverError` if a message was lost or the server ended the request; as `pullMessages`
+   */
+  async read(signal: AbortSignal): Promise<PulledMessage[]> {
+    const { connection, stream, name: consumer, maxMessages } = this;
+    for (let maxBytes = this.pullBytes; ; maxBytes *= 2) {
+      const startTime = performance.now();
+      const request = { stream, consumer, maxMessages, maxBytes, idleTimeoutMs, signal };
+      const { messages, status = '' } = await pullMessages(connection, request);
+      const isFull = /^409 Message Size Exceeds MaxBytes/i.test(status);
+      if (isFull && messages.length === 0 && maxBytes < maxMessageBytes) continue;
+      if (messages.length === 0 && !/^40[48]/.test(status))
+        throw new BackupError(
+          'serverError',
+          `The server ended the temporary consumer's request with status ${status}.`,
+        );
+      if (!messages.every(({ consumerSeq }) => consumerSeq === ++this.consumerSeq))
+        throw new BackupError('serverError', 'A message of the temporary consumer did not arrive.');
+      if (isFull && performance.now() - startTime < fastPullMs)
+        this.pullBytes = Math.min(4 * this.pullBytes, maxPullBytes);
+      return messages;
+    }
+  }
+
+  /**
+   * Deletes the consumer. If that fails, the server removes it after 30 seconds.
+   *
+   * @returns False if the consumer no longer existed, for example because its stream was replaced.
+   */
+  async delete(): Promise<boolean> {
+    try {
+      await apiRequest(
+        this.connection,
+        ['CONSUMER', 'DELETE', this.stream, this.name],
+        'Deleting a temporary consumer',
+      );
+      return true;
+    } catch (error) {
+      return (
+        !isBackupError(error) || (error.code !== 'streamNotFound' && error.serverCode !== serverCodes.consumerNotFound)
+      );
+    }
+  }
+}

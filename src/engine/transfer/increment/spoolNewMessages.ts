@@ -1,0 +1,130 @@
+import { toCheckpointTime } from '../../archive/bytes/sequenceRecorder';
+import { MessageRecord, type MessageFields } from '../../archive/messages/messageRecord';
+import { EntryWriter } from '../../archive/write/entryWriter';
+import type { ArchiveSink } from '../../backupSet/write/openArchiveFile';
+import type { Checkpoint, SequenceRange } from '../../model';
+import { readLiveSequences, type LiveSequences } from '../../nats/api/readLiveSequences';
+import type { ServerConnection } from '../../nats/connection/serverConnection';
+import { TemporaryConsumer } from '../../nats/stream/temporaryConsumer';
+import { appendRange, clipRanges, containsAllRanges, countSequences } from '../../util/sequenceRanges';
+import type { ReadStreamTask } from '../threads/incrementTasks';
+import { assertContinues, Declined, unlistableGapsReason } from './findAnchor';
+
+/** Maximum number of attempts to find a moment whose messages have all been received. */
+const maxAttempts = 5;
+
+/** A stream at the moment of its backup. */
+export interface Moment extends LiveSequences {
+  ranges: SequenceRange[];
+  takenAt: string;
+}
+
+export interface SpoolRequest {
+  task: ReadStreamTask;
+  connection: ServerConnection;
+  /** The stream before the consumer is created. */
+  initial: LiveSequences;
+  /** The message after which to start. Undefined to read all messages. */
+  anchor: Checkpoint | undefined;
+  file: ArchiveSink;
+  /** Called with the number of bytes received so far. */
+  onProgress: (bytes: number) => void;
+  signal: AbortSignal;
+}
+
+/**
+ * Writes the messages after the anchor to a scratch file, as V2 entries. Returns a moment all of whose messages after
+ * the anchor are in the file. The file can also have messages that were removed before that moment or published after it.
+ *
+ * @throws Declined; BackupError
+ */
+export async function spoolNewMessages(request: SpoolRequest): Promise<Moment> {
+  const { connection, initial, anchor, file } = request;
+  const consumer = await TemporaryConsumer.create(connection, initial.config, anchor?.[0] ?? 1);
+  const writer = new EntryWriter((chunk) => file.write(chunk));
+  const moment = await new MessageSpool(request, consumer, writer)
+    .findCompleteMoment()
+    .catch(async (error: unknown) => {
+      await consumer.delete();
+      throw error;
+    });
+  // The consumer ends with its stream, so its existence shows that the moment and the messages belong together.
+  if (!(await consumer.delete())) throw new Declined('The temporary consumer was deleted during the backup.');
+  writer.end();
+  file.end();
+  return moment;
+}
+
+class MessageSpool {
+  private readonly received: SequenceRange[] = [];
+  private lastSeq = 0n;
+  private bytes = 0;
+  private uncheckedAnchor: Checkpoint | undefined;
+
+  constructor(
+    private readonly request: SpoolRequest,
+    private readonly consumer: TemporaryConsumer,
+    private readonly writer: EntryWriter,
+  ) {
+    this.uncheckedAnchor = request.anchor;
+  }
+
+  async findCompleteMoment(): Promise<Moment> {
+    const { task, connection, initial, anchor: [after] = [0] } = this.request;
+    // Catch up first, so that few messages can be removed between the moment and their delivery.
+    await this.readUpTo(initial.state.lastSeq);
+    if (this.uncheckedAnchor !== undefined) throw createAnchorError();
+    let isListed = true;
+    for (let attempt = 1; attempt <= maxAttempts; attempt++) {
+      const live = await readLiveSequences(connection, task.stream);
+      const takenAt = new Date().toISOString();
+      if (task.parent !== undefined) assertContinues(task.parent, live, after);
+      const hasReadMore = await this.readUpTo(live.state.lastSeq);
+      const ranges = live.ranges ?? (hasReadMore ? undefined : this.inferRanges(live));
+      if (ranges !== undefined && containsAllRanges(this.received, clipRanges(ranges, after + 1)))
+        return { ...live, ranges, takenAt };
+      isListed = live.ranges !== undefined;
+    }
+    throw new Declined(isListed ? 'Messages were removed faster than they could be read.' : unlistableGapsReason);
+  }
+
+  /** Messages that were read before the moment include all of its messages, so an equal number means the same ones. */
+  private inferRanges({ state }: LiveSequences): SequenceRange[] | undefined {
+    const ranges = clipRanges(this.received, Number(state.firstSeq), Number(state.lastSeq));
+    return countSequences(ranges) === state.messages ? ranges : undefined;
+  }
+
+  /** Reads up to a sequence or to the end of the stream. Returns whether any message up to that sequence arrived. */
+  private async readUpTo(lastSeq: bigint): Promise<boolean> {
+    let hasRead = false;
+    while (this.lastSeq < lastSeq) {
+      const messages = await this.consumer.read(this.request.signal);
+      if (messages[0] === undefined) break;
+      hasRead ||= messages[0].seq <= lastSeq;
+      for (const message of messages) this.add(message);
+      this.request.onProgress(this.bytes);
+    }
+    return hasRead;
+  }
+
+  private add(message: MessageFields): void {
+    const { seq, nanoseconds } = message;
+    if (seq <= this.lastSeq || seq > Number.MAX_SAFE_INTEGER)
+      throw new Declined(`The temporary consumer delivered the unexpected sequence ${seq}.`);
+    this.lastSeq = seq;
+    if (this.uncheckedAnchor !== undefined) {
+      const [anchorSeq, anchorTime] = this.uncheckedAnchor;
+      if (Number(seq) !== anchorSeq || toCheckpointTime(Number(nanoseconds)) !== anchorTime) throw createAnchorError();
+      this.uncheckedAnchor = undefined;
+      return;
+    }
+    const record = MessageRecord.from(message);
+    this.writer.add(record);
+    this.bytes += record.end;
+    appendRange(this.received, Number(seq));
+  }
+}
+
+function createAnchorError(): Declined {
+  return new Declined('A message of the previous backup was replaced or has just been removed.');
+}

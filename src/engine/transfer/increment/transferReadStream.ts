@@ -1,0 +1,79 @@
+import { toCheckpointTime } from '../../archive/bytes/sequenceRecorder';
+import type { MessageSource } from '../../archive/messages/messageSource';
+import { readEntries } from '../../archive/messages/readEntries';
+import { selectRanges } from '../../archive/messages/selectRanges';
+import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
+import { readOwnFile } from '../../encryption/encryptedFile';
+import { createKeyForFile } from '../../encryption/fileKeys';
+import type { Checkpoint } from '../../model';
+import { readLiveSequences, type LiveSequences } from '../../nats/api/readLiveSequences';
+import type { ServerConnection } from '../../nats/connection/serverConnection';
+import type { TransferProgress } from '../../progress';
+import { clipRanges } from '../../util/sequenceRanges';
+import type { ReadStreamTask, ReadStreamTaskResult, StreamArchiveWritten } from '../threads/incrementTasks';
+import type { TransferConnectionPool } from '../threads/transferConnectionPool';
+import { Declined, findAnchor } from './findAnchor';
+import { spoolNewMessages } from './spoolNewMessages';
+import { lastMessageOf, writeStreamArchive } from './writeStreamArchive';
+
+type Emit = (progress: TransferProgress) => void;
+
+/**
+ * Writes an increment, or a full archive of a stream that the server cannot snapshot.
+ *
+ * @throws BackupError, in which case the caller must remove the folder's contents
+ */
+export async function transferReadStream(
+  task: ReadStreamTask,
+  connections: TransferConnectionPool,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<ReadStreamTaskResult> {
+  return await connections.use(task.settings, signal, (connection) =>
+    readStream(task, connection, emit, signal).catch((error: unknown) => {
+      if (error instanceof Declined) return { declinedBecause: error.message };
+      throw error;
+    }),
+  );
+}
+
+async function readStream(
+  task: ReadStreamTask,
+  connection: ServerConnection,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<StreamArchiveWritten> {
+  const { stream, parent, folder, encryption } = task;
+  const initial = await readLiveSequences(connection, stream);
+  // The stream may have been replaced since it was listed.
+  if ((initial.config.retention ?? 'limits') !== 'limits')
+    throw new Declined('The stream does not have limits retention.');
+  const anchor = parent && findAnchor(parent, initial);
+  const after = anchor?.[0] ?? 0;
+  if (anchor !== undefined && endsWith(initial, anchor)) {
+    const moment = { ...initial, ranges: initial.ranges ?? [], takenAt: new Date().toISOString() };
+    return await writeStreamArchive(task, moment, after, async function* () {});
+  }
+  const file = await openArchiveFile(folder, { key: await createKeyForFile(encryption), shouldHash: false });
+  try {
+    const total = estimateBytesAfter(initial, after);
+    const onProgress = (bytes: number) =>
+      emit({ stream, phase: 'backup', bytes, total, archiveBytes: file.bytes, chunks: 0 });
+    const moment = await spoolNewMessages({ task, connection, initial, anchor, file, onProgress, signal });
+    const ranges = clipRanges(moment.ranges, after + 1);
+    const messages: MessageSource = () => selectRanges(readEntries(readOwnFile(file.path, file.key, signal)), ranges);
+    return await writeStreamArchive(task, moment, after, messages);
+  } finally {
+    file.abort();
+  }
+}
+
+/** Returns whether the anchor is the stream's last message, so that no consumer is needed to check it. */
+function endsWith({ state }: LiveSequences, [seq, time]: Checkpoint): boolean {
+  const last = lastMessageOf(state);
+  return last.seq === BigInt(seq) && toCheckpointTime(Number(last.nanoseconds)) === time;
+}
+
+function estimateBytesAfter({ state }: LiveSequences, after: number): number {
+  return Math.round(state.bytes * Math.min(1, (Number(state.lastSeq) - after) / Math.max(1, state.messages)));
+}

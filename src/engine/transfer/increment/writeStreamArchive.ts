@@ -1,0 +1,79 @@
+import type { MessageSource } from '../../archive/messages/messageSource';
+import { createArchiveVerifier } from '../../archive/open';
+import type { LastMessage } from '../../archive/write/streamContent';
+import { writeArchiveV2 } from '../../archive/write/writeArchiveV2';
+import { incrementJsonName } from '../../backupSet/layout/layout';
+import { writeBackupJson } from '../../backupSet/read/backupJson';
+import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
+import { createKeyForFile } from '../../encryption/fileKeys';
+import { BackupError } from '../../errors';
+import type { ArchiveSummary, StoredSequences, StreamState } from '../../model';
+import { clipRanges, containsRange, countSequences } from '../../util/sequenceRanges';
+import { isServerTime, parseTimeToNanoseconds } from '../../util/serverTime';
+import type { ReadStreamTask, StreamArchiveWritten } from '../threads/incrementTasks';
+import { Declined } from './findAnchor';
+import type { Moment } from './spoolNewMessages';
+
+/** Maximum number of checkpoints of an increment. The newest ones are kept. */
+const maxCheckpoints = 48;
+
+/**
+ * Writes and verifies the archive and the JSON file of a stream that was read through a consumer.
+ *
+ * @param messages The messages of the moment above the sequence `after`.
+ * @throws Declined; BackupError `diskFull`, `fileAccess`
+ */
+export async function writeStreamArchive(
+  task: ReadStreamTask,
+  moment: Moment,
+  after: number,
+  messages: MessageSource,
+): Promise<StreamArchiveWritten> {
+  const { stream, folder, parent, consumers } = task;
+  const { config, created, takenAt } = moment;
+  const last = lastMessageOf(moment.state);
+  const ahead = consumers.find(({ state: { delivered } }) => delivered.consumer > 0n && delivered.stream > last.seq);
+  if (ahead !== undefined) throw new Declined(`Consumer ${ahead.name} is ahead of the stream.`);
+  const verifier = createArchiveVerifier({ stream, recordsSequences: task.recordsSequences });
+  const file = await openArchiveFile(folder, { key: await createKeyForFile(task.encryption), shouldFlush: false });
+  try {
+    const archiveState = await writeArchiveV2({ config, messages, last, consumers }, (bytes) => {
+      verifier.write(bytes);
+      file.write(bytes);
+    });
+    const summary = verifier.end();
+    const expectedCount = countSequences(clipRanges(moment.ranges, after + 1));
+    if (summary.messages !== expectedCount) {
+      const text = `The archive of stream ${stream} has ${summary.messages} instead of ${expectedCount} messages.`;
+      throw new BackupError('internal', text);
+    }
+    const state = parent === undefined ? archiveState : { ...moment.stateJson, consumer_count: consumers.length };
+    const json =
+      parent === undefined
+        ? { sequences: summary.sequences }
+        : { sequences: continueSequences(parent, moment, after, summary), name: incrementJsonName };
+    const files = [
+      await file.finish(parent === undefined ? 'v2' : 'increment'),
+      writeBackupJson(folder, { config, state }, { ...json, shouldFlush: false }),
+    ];
+    return { summary, after, config, state, created, takenAt, files };
+  } finally {
+    file.abort();
+  }
+}
+
+/** Returns a stream's last message. Its time is 0 if the server does not know it. */
+export function lastMessageOf({ lastSeq, lastTime }: StreamState): LastMessage {
+  const nanoseconds = isServerTime(lastTime) ? parseTimeToNanoseconds(lastTime) : 0n;
+  return { seq: lastSeq, nanoseconds: nanoseconds > 0n ? nanoseconds : 0n };
+}
+
+function continueSequences(
+  parent: StoredSequences,
+  { ranges }: Moment,
+  after: number,
+  { sequences }: ArchiveSummary,
+): StoredSequences {
+  const inherited = parent.checkpoints.filter(([seq]) => seq <= after && containsRange(ranges, seq));
+  return { ranges, checkpoints: [...inherited, ...(sequences?.checkpoints ?? [])].slice(-maxCheckpoints) };
+}

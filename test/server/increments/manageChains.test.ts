@@ -1,0 +1,171 @@
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { assertSetDeletable, assessSetDeletion, copySet, copyStandaloneSet } from '../../../src/engine';
+import { createSet } from '../../../src/engine/backupSet/write/writeSet';
+import { flipBit } from '../../support/disk/flipBit';
+import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
+import { deletedSetDirectories, readRestorePoints, runPrune } from '../../support/engine/catalogRun';
+import { finishRun, workerFile } from '../../support/engine/engineRun';
+import { useChain } from '../../support/engine/useChain';
+import { eachServerTiered } from '../../support/servers/eachServer';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
+import { deleteStream } from '../../support/streams/sampleStreams';
+
+const neverAborted = new AbortController().signal;
+
+eachServerTiered('a chain of increments', (server) => {
+  const { folder, create, publish, backUp, addIncrement, observe, plan, replaceFrom, verify } = useChain(
+    () => server().url,
+  );
+  useKeys([], []);
+  const prune = async (keepLast: number) => deletedSetDirectories(await runPrune(folder('sets'), { keepLast }));
+  const readLatest = async () => (await readRestorePoints(folder('sets'))).get('LOG')?.directory;
+  const copy = async (source: string, run = copySet) =>
+    (await finishRun(run({ source, target: folder('copies'), workerFile }, neverAborted))).result;
+  const startNewChain = async () => {
+    await publish(100);
+    return (await backUp()).set;
+  };
+
+  it('is kept by prune until a full backup replaces it', async () => {
+    const chain = [(await backUp()).set, await addIncrement(), await addIncrement()];
+    const [, , base] = await runPrune(folder('sets'), { keepLast: 1 });
+    assert.match(base?.why ?? '', /^The increment of LOG in \S+ needs it/);
+    await startNewChain();
+    assert.deepEqual(await prune(1), chain.sort());
+  });
+
+  it('does not need the increments of an unchanged stream', async () => {
+    await backUp();
+    const empty = [(await backUp()).set, (await backUp()).set];
+    const [set, state] = [await addIncrement(), await observe()];
+    assert.deepEqual(await prune(1), empty.sort());
+    assert.deepEqual(await replaceFrom(set), state);
+  });
+
+  it('stays restorable for every stream of a set that is kept for one of them', async () => {
+    await create('OTHER');
+    await publish(100, 'other.a');
+    await backUp();
+    await publish(100, 'other.a');
+    const [middle, state] = [await addIncrement(), await observe()];
+    await startNewChain();
+    assert.deepEqual(await prune(1), []);
+    assert.deepEqual(await replaceFrom(middle), state);
+  });
+
+  it('stays restorable if the user does not confirm the removal of an increment', async () => {
+    const [base, increment] = [(await backUp()).set, await addIncrement()];
+    await startNewChain();
+    const sets = await runPrune(folder('sets'), { keepLast: 1 }, { isConfirmed: (set) => set === base });
+    assert.deepEqual([deletedSetDirectories(sets), (await verify(increment)).whole], [[], true]);
+  });
+
+  it('is not pruned while a backup is running', async () => {
+    const { set } = await backUp();
+    await backUp({ incremental: false });
+    const running = await createSet({
+      backupFolder: folder('sets'),
+      context: 'test',
+      startedAt: new Date(),
+      streams: [],
+    });
+    assert.deepEqual(await prune(1), []);
+    await running.discard();
+    assert.deepEqual(await prune(1), [set]);
+  });
+
+  it('does not replace an older backup if its base has silent damage', async () => {
+    const [{ set: older }, { set: base }] = [await backUp({ incremental: false }), await backUp()];
+    await addIncrement();
+    flipBit(base, 'LOG');
+    assert.deepEqual([await prune(1), await readLatest()], [[], older]);
+  });
+
+  it('is good again after its damaged base was repaired and verified', async () => {
+    const [base, increment] = [(await backUp()).set, await addIncrement()];
+    flipBit(base, 'LOG');
+    await deleteStream(server().url, 'LOG');
+    const [planned] = (await plan(increment)).streams;
+    assert.ok(planned?.error?.message.includes(base), planned?.error?.message);
+    assert.equal(await readLatest(), undefined);
+    flipBit(base, 'LOG');
+    assert.equal((await verify(increment)).whole, true);
+    assert.equal(await readLatest(), increment);
+  });
+
+  it('is never restored in part if an ancestor or the manifest is missing', async () => {
+    const [, first, second] = [await backUp(), await addIncrement(), await addIncrement()];
+    await deleteStream(server().url, 'LOG');
+    const readError = async (source: string) =>
+      await plan(source).then(({ streams }) => streams[0]?.error?.message ?? '', String);
+    rmSync(join(first, 'manifest.json'));
+    assert.match(await readError(second), /is an increment, and the backup set that it needs, \S+, is missing/);
+    assert.equal((await verify(second)).whole, false);
+    assert.match(await readError(join(first, 'data', 'LOG')), /is an increment, which has only the newest messages/);
+    assert.match(await readError(join(first, 'data', 'LOG', 'increment.arc.s2')), /not a backup folder/);
+  });
+
+  it('rejects the deletion of an ancestor without its dependents', async () => {
+    const [base, increment] = [(await backUp()).set, await addIncrement()];
+    const reason = { message: new RegExp(`cannot be deleted. The increments in ${basename(increment)} need it`) };
+    await assert.rejects(assertSetDeletable(base), reason);
+    await assert.rejects(assessSetDeletion([base], []), reason);
+    assert.equal((await assessSetDeletion([base, increment], [])).length, 2);
+    await assertSetDeletable(increment);
+  });
+
+  it('survives the renaming of its sets', async () => {
+    const { set } = await backUp();
+    renameSync(set, join(dirname(set), 'before upgrade'));
+    const [first, state] = [await addIncrement(), await observe()];
+    renameSync(first, join(dirname(set), 'friday'));
+    assert.equal(await readLatest(), join(dirname(set), 'friday'));
+    assert.deepEqual(await replaceFrom(join(dirname(set), 'friday')), state);
+  });
+
+  it('is copied with the ancestors that the target lacks', async () => {
+    const [base, first] = [(await backUp()).set, await addIncrement()];
+    assert.deepEqual((await copy(first)).ancestors, [folder('copies', 'test', basename(base))]);
+    const [{ directory, ancestors }, state] = [await copy(await addIncrement()), await observe()];
+    rmSync(folder('sets'), { recursive: true });
+    assert.deepEqual([ancestors, await replaceFrom(directory)], [undefined, state]);
+  });
+
+  it('has a base that the NATS CLI restores, and increments that it does not', async () => {
+    const [{ set }, state] = [await backUp(), await observe()];
+    const increment = await addIncrement();
+    await deleteStream(server().url, 'LOG');
+    const restoreWithCli = (source: string) =>
+      runNatsCliOrThrow(['-s', server().url, 'account', 'restore', join(source, 'data')]);
+    await assert.rejects(restoreWithCli(increment));
+    await restoreWithCli(set);
+    assert.deepEqual((await observe()).messages, state.messages);
+  });
+
+  it('is continued with only a public key, and exported for the NATS CLI with the private key', async () => {
+    await create('SMALL');
+    setKeys([testKey], []);
+    await backUp();
+    const [set, state] = [await addIncrement(), await observe()];
+    assert.deepEqual(readdirSync(join(set, 'data', 'LOG')), ['increment.arc.s2.age', 'increment.json']);
+    assert.equal((await verify(set)).whole, true);
+    await assert.rejects(copy(set, copyStandaloneSet), { code: 'keyRequired' });
+    assert.equal(existsSync(folder('copies')), false);
+    setKeys([testKey], [testKey]);
+    assert.deepEqual(await replaceFrom(set), state);
+    const { directory } = await copy(set, copyStandaloneSet);
+    setKeys([], []);
+    assert.deepEqual(
+      (await verify(directory)).archives.map(({ problems, notDecrypted }) => [problems, notDecrypted]),
+      [
+        [[], undefined],
+        [[], undefined],
+      ],
+    );
+    await deleteStream(server().url, 'LOG');
+    await runNatsCliOrThrow(['-s', server().url, 'stream', 'restore', join(directory, 'data', 'LOG')]);
+    assert.deepEqual((await observe()).messages, state.messages);
+  });
+});
