@@ -35,7 +35,7 @@ export function findActivationOutputs(outputs) {
 }
 
 /**
- * Throws if the NATS client or the commands are loaded at activation, where they would make up much of the loaded code,
+ * Throws if the NATS client or the commands are loaded at activation, because they would make up much of the loaded code,
  * or if the main thread can load a package that is meant for worker threads.
  * @param {Outputs} outputs
  */

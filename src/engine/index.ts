@@ -31,6 +31,7 @@ export { listStreamFiles, type StreamFile } from './backupSet/read/listStreamFil
 export { findBackups, type FoundBackup } from './backupSet/read/findBackups';
 export { inspectSource } from './backupSet/read/inspectSource';
 export { outlineSet } from './backupSet/read/outlineSet';
+export { findChainProblems } from './catalog/findChainProblems';
 export { readListedStreams } from './backupSet/read/readSet';
 export { SetSummaryCache } from './backupSet/read/setSummaryCache';
 export { findNewestSet } from './backupSet/read/listContextSets';
@@ -190,8 +191,8 @@ export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduled
 export { canHaveTimeOfDay, isTimeOfDay } from './jobs/schedule/timeOfDay';
 export {
   assertSetDeletable,
-  assertSetNotInUse,
   assessSetDeletion,
+  sortForDeletion,
   type SetDeletionImpact,
 } from './jobs/sets/assessSetDeletion';
 export { copySet } from './jobs/sets/copy/copySet';

@@ -115,6 +115,13 @@ export interface BackupOptions extends Cancellable {
   directory?: string;
   /** Whether to include consumers and their positions. Default: true. */
   consumers?: boolean;
+  /**
+   * Whether to save only the changes since each stream's last backup with this option, where possible. This creates a
+   * temporary consumer. Default: false.
+   */
+  incremental?: boolean;
+  /** Whether to read memory streams through a temporary consumer on servers before 2.15. Default: false. */
+  memoryStreams?: boolean;
   /** Whether to keep the streams that were backed up completely if the backup is canceled. Default: true. */
   keepPartial?: boolean;
 }
@@ -161,7 +168,7 @@ export interface BackupAccountOptions extends Omit<BackupOptions, 'context'> {
  * open. Replaces the context's existing schedule. For a protected or read-only context, the user is prompted before
  * each backup.
  */
-export interface ScheduleBackupsOptions {
+export interface ScheduleBackupsOptions extends Pick<BackupOptions, 'incremental' | 'memoryStreams'> {
   /** Name of the context. */
   context: string;
   /** Interval between backup sets in hours, from 1 to 8,760. 0 removes the schedule. */
@@ -443,9 +450,11 @@ export interface CopyBackupOptions extends Cancellable {
   source: string;
   /**
    * Target backup folder, which is created if it does not exist. The copy is written to `<target>/<context>/<name of
-   * the set>`. An existing set is never replaced.
+   * the set>`. An existing set is never replaced. The sets that its increments need are copied too.
    */
   target: string;
+  /** Whether to write a standalone, unencrypted set that the NATS CLI can restore. Default: false. */
+  full?: boolean;
 }
 
 /**

@@ -12,6 +12,8 @@ export const storedFolderName = 'stored';
 
 /** A file or folder written by a release, and what a restore of it must produce. */
 export interface StoredItem {
+  /** For an increment, the folder name and message count of its base. */
+  needs?: { name: string; messages: number };
   /** Description for test titles. */
   title: string;
   /**

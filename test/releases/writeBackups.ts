@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { createKeyring, testKey } from '../support/encryption/testKeys';
 import { backupRequest, finishRun } from '../support/engine/engineRun';
+import { withClient } from '../support/streams/sampleStreams';
 import type { FixtureRun, WrittenItem } from './fixtureRun';
 import { bucketStream, escapedConsumer, escapedStream } from './fixtureStreams';
 
@@ -28,6 +29,25 @@ export async function writeEncryptedSet(run: FixtureRun, streams: string[]): Pro
   } finally {
     configureKeyring(undefined);
   }
+}
+
+/**
+ * Changes the bucket between a base and an increment, if the release supports increments. Call it before the server's
+ * contents are recorded.
+ */
+export async function writeIncrement(run: FixtureRun): Promise<WrittenItem[]> {
+  const { engine, workerFile, toolVersion } = run.release;
+  if (engine.copyStandaloneSet === undefined) return [];
+  const streams = [bucketStream];
+  const options = { streams, workerFile, toolVersion, incremental: true, ignoresIncrementSize: true };
+  const backUp = async () =>
+    (await finishRun(engine.backup(backupRequest(run.settings, run.folder, options), run.signal))).result;
+  const base = await backUp();
+  await withClient(run.url, async (nc) => (await nc.jetstream().views.kv('settings')).put('color', 'yellow'));
+  const { directory: path, streams: results } = await backUp();
+  assert.deepEqual(results[0]?.increment, { messages: 1 });
+  const needs = { name: basename(base.directory ?? ''), messages: base.streams[0]?.messages ?? 0 };
+  return [{ title: 'increment', kind: 'set', path, streams, configurations: streams, needs }];
 }
 
 /** Exports one stream of a set as `.tgz`, if the release supports that. */

@@ -10,7 +10,7 @@ import { hashFolder, toPortablePath, recordFileName, storedFolderName, type Fixt
 import type { FixtureRun } from './fixtureRun';
 import { createFixtureStreams, memoryStream } from './fixtureStreams';
 import { readServerConfigurations } from './serverConfigurations';
-import { writeEncryptedSet, writeSafetyBackup, writeSet, writeTgz } from './writeBackups';
+import { writeEncryptedSet, writeIncrement, writeSafetyBackup, writeSet, writeTgz } from './writeBackups';
 import { writeConfigurationFolder, writeUndoFolders } from './writeConfigurations';
 import { writeScheduleState } from './writeScheduleState';
 
@@ -27,15 +27,16 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
   const keys = Object.keys(configurations).sort();
   // Only servers with archive V2 can take a snapshot of a memory stream.
   const names = keys.filter((key) => !key.includes('/') && (key !== memoryStream || hasArchiveV2(version)));
-  const streams: FixtureRecord['streams'] = {};
-  for (const name of names) streams[name] = await readStream(url, name);
 
   const folder = join(target, storedFolderName);
   mkdirSync(folder, { recursive: true });
   const { signal } = new AbortController();
   const run: FixtureRun = { release, url, settings: plainSettings(url, 'prod'), folder, configurations: keys, signal };
+  const increments = await writeIncrement(run);
+  const streams: FixtureRecord['streams'] = {};
+  for (const name of names) streams[name] = await readStream(url, name);
   const set = await writeSet(run, names);
-  const written = [set, ...(await writeEncryptedSet(run, names)), await writeConfigurationFolder(run)];
+  const written = [set, ...increments, ...(await writeEncryptedSet(run, names)), await writeConfigurationFolder(run)];
   const hasAllItems = version === versionWithAllItems;
   if (hasAllItems) written.push(await writeSet(run, []), ...(await writeTgz(run, set.path ?? '')));
   written.push(...(await writeUndoFolders(run)));

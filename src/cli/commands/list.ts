@@ -47,8 +47,13 @@ function formatSets({ sets, unreadableSets }: BackupListing): string[] {
 }
 
 function toSetRow(set: ListedSet): string[] {
-  const { directory, streams, messages, bytes, condition, selection, safety, isEncrypted } = set;
-  const notes = [isEncrypted && 'encrypted', safety && `safety backup (${safety})`, selection]
+  const { directory, streams, messages, bytes, condition, selection, safety, isEncrypted, increments } = set;
+  const notes = [
+    increments && 'incremental',
+    isEncrypted && 'encrypted',
+    safety && `safety backup (${safety})`,
+    selection,
+  ]
     .filter(Boolean)
     .join(' ');
   return [basename(directory), groupDigits(streams), groupDigits(messages), formatBytes(bytes), condition, notes];
@@ -59,6 +64,7 @@ function toRestorePointRow(point: ListedRestorePoint): string[] {
   const notes = [
     point.isLatest && (point.isMissing ? 'latest, stream no longer exists' : 'latest'),
     point.isBeforeReset && 'last before a reset',
+    point.isIncrement === true && 'increment',
     contents === undefined && 'configuration only',
     safety !== undefined && `safety backup (${safety})`,
   ];

@@ -75,14 +75,15 @@ export function buildScheduleWarning(state: ScheduleState | undefined): { text: 
 /** Returns the schedule's labels and values for a context's tooltip. */
 export function buildScheduleTooltipLines(state: ScheduleState | undefined): [string, string][] {
   if (state === undefined) return [];
-  const { hours, data, directory, phase, due, timeOfDay, retention } = state;
+  const { hours, data, incremental, directory, phase, due, timeOfDay, retention } = state;
+  const dataLabel = incremental ? t('Incremental backups') : t('Backups with data');
   const nextBackupTextByPhase = {
     waiting: describeTime(due),
     asking: t('due, waiting for your confirmation'),
     running: t('in progress'),
   };
   return [
-    [data ? t('Backups with data') : t('Configuration backups'), describeIntervalHours(hours)],
+    [data ? dataLabel : t('Configuration backups'), describeIntervalHours(hours)],
     [t('Time of day'), timeOfDay ?? ''],
     [t('Retention'), retention === undefined ? t('all backups are kept') : describeRetention(retention)],
     [t('Backup folder'), directory],

@@ -17,6 +17,12 @@ describe('random streams that are backed up and restored @full', () => {
         const faults = await runModels(options, (line) => lines.push(line));
         assert.equal(faults, 0, lines.join('\n'));
       });
+
+      it(`match every restore point of a chain on nats-server ${version}, seed ${seed}`, async () => {
+        const lines: string[] = [];
+        const options = { firstSeed: seed, runs: 1, servers: [version], targets: [version], quiet: true, chains: true };
+        assert.equal(await runModels(options, (line) => lines.push(line)), 0, lines.join('\n'));
+      });
     }
   }
 });

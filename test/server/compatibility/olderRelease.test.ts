@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { buildRelease, type Release } from '../../releases/buildRelease';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
-import { finishRun, plainSettings, restoreRequest } from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
 import { backUpStream } from '../../support/engine/replaceRun';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions, repositoryRoot } from '../../support/servers/tools';
@@ -49,6 +50,35 @@ describe(`release ${commit} @full`, () => {
       ['refused'],
     );
     assert.match(plan.result.streams[0]?.warnings.join() ?? '', advice);
+  });
+
+  it('neither prunes a chain nor restores an increment as a complete stream', async () => {
+    setKeys([], []);
+    const settings = plainSettings(server?.url ?? '');
+    const backUpIncrementally = async () =>
+      (await runBackup(backupRequest(settings, folder(), { streams: ['ORDERS'], incremental: true }))).result;
+    await backUpIncrementally();
+    const { directory = '', streams } = await backUpIncrementally();
+    assert.ok(streams[0]?.increment);
+    const newer = await backUp();
+    const planPruning = release.engine.planPruning as unknown as (request: object) => Promise<Record<string, string>[]>;
+    const planned = await planPruning({ folders: [folder()], rule: { keepLast: 1 } });
+    assert.deepEqual(
+      planned.map((set) => set['directory']),
+      [newer],
+    );
+    for (const source of [directory, join(directory, 'data', 'ORDERS')]) {
+      const request = restoreRequest(settings, source, { workerFile: release.workerFile, existing: 'skip' });
+      const planning = finishRun(release.engine.planRestore?.(request, neverAborted) ?? assert.fail());
+      const actions = await planning.then(
+        ({ result }) => result.streams.map(({ action }) => action),
+        () => [],
+      );
+      assert.ok(
+        actions.every((action) => action === 'refused'),
+        actions.join(),
+      );
+    }
   });
 
   it('does not prune an encrypted set', async () => {

@@ -53,7 +53,10 @@ for (const { folder, record } of fixtures) {
         if (kind === 'tgz') return `flatFolder ${pathInCopy(path, '..')}`;
         return `${kind === 'configurationFolder' ? kind : 'undo'} ${pathInCopy(path)}`;
       };
-      assert.deepEqual(found.sort(), record.items.map(describeItem).sort());
+      const bases = record.items.flatMap(({ path, needs }) =>
+        needs ? `set ${pathInCopy(path, '..', needs.name)} with ${needs.messages} messages` : [],
+      );
+      assert.deepEqual(found.sort(), [...record.items.map(describeItem), ...bases].sort());
     });
 
     for (const { title, kind, path, streams } of record.items.filter(({ kind }) => kind === 'set' || kind === 'tgz')) {

@@ -167,6 +167,14 @@ eachServerTiered(
       assert.deepEqual([saved?.outcome, saved?.error, saved?.messages], ['backedUp', undefined, 20]);
     });
 
+    itPermitsOperation('Back up incrementally', async (settings) => {
+      const backUp = () => runBackup(backupRequest(settings, tempDir('sets'), { incremental: true }));
+      await backUp();
+      await withClient(server().url, (nc) => nc.jetstream().publish('orders.new', 'new'));
+      const [saved] = (await backUp()).result.streams;
+      assert.deepEqual(saved?.increment, { messages: 1 }, saved?.fullBecause);
+    });
+
     itPermitsOperation('Apply configuration', async (settings) => {
       const source = await backUpAsAdmin();
       const apply = async () => {

@@ -14,8 +14,8 @@ export interface SetSummary {
   withoutConsumers?: true;
   /** Present if the archives are encrypted. */
   encryption?: Manifest['encryption'];
-  /** Number of streams that were saved as increments. Absent if there are none. */
-  increments?: number;
+  /** Number of streams that were saved as increments, and the start times of their parents' sets. Absent if there are none. */
+  increments?: { count: number; parents: string[] };
   /** Number of requested streams by outcome. */
   outcomes: Record<StreamOutcome, number>;
   /** Number of backed-up streams that were verified while they were written. */
@@ -48,7 +48,7 @@ export function summarizeManifest({
     summary.bytes += stream.bytes;
     summary.archiveBytes += stream.archiveBytes;
   }
-  const increments = streams.filter(({ increment }) => increment !== undefined).length;
+  const parents = streams.flatMap(({ increment }) => increment?.parent.started ?? []);
   return {
     context,
     started,
@@ -56,7 +56,7 @@ export function summarizeManifest({
     serverVersion: server.version,
     outcomes,
     ...summary,
-    ...(increments > 0 && { increments }),
+    ...(parents.length > 0 && { increments: { count: parents.length, parents: [...new Set(parents)] } }),
     ...(safety && { safety }),
     ...(encryption && { encryption }),
     ...(options['consumers'] === false && { withoutConsumers: true }),

@@ -41,10 +41,12 @@ export async function buildTimelines(
 }
 
 /** Explains why a restore point is not good. Returns undefined if there is no problem. */
-export function describePointProblem({ input }: Catalog, point: RestorePoint): string | undefined {
+export function describePointProblem(catalog: Catalog, point: RestorePoint): string | undefined {
+  const { input } = catalog;
   if (input.damaged.has(point)) return 'Its files are damaged. Verify the backup for details.';
   const drillProblem = input.drillFailures.get(point);
   if (drillProblem !== undefined) return `It failed a drill. ${drillProblem}`;
+  if (catalog.isDamaged(point)) return 'It is an increment, and a backup that it needs is damaged or missing.';
   const error = point.set.failures.get(point.stream);
   if (error !== undefined) return error.message;
   if (!point.isComplete) return 'It lacks subjects or consumers, or no server accepts its archive unchanged.';

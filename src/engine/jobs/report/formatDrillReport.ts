@@ -15,7 +15,7 @@ const writeLabels: Readonly<Record<WriteProbe, string>> = {
 const method =
   'Each backup was restored into a temporary standalone server with one replica, and without expiry, mirroring, ' +
   'sourcing, republishing and schedules. Every message was compared by sequence, time, subject, headers and body, ' +
-  'and every consumer by its position. A test message was then published to each stream. ' +
+  'and every consumer by its position. A test message was then published to each stream that accepts one. ' +
   'The limits and placement of a real cluster were not tested.';
 
 /** Formats the result of a drill as a Markdown document. Names and messages are escaped, and secrets are redacted. */

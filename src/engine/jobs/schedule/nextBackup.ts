@@ -9,6 +9,9 @@ export interface BackupSchedule {
   directory: string;
   /** Whether to back up the messages in addition to the configuration. */
   data: boolean;
+  /** See `BackupRequest`. Default: false. */
+  incremental?: boolean;
+  memoryStreams?: boolean;
   /** Local time such as `02:30`. If undefined, the interval counts from the last backup. */
   timeOfDay?: string;
   /** Retention rule that is applied after each successful scheduled backup. If undefined, nothing is deleted. */

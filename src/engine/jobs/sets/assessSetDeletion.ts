@@ -70,12 +70,26 @@ export async function assertSetNotInUse(
   }
 }
 
-/** Checks like {@link assertSetNotInUse}, and also that no increment needs the set. */
-export async function assertSetDeletable(directory: string, operationLocations?: readonly string[]): Promise<void> {
-  await new DependentFinder().assertNotNeeded(
-    resolvePath(directory),
-    await assertSetNotInUse(directory, operationLocations),
-  );
+/**
+ * Checks like {@link assertSetNotInUse}, and also that no increment needs the set.
+ *
+ * @param alsoDeleted Sets that are deleted first.
+ */
+export async function assertSetDeletable(
+  directory: string,
+  operationLocations?: readonly string[],
+  alsoDeleted: readonly string[] = [],
+): Promise<void> {
+  const manifest = await assertSetNotInUse(directory, operationLocations);
+  await new DependentFinder().assertNotNeeded(resolvePath(directory), manifest, alsoDeleted.map(resolvePath));
+}
+
+/** Orders sets so that each increment comes before the sets that it needs. Never throws. */
+export async function sortForDeletion(directories: Iterable<string>): Promise<string[]> {
+  const depths = new Map<string, number>();
+  for (const directory of directories)
+    depths.set(directory, (await readManifest(directory).catch(() => undefined))?.chain?.depth ?? 0);
+  return [...depths].sort(([, a], [, b]) => b - a).map(([directory]) => directory);
 }
 
 async function hasManifestFile(directory: string): Promise<boolean> {

@@ -55,6 +55,8 @@ export function assessStream(
 
 function describeDamage({ input }: Catalog, point: RestorePoint): string {
   const problem = input.drillFailures.get(point);
+  if (problem === undefined && !input.damaged.has(point))
+    return `Its increment in ${point.set.directory} needs a backup that is damaged or missing. Run verify on that set for details.`;
   return problem === undefined || input.damaged.has(point)
     ? `Its backup in ${point.set.directory} is damaged. Run verify on that set for details.`
     : `Its backup in ${point.set.directory} failed a drill. ${problem}`;

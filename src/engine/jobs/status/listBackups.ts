@@ -22,6 +22,8 @@ export interface ListedSet {
   selection: string;
   /** Whether the set's archives are encrypted. */
   isEncrypted: boolean;
+  /** Number of streams that were saved as increments. Absent if there are none. */
+  increments?: number;
   safety?: SafetyReason;
 }
 
@@ -37,6 +39,8 @@ export interface ListedRestorePoint {
   /** Absent if the backup omitted consumers. */
   consumers?: number;
   safety?: SafetyReason;
+  /** Present if the restore point needs earlier sets. */
+  isIncrement?: true;
   isLatest: boolean;
   /** Whether this is the last good restore point before an open reset. */
   isBeforeReset: boolean;
@@ -83,11 +87,13 @@ export function toListedSet(catalog: Catalog, set: CatalogSet): ListedSet {
   const { directory, started, points, bytes, scope, safety, failures, mayLackStreams } = set;
   const conditions = new Set(points.map((point) => conditionOf(catalog, point)));
   if (failures.size > 0 || mayLackStreams) conditions.add('incomplete');
+  const increments = points.filter(({ parent }) => parent !== undefined).length;
   const worstFirst = ['damaged', 'future', 'unverified', 'incomplete'] as const;
   return {
     ...{ directory, started: new Date(started).toISOString() },
     condition: worstFirst.find((each) => conditions.has(each)) ?? 'good',
     isEncrypted: set.recipientsId !== undefined,
+    ...(increments > 0 && { increments }),
     streams: points.length,
     messages: points.reduce((sum, { sample }) => sum + (sample?.messages ?? 0), 0),
     ...{ bytes, selection: formatScope(scope), ...(safety && { safety }) },
@@ -102,6 +108,7 @@ function toListedPoint(catalog: Catalog, point: RestorePoint, isMissing: boolean
     ...(sample && { contents: { messages: sample.messages, firstSeq: sample.firstSeq, lastSeq: sample.lastSeq } }),
     ...(sample && consumers !== undefined && { consumers }),
     ...(set.safety && { safety: set.safety }),
+    ...(point.parent && { isIncrement: true }),
     isLatest: history?.latest === point,
     isBeforeReset: history?.resets.some(({ before }) => before === point) === true,
     isMissing,

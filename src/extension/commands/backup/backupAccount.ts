@@ -1,11 +1,11 @@
 import type { Transfers } from '../../services/runs/transfers';
 import { t } from '../../ui/l10n';
-import { readBackupOptions, readToken } from '../options/backupOptions';
+import { assertSavesMessages, consumerReadOptions, readBackupOptions, readToken } from '../options/backupOptions';
 import type { BackupPrompts } from './backupPrompts';
 import type { Command, RowCommand } from '../options/command';
 import { invalidOptionError, readOptionalStrings, asRawOptions } from '../options/readOptions';
 
-const knownOptions = ['context', 'directory', 'data', 'consumers', 'streams', 'keepPartial'];
+const knownOptions = ['context', 'directory', 'data', 'consumers', 'streams', 'keepPartial', ...consumerReadOptions];
 
 /**
  * Creates the command that backs up the configuration of every stream and consumer in an account and, with `data`, the
@@ -15,8 +15,11 @@ export function createBackupAccountCommand(transfers: Transfers, prompts: Backup
   return {
     run: async (options) => {
       const contexts = readOptionalStrings(asRawOptions(options), 'context') ?? [];
-      const readRequest = (each: object) =>
-        readBackupOptions(each, knownOptions, (directory) => transfers.backupFolder(directory));
+      const readRequest = (each: object) => {
+        const request = readBackupOptions(each, knownOptions, (directory) => transfers.backupFolder(directory));
+        assertSavesMessages(request);
+        return request;
+      };
       if (contexts.length <= 1) {
         const request = readRequest({ ...options, context: contexts[0] });
         return await transfers.backup(request, prompts.formatProgressTitle(request), readToken(options));

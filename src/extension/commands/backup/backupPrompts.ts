@@ -3,7 +3,6 @@ import type { BackupRequest, BackupResult } from '../../../engine';
 import { isRemote } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Transfers } from '../../services/runs/transfers';
-import { pickOne } from '../../ui/questions/ask';
 import { showOpenDialog, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import { t } from '../../ui/l10n';
 import { createRemedyActions, type Notifier } from '../../ui/notify';
@@ -62,25 +61,6 @@ export class BackupPrompts {
 
   streams(context: string): Promise<string[] | undefined> {
     return this.contexts.streams(context, t('Back up which streams from {0}?', context));
-  }
-
-  async promptForData(contexts: readonly string[]): Promise<boolean | undefined> {
-    const title =
-      contexts.length === 1
-        ? t('Back up the account of {0}', joinWithAnd(contexts))
-        : t('Back up the accounts of {0}', joinWithAnd(contexts));
-    return await pickOne(title, t('What should the new backup set include?'), [
-      {
-        label: t('Configuration and data'),
-        detail: t('Backs up and verifies each stream with its messages and consumers, so that it can be restored.'),
-        value: true,
-      },
-      {
-        label: t('Configuration only'),
-        detail: t('Saves the current stream settings. For files to keep in Git, use "Back Up Configuration".'),
-        value: false,
-      },
-    ]);
   }
 
   formatProgressTitle({ context, streams, data }: BackupChoice): string {

@@ -1,7 +1,7 @@
 import type { Transfers } from '../../services/runs/transfers';
 import { t } from '../../ui/l10n';
 import type { BackupPrompts } from './backupPrompts';
-import { readBackupOptions, readToken } from '../options/backupOptions';
+import { consumerReadOptions, readBackupOptions, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { invalidOptionError } from '../options/readOptions';
 
@@ -14,6 +14,7 @@ const knownOptions = [
   'chunkSize',
   'windowSize',
   'keepPartial',
+  ...consumerReadOptions,
 ];
 
 /** Creates the command that backs up one or more streams with their messages. */

@@ -18,7 +18,7 @@ export function findPauses(events: readonly HistoryEvent[]): Set<HistoryEvent> {
   return new Set(runs.filter((_, index) => (intervals[index] ?? 0) > minIntervalMs));
 }
 
-/** Returns the labels of the time axis: the date where it changes, and otherwise the time of day. */
+/** Returns the labels of the time axis: the date if it has changed, and otherwise the time of day. */
 export function placeTicks(events: readonly HistoryEvent[]): Map<HistoryEvent, string> {
   const ticks = new Map<HistoryEvent, string>();
   let lastDay = '';

@@ -2,6 +2,7 @@ import type { CancellationToken } from 'vscode';
 import type { BackupRequest } from '../../../engine';
 import { checkStreamNames } from '../../../engine/helpers';
 import {
+  invalidOptionError,
   readBooleanOption,
   readOptionalInteger,
   readOptionalString,
@@ -12,6 +13,7 @@ import {
   type RawOptions,
 } from './readOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
+import { t } from '../../ui/l10n';
 
 const byteBounds = { min: 1, max: 1024 * 1024 * 1024 };
 
@@ -33,10 +35,26 @@ export function readBackupOptions(
     consumers: readBooleanOption(raw, 'consumers', true),
     checkMessages: readBooleanOption(raw, 'checkMessages', false),
     keepPartial: readBooleanOption(raw, 'keepPartial', true),
+    ...readConsumerReadOptions(raw),
     ...(streams === undefined ? {} : { streams }),
     ...(chunkSize === undefined ? {} : { chunkSize }),
     ...(windowSize === undefined ? {} : { windowSize }),
   };
+}
+
+/** The options that make a backup read messages through a temporary consumer. */
+export const consumerReadOptions = ['incremental', 'memoryStreams'] as const;
+
+/** Reads {@link consumerReadOptions}, and returns those that are true. */
+export function readConsumerReadOptions(raw: RawOptions): Pick<BackupRequest, 'incremental' | 'memoryStreams'> {
+  const enabled = consumerReadOptions.filter((option) => readBooleanOption(raw, option, false));
+  return Object.fromEntries(enabled.map((option) => [option, true]));
+}
+
+/** Rejects {@link consumerReadOptions} for a backup without messages, which would ignore them. */
+export function assertSavesMessages(request: Pick<BackupRequest, 'data' | 'incremental' | 'memoryStreams'>): void {
+  const option = consumerReadOptions.find((each) => request[each] === true);
+  if (option !== undefined && !request.data) throw invalidOptionError(option, t('requires "data" to be true'));
 }
 
 /**

@@ -12,6 +12,7 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { describeRetention } from '../../ui/scheduleText';
 import type { ContextPrompts } from '../contexts/contextPrompts';
+import { assertSavesMessages, consumerReadOptions, readConsumerReadOptions } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
   readBooleanOption,
@@ -25,7 +26,12 @@ import {
 } from '../options/readOptions';
 import { getSingleContext } from '../options/selection';
 import type { BackupPrompts } from '../backup/backupPrompts';
-import { promptForIntervalHours, promptForScheduleRetention, promptForTimeOfDay } from './schedulePrompts';
+import {
+  promptForContents,
+  promptForIntervalHours,
+  promptForScheduleRetention,
+  promptForTimeOfDay,
+} from './schedulePrompts';
 
 /** Creates the command that sets, changes or removes the backup schedule of a context. */
 export function createScheduleBackupsCommand(
@@ -35,19 +41,29 @@ export function createScheduleBackupsCommand(
 ): Command<'scheduleBackups'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['context', 'hours', 'directory', 'data', 'timeOfDay', 'retention']);
+      rejectUnknownOptions(options, [
+        'context',
+        'hours',
+        'directory',
+        'data',
+        'timeOfDay',
+        'retention',
+        ...consumerReadOptions,
+      ]);
       const raw = asRawOptions(options);
       const context = readRequiredString(raw, 'context');
       const hours = readRequiredInteger(raw, 'hours', { min: 0, max: maxIntervalHours });
       if (hours === 0) return await writeSchedule(context);
       const optionalSettings = { ...readTimeOfDay(raw, hours), ...readRetention(raw) };
+      const contents = { data: readBooleanOption(raw, 'data', true), ...readConsumerReadOptions(raw) };
+      assertSavesMessages(contents);
       // Reject an unknown context here, instead of failing at every backup.
       await contexts.store.read(context);
       const directory = transfers.backupFolder(readOptionalString(raw, 'directory'));
       await writeSchedule(context, {
         hours,
         directory,
-        data: readBooleanOption(raw, 'data', true),
+        ...contents,
         ...optionalSettings,
       });
     },
@@ -64,13 +80,13 @@ export function createScheduleBackupsCommand(
       if (hours === undefined || (await contextPrompts.chooseContextToConnect(context, '')) === undefined) return;
       const time = canHaveTimeOfDay(hours) ? await promptForTimeOfDay(title, hours, existingSchedule?.timeOfDay) : {};
       if (time === undefined) return;
-      const data = await backupPrompts.promptForData([context]);
-      if (data === undefined) return;
+      const contents = await promptForContents(title, existingSchedule);
+      if (contents === undefined) return;
       const retentionChoice = await promptForScheduleRetention(title, existingSchedule?.retention);
       if (retentionChoice === undefined) return;
       const directory = await backupPrompts.chooseDestination(existingSchedule?.directory);
       if (directory === undefined) return;
-      await writeSchedule(context, { hours, directory, data, ...time, ...retentionChoice });
+      await writeSchedule(context, { hours, directory, ...contents, ...time, ...retentionChoice });
       notifier.info(
         retentionChoice.retention === undefined
           ? t('Backups of {0} are scheduled. They are saved in {1} and kept until you prune them.', context, directory)

@@ -73,6 +73,40 @@ export async function promptForTimeOfDay(
   return timeOfDay === '' ? {} : { timeOfDay };
 }
 
+/** Prompts for what each backup saves. Keeps `memoryStreams`, which has no prompt. Returns undefined if the user cancels. */
+export async function promptForContents(
+  title: string,
+  current: BackupSchedule | undefined,
+): Promise<Pick<BackupSchedule, 'data' | 'incremental' | 'memoryStreams'> | undefined> {
+  const choices = [
+    {
+      label: t('Configuration and data'),
+      detail: t('Backs up and verifies each stream with its messages and consumers, so that it can be restored.'),
+      value: 'full',
+    },
+    {
+      label: t('Only what has changed'),
+      description: t('incremental'),
+      detail: t('Saves new messages after a first full backup. Creates a temporary consumer on the server.'),
+      value: 'incremental',
+    },
+    {
+      label: t('Configuration only'),
+      detail: t('Saves the current stream settings. For files to keep in Git, use "Back Up Configuration".'),
+      value: 'configuration',
+    },
+  ];
+  const active = current?.data === false ? 'configuration' : current?.incremental ? 'incremental' : 'full';
+  const picked = await pickOne(title, t('What should each backup include?'), choices, active);
+  if (picked === undefined) return undefined;
+  if (picked === 'configuration') return { data: false };
+  return {
+    data: true,
+    ...(picked === 'incremental' && { incremental: true }),
+    ...(current?.memoryStreams && { memoryStreams: true }),
+  };
+}
+
 /** Prompts for the optional retention rule. Returns undefined if the user cancels. */
 export async function promptForScheduleRetention(
   title: string,

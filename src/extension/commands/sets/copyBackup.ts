@@ -10,7 +10,7 @@ import type { Notifier } from '../../ui/notify';
 import { chooseFolder } from '../backup/chooseBackup';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { asRawOptions, readBooleanOption, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 import { resolveBackupPath } from '../options/pathOptions';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseLocation } from '../storage/chooseLocation';
@@ -24,11 +24,12 @@ export function createCopyBackupCommand(
 ): Command<'copyBackup'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['source', 'target']);
+      rejectUnknownOptions(options, ['source', 'target', 'full']);
       const raw = asRawOptions(options);
       const source = resolvePath(resolveBackupPath(readRequiredString(raw, 'source')));
       const target = resolvePath(resolveBackupPath(readRequiredString(raw, 'target'), 'target'));
-      return await setManager.copy(source, target, await readSourceDisplayName(source), readToken(options));
+      const full = readBooleanOption(raw, 'full', false);
+      return await setManager.copy({ source, target, full }, await readSourceDisplayName(source), readToken(options));
     },
     prompt: async (selection) => {
       const chosen = await chooseSets(selection, sets, t('Copy which backup?'));
@@ -41,7 +42,7 @@ export function createCopyBackupCommand(
       const copies: CopyBackupResult[] = [];
       try {
         await runSequentially(chosen, async (source, token) => {
-          copies.push(await setManager.copy(source, target, await readSourceDisplayName(source), token));
+          copies.push(await setManager.copy({ source, target }, await readSourceDisplayName(source), token));
         });
       } finally {
         reportCopies(copies, target, sets, notifier);
@@ -68,5 +69,10 @@ function reportCopies(copies: readonly CopyBackupResult[], target: string, sets:
     destination,
     size,
   );
-  notifier.info(text, { title: t('Show in Backups'), run: showCopies });
+  const ancestorCount = copies.flatMap(({ ancestors = [] }) => ancestors).length;
+  const note =
+    ancestorCount === 0
+      ? []
+      : [t('Also copied {0} that the increments need.', countOf(ancestorCount, 'earlier backup'))];
+  notifier.info([text, ...note].join(' '), { title: t('Show in Backups'), run: showCopies });
 }

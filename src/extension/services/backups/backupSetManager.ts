@@ -1,8 +1,10 @@
 import { Uri, workspace, type CancellationToken } from 'vscode';
 import {
-  assertSetNotInUse,
+  assertSetDeletable,
   BackupError,
   copySet,
+  copyStandaloneSet,
+  sortForDeletion,
   deleteSet,
   assessSetDeletion,
   messageOf,
@@ -59,18 +61,27 @@ export class BackupSetManager {
    * error `confirmationRequired`.
    */
   async remove(directories: readonly string[], forGood: boolean): Promise<DeleteBackupResult> {
-    const sets: RemovedSet[] = [];
-    for (const directory of new Set(directories)) {
+    const results = new Map<string, RemovedSet>();
+    const locations = this.destinations.operationLocations();
+    for (const directory of await sortForDeletion(directories)) {
+      const unconfirmed = [...results.values()].filter(({ error }) => error?.code === 'confirmationRequired');
       try {
-        await assertSetNotInUse(directory, this.destinations.operationLocations());
-        sets.push({ directory, outcome: await removeFolder(directory, () => forGood) });
+        await assertSetDeletable(
+          directory,
+          locations,
+          unconfirmed.map((set) => set.directory),
+        );
+        // A set stays as long as an increment that needs it waits for the confirmation.
+        if (unconfirmed.length > 0)
+          await assertSetDeletable(directory, locations).catch(() => Promise.reject(createUntrashedError(directory)));
+        results.set(directory, { directory, outcome: await removeFolder(directory, () => forGood) });
         await this.sets.closeFolder(directory);
       } catch (error) {
-        sets.push({ directory, outcome: 'failed', error: toPlainError(error) });
+        results.set(directory, { directory, outcome: 'failed', error: toPlainError(error) });
       }
     }
     this.sets.refresh(directories);
-    return { sets };
+    return { sets: [...new Set(directories)].flatMap((directory) => results.get(directory) ?? []) };
   }
 
   /**
@@ -94,13 +105,21 @@ export class BackupSetManager {
   }
 
   /**
-   * Copies a set and verifies the copy.
+   * Copies a set and verifies the copy. With `full`, the copy is a standalone, unencrypted set.
    *
    * @throws BackupError If the copy is not complete and intact. The copy is then deleted.
    */
-  async copy(source: string, target: string, name: string, token?: CancellationToken): Promise<CopyBackupResult> {
+  async copy(
+    { source, target, full = false }: { source: string; target: string; full?: boolean },
+    name: string,
+    token?: CancellationToken,
+  ): Promise<CopyBackupResult> {
     const request = { source, target, workerFile: this.workerFile };
-    const result = await this.runner.run(t('Copying {0}', name), (signal) => copySet(request, signal), token);
+    const result = await this.runner.run(
+      t('Copying {0}', name),
+      (signal) => (full ? copyStandaloneSet : copySet)(request, signal),
+      token,
+    );
     this.sets.refresh([target]);
     return result;
   }
@@ -156,10 +175,12 @@ async function removeFolder(
   } catch (error) {
     cause = error;
   }
-  if (!(await mayDelete())) {
-    const text = t('Could not move {0} to the trash, so it was kept. It can only be deleted permanently.', directory);
-    throw new BackupError('confirmationRequired', text, { option: 'forGood', cause });
-  }
+  if (!(await mayDelete())) throw createUntrashedError(directory, cause);
   await deleteSet(directory);
   return 'deleted';
+}
+
+function createUntrashedError(directory: string, cause?: unknown): BackupError {
+  const text = t('Could not move {0} to the trash, so it was kept. It can only be deleted permanently.', directory);
+  return new BackupError('confirmationRequired', text, { option: 'forGood', cause });
 }

@@ -305,7 +305,7 @@ export class BackupSets implements Disposable {
       folder,
       listed.flatMap(({ kind, path }) => (kind === 'set' ? path : [])),
     );
-    return await withDrills(listed);
+    return await withDrills(await this.conditions.withChainProblems(listed));
   }
 
   private async toListedBackup(found: FoundBackup): Promise<ListedBackup> {

@@ -2,6 +2,7 @@ import { basename, dirname } from 'node:path';
 import {
   assessSet,
   backupSetFolderOf,
+  findChainProblems,
   type BackupSource,
   type CatalogReader,
   type FoundBackup,
@@ -12,7 +13,7 @@ import {
 import { inParallel } from '../../../engine/helpers';
 import { describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { OpenedBackup } from './listedBackup';
+import type { ListedBackup, OpenedBackup } from './listedBackup';
 import { noChanges, type SetChecks } from './setChecks';
 import { maxConcurrentFileChecks, type Condition, type VerificationResultCache } from './verifications';
 
@@ -63,11 +64,37 @@ export class BackupConditions {
     return outcomes.backedUp === 0 || verified < outcomes.backedUp ? notVerified : verifiedAtBackup;
   }
 
+  /** Marks the sets of a listing as damaged whose increments need a set that is damaged or missing. */
+  async withChainProblems(listed: readonly ListedBackup[]): Promise<ListedBackup[]> {
+    const intactSets = new Set<string>();
+    const keyOf = (set: string, started: string) => `${dirname(set)} ${started}`;
+    const conditions = new Map<ListedBackup, Condition>();
+    for (const backup of listed.toSorted((a, b) => a.time - b.time)) {
+      if (backup.kind !== 'set' || backup.condition.state === 'damaged') continue;
+      const { path, summary } = backup;
+      // Read the manifests only if there is a doubt. The damage in a parent's set may concern another stream.
+      if ((summary.increments?.parents ?? []).every((started) => intactSets.has(keyOf(path, started)))) {
+        intactSets.add(keyOf(path, summary.started));
+        continue;
+      }
+      const problems = await findChainProblems(path, (set) => this.healthOf(set)).catch(() => undefined);
+      if (problems !== undefined && problems.size > 0) conditions.set(backup, damagedCondition([...problems.values()]));
+    }
+    return listed.map((backup) => ({ ...backup, condition: conditions.get(backup) ?? backup.condition }));
+  }
+
   /** Returns the condition of each stream in a backup, and any problem that is not specific to one stream. */
   async readContentConditions(source: BackupSource): Promise<Pick<OpenedBackup, 'conditions' | 'whole'>> {
+    const hasIncrements = source.streams.some(({ manifestEntry }) => manifestEntry?.increment !== undefined);
+    const chainProblems = hasIncrements
+      ? await findChainProblems(backupSetFolderOf(source), (set) => this.healthOf(set))
+      : undefined;
     const conditions = new Map(
       await inParallel(source.streams, maxConcurrentFileChecks, async (stream) => {
-        return [streamLocationOf(stream), await this.readStreamCondition(source, stream)] as const;
+        const problem = chainProblems?.get(stream.name);
+        const condition =
+          problem === undefined ? await this.readStreamCondition(source, stream) : damagedCondition([problem]);
+        return [streamLocationOf(stream), condition] as const;
       }),
     );
     const whole = await this.findNonStreamProblem(source);

@@ -129,7 +129,7 @@ export class RemoteBackups implements Disposable {
         const time = each.kind === 'set' ? Date.parse(each.summary.started) : 0;
         return { ...each, time, condition: await this.conditions.readOverallCondition(each) };
       });
-      const backups = await withDrills(listed.sort(compareListedBackups));
+      const backups = await withDrills(await this.conditions.withChainProblems(listed.sort(compareListedBackups)));
       this.lastBackupsByUrl.set(url, backups);
       return { backups };
     } catch (error) {

@@ -13,7 +13,7 @@ const streamsPerInterval = 256;
 
 /**
  * Periodically reassesses the contexts that are visible in the Recovery view or in a Recovery map, so that a stream
- * whose server is lost does not still appear healthy. Skips contexts that are protected or run credential programs,
+ * whose server is lost does not stay marked as healthy. Skips contexts that are protected or run credential programs,
  * because each assessment opens a connection.
  */
 export class RecoveryRefresher implements Disposable {

@@ -113,8 +113,9 @@ export class ScheduleRunner implements Disposable {
   }
 
   private async backUp(): Promise<BackupResult> {
-    const { context, directory: backupFolder, data } = this.schedule;
-    const request = { context, backupFolder, data, consumers: true, checkMessages: false, keepPartial: false };
+    const { context, directory: backupFolder, data, incremental = false, memoryStreams = false } = this.schedule;
+    const contents = { data, incremental, memoryStreams, consumers: true };
+    const request = { context, backupFolder, ...contents, checkMessages: false, keepPartial: false };
     const { transfers, notifier } = this.services;
     const result = await transfers.backup(request, t('Scheduled backup of {0}', context));
     const resets = result.resets?.length ?? 0;

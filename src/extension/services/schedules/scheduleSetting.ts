@@ -33,6 +33,10 @@ function parseSchedule(context: string, entry: Record<string, unknown>): BackupS
   const directory = parseScheduleDirectory(entry['directory']);
   if (!isValidIntervalHours(hours) || directory === undefined || typeof data !== 'boolean') return undefined;
   const schedule: BackupSchedule = { context, hours, directory, data };
+  for (const option of ['incremental', 'memoryStreams'] as const) {
+    if (entry[option] === true) schedule[option] = true;
+    else if (entry[option] !== undefined && entry[option] !== false) return undefined;
+  }
   if (timeOfDay !== undefined) {
     if (!isTimeOfDay(timeOfDay) || !canHaveTimeOfDay(hours)) return undefined;
     schedule.timeOfDay = timeOfDay;

@@ -138,6 +138,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
         safetyLabel(summary.safety),
         isRenamed ? this.time.label : this.time.age,
         this.parent?.isGroup ? '' : summary.context,
+        summary.increments && t('incremental'),
         describeStreams(summary),
         size,
         summary.encryption && t('encrypted'),
@@ -158,7 +159,8 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
   }
 
   protected tooltipLines(): readonly TooltipLine[] {
-    const { context, serverVersion, started, finished, outcomes, partial, encryption } = this.backup.summary;
+    const { context, serverVersion, started, finished, outcomes, partial, encryption, increments } =
+      this.backup.summary;
     const { failures, lastPassed } = this.backup.drills ?? {};
     const passed = failures?.size === 0 ? lastPassed : undefined;
     const notBackedUpCount = outcomes.failed + outcomes.cancelled;
@@ -168,6 +170,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
       [t('Started'), describeTime(Date.parse(started))],
       [t('Finished'), describeTime(Date.parse(finished))],
       [t('Contents'), describeSet(this.backup.summary)],
+      [t('Increments, which need earlier backups'), increments && countOf(increments.count, 'stream')],
       [t('Encrypted to'), encryption?.recipients.join(', ')],
       [t('Partially backed up'), partial > 0 ? countOf(partial, 'stream') : ''],
       [t('Not backed up'), notBackedUpCount > 0 ? countOf(notBackedUpCount, 'stream') : ''],

@@ -15,7 +15,7 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import { streamLocationOf } from '../../services/backups/conditions';
 import type { Condition } from '../../services/backups/verifications';
 import type { EntryLists } from '../../services/buckets/entryLists';
-import { joinWithDots } from '../../ui/format';
+import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { EntriesRow } from '../buckets/entriesRow';
 import { buildTooltip } from '../buildTooltip';
@@ -114,6 +114,7 @@ export class StreamWithDataRow extends Row {
     const lines = [
       [t('State'), damaged ? '' : reason],
       [t('Contents'), describeStreamCounts(this.content)],
+      [t('Increment'), manifestEntry?.increment && countOf(manifestEntry.increment.messages, 'new message')],
       [t('Incomplete'), manifestEntry?.error?.message],
       [t('Comparison with the server'), manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
       [t('Backup time'), manifestEntry?.takenAt],
