@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { hasLockWaiter, acquireLock } from '../../disk/lock';
 import { isCancelled, messageOf } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { ServerFacts } from '../../nats/connection/serverConnection';
 import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { Semaphore } from '../../util/semaphore';
@@ -107,7 +108,7 @@ export class ServerLock {
   }
 
   private async acquireMachineLock(description: string, onWait: () => void): Promise<HeldLock> {
-    const { info, settings } = this.api.connection;
+    const [info, { settings }] = [this.readServerFacts(), this.api.connection];
     // Servers do not report a user's account, so all accounts share one lock.
     const key = createHash('sha256').update(`${info.serverId} ${settings.apiPrefix}`).digest('hex').slice(0, 16);
     const folder = join(this.folder, key);
@@ -129,6 +130,15 @@ export class ServerLock {
       const text = `${description} is continuing without waiting for other operations on this computer: ${messageOf(error)}`;
       this.emit({ kind: 'message', level: 'warning', text });
       return { release: () => Promise.resolve(), shouldRelease: () => Promise.resolve(true) };
+    }
+  }
+
+  /** Returns the current server or, while the connection is being reestablished, the one at the start of the run. */
+  private readServerFacts(): ServerFacts {
+    try {
+      return this.api.connection.info;
+    } catch {
+      return this.api.server;
     }
   }
 }

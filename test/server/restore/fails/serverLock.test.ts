@@ -8,6 +8,7 @@ import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { useTempDir } from '../../../support/disk/tempDir';
+import { eventually } from '../../../support/eventually';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 import { natsServerVersions } from '../../../support/servers/tools';
@@ -16,6 +17,27 @@ const neverAborted = new AbortController().signal;
 
 describe('a restore to a standalone server', () => {
   const temp = useTempDir();
+
+  it('acquires the lock while its control connection is down', async () => {
+    await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async (server) => {
+      const api = await JetStreamApi.open(await connectForRun(plainSettings(server.url), neverAborted));
+      try {
+        await server.stop();
+        await eventually(() => assert.throws(() => api.connection.info, { code: 'connectionLost' }));
+        const lock = new ServerLock(api, () => undefined, neverAborted);
+        assert.equal(
+          await lock.runExclusive(
+            'A run',
+            () => undefined,
+            () => Promise.resolve('done'),
+          ),
+          'done',
+        );
+      } finally {
+        await api.connection.close();
+      }
+    });
+  });
 
   it('reports that it is waiting while another run creates or deletes streams on that server', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
