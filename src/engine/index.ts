@@ -1,5 +1,6 @@
 /** The engine's operations and their types. Front ends import only this file and `helpers.ts`. */
 export * from './errors';
+export * from './lazyOperations';
 export * from './model';
 export * from './progress';
 export * from './results/bucketResults';
@@ -83,7 +84,6 @@ export { describeLosses } from './jobs/backup/describeLosses';
 export { BucketClient } from './jobs/buckets/bucketClient';
 export type * from './jobs/buckets/bucketRequests';
 export { findBucketByName } from './jobs/buckets/findBucketArchive';
-export { applyConfiguration } from './jobs/configuration/apply';
 export { backupConfiguration, type BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export {
   compareBackups,
@@ -106,47 +106,43 @@ export {
   type PlannedConfiguration,
   type PlanSource,
 } from './jobs/configuration/plan/plan';
-export { planConfiguration } from './jobs/configuration/plan/planSource';
-export { planStreamChange, type StreamChangeRequest } from './jobs/configuration/plan/planStreamChange';
+export type { StreamChangeRequest } from './jobs/configuration/plan/planStreamChange';
 export { expandStreamSelection } from './jobs/configuration/read/expandStreamSelection';
-export { copyStreams, type CopyStreamsRequest } from './jobs/copy/copyStreams';
+export type { CopyStreamsRequest } from './jobs/copy/copyStreams';
 export { consumeTemporaryBackup, temporaryBackupOptions } from './jobs/copy/temporaryBackup';
 export { planRemoval, type RemovalPlan } from './jobs/delete/planRemoval';
-export { removeFromStreams, type Removal, type RemoveRequest } from './jobs/delete/removeFromStreams';
-export { drill } from './jobs/drill/drill';
+export type { Removal, RemoveRequest } from './jobs/delete/removeFromStreams';
 export type { DrillRequest } from './jobs/drill/drillRequest';
 export { formatDrillReport } from './jobs/report/formatDrillReport';
 export { reportDrill } from './jobs/report/reportDrill';
-export { exportTgz } from './jobs/extract/exportTgz';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
-export { extractToStore } from './jobs/extract/extractToStore';
 export type * from './jobs/history/backupHistory';
 export { HistoryReader, type HistoryLocation, type HistoryRequest } from './jobs/history/historyReader';
 export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
 export { readLiveMessages } from './jobs/messages/liveMessages';
 export { dismissOperation } from './jobs/operations/dismissOperation';
-export { planResolution, resolutionsOf, type Resolution, type ResolutionPlan } from './jobs/operations/planResolution';
+export type { ResolutionPlan } from './jobs/operations/planResolution';
+export { resolutionsOf, type Resolution } from './jobs/operations/resolutionsOf';
 export { findOperations, type UnfinishedOperation } from './jobs/operations/record/findOperations';
 export { describeOperation } from './jobs/operations/record/operationWarnings';
-export { resolveOperation, type ResolutionResult } from './jobs/operations/resolveOperation';
+export type { ResolutionResult } from './jobs/operations/resolveOperation';
 export { awaitReplicas } from './jobs/peers/awaitReplicas';
 export { listOtherContextsAtRisk, planServerRemoval } from './jobs/peers/planServerRemoval';
 export { planStreamRemoval, type StreamRemoval } from './jobs/peers/planStreamRemoval';
 export { readServerAccounts } from './jobs/peers/readServerAccounts';
 export { removePeer } from './jobs/peers/removePeer';
 export { removeServer } from './jobs/peers/removeServer';
-export { scaleReplicas } from './jobs/peers/scaleReplicas';
 export { stepDown, type StepDownRequest } from './jobs/peers/stepDown';
-export {
-  assertCanRollBack,
-  planPointInTime,
-  type PointInTimePlan,
-  type PointInTimeRequest,
-} from './jobs/pointInTime/planPointInTime';
-export { rollBackToPoint, type RollBackRequest, type RollBackResult } from './jobs/pointInTime/rollBackToPoint';
+export type { PointInTimePlan, PointInTimeRequest } from './jobs/pointInTime/planPointInTime';
+export { assertCanRollBack } from './jobs/pointInTime/assertCanRollBack';
+export type { RollBackRequest, RollBackResult } from './jobs/pointInTime/rollBackToPoint';
 export { inspectMirror, type MirrorOnServer } from './jobs/promote/inspectMirror';
-export { assertPromotionPlanHolds, promoteMirror } from './jobs/promote/promoteMirror';
-export { decidePromotion, listPromotedNameChoices, type MirrorPromotionOptions } from './jobs/promote/promotion';
+export {
+  assertPromotionPlanHolds,
+  decidePromotion,
+  listPromotedNameChoices,
+  type MirrorPromotionOptions,
+} from './jobs/promote/promotion';
 export { assessRecovery } from './jobs/recovery/assessRecovery';
 export { cleanUpRestore } from './jobs/recovery/cleanUpRestore';
 export { describeRestoreLeftover } from './jobs/recovery/restoreLeftovers';
@@ -172,8 +168,7 @@ export {
 export { describeRestorePlan, reportRestore, statusOfRestorePlan } from './jobs/report/reportRestore';
 export { isInconclusive } from './jobs/verify/isInconclusive';
 export { reportVerification } from './jobs/report/reportVerification';
-export { planRestore } from './jobs/restore/plan/planRestore';
-export { mergeRestorePlans, planRestoreFromSources } from './jobs/restore/plan/planRestoreFromSources';
+export { mergeRestorePlans } from './jobs/restore/plan/mergeRestorePlans';
 export {
   createRejectedStream,
   discardRestorePlan,
@@ -182,7 +177,6 @@ export {
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
 export { describeMessageFilter, parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
-export { restore } from './jobs/restore/restore';
 export { describeLeftBehind } from './jobs/restore/upload/cleanUpFailedRestore';
 export { forwardRunEvents } from './jobs/run/forwardRunEvents';
 export { describeKnownServer } from './jobs/run/knownServer';

@@ -22,8 +22,7 @@ import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { describeLeftover } from './uploadLeftover';
 import { buildRollbackRequest } from '../delete/rollback';
 import { withApi } from '../delete/withApi';
-
-export type Resolution = 'finish' | 'rollBack';
+import { resolutionsOf, type Resolution } from './resolutionsOf';
 
 export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'> {
   /** Absolute path of the operation's folder. */
@@ -44,11 +43,6 @@ export interface ResolutionPlan {
   /** True if the resolution deletes the existing stream, which requires confirmation. */
   deletesStream: boolean;
   warnings: string[];
-}
-
-/** Returns the choices for an operation. A lost stream has no safety backup to roll back to. */
-export function resolutionsOf({ original }: UnfinishedOperation): Resolution[] {
-  return original === undefined ? ['finish'] : ['rollBack', 'finish'];
 }
 
 /**

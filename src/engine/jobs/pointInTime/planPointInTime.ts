@@ -2,7 +2,6 @@ import { createTemporaryFolder } from '../../disk/temporaryFolder';
 import { BackupError } from '../../errors';
 import type { MessageFilter, StreamConfig } from '../../model';
 import type { RunEvent } from '../../progress';
-import { bucketOf } from '../../util/bucketNames';
 import { createSafetyBackup, type SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { withApi } from '../delete/withApi';
 import type { ReplaceRequest } from '../replace/replaceStream';
@@ -11,6 +10,7 @@ import { discardRestorePlan, type PlannedStream, type RestorePlan } from '../res
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { identifyServer, type KnownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
+import { assertCanRollBack } from './assertCanRollBack';
 
 /** A request to drop the messages of a live stream after a sequence or time. */
 export interface PointInTimeRequest extends SafetyBackupRequest {
@@ -131,24 +131,3 @@ function describeDeletionGuards(config: StreamConfig): string[] {
 }
 
 const redeliveryWarning = 'Messages that are acknowledged after the safety backup are delivered again.';
-
-/**
- * Rejects the streams on which a cut would not have the intended effect.
- *
- * @throws BackupError `notSupported`
- */
-export function assertCanRollBack(config: StreamConfig): void {
-  const reason = findRejectionReason(config);
-  if (reason !== undefined)
-    throw new BackupError('notSupported', `Stream ${config.name} cannot be rolled back, because ${reason}`);
-}
-
-function findRejectionReason({ name, mirror, sources = [] }: StreamConfig): string | undefined {
-  const advice = 'Roll back its origin instead, or restore an earlier backup.';
-  if (mirror !== undefined) return `it is a mirror and must hold the same messages as its origin. ${advice}`;
-  if (sources.length > 0) return `it has sources and would fetch the dropped messages again. ${advice}`;
-  const bucket = bucketOf(name);
-  if (bucket === undefined) return undefined;
-  const [kind, entries] = bucket.kind === 'kv' ? ['a KV bucket', 'keys'] : ['an object store', 'objects'];
-  return `it is ${kind}, and would lose the ${entries} that changed after that point. Restore individual ${entries}, or an earlier backup of the bucket.`;
-}

@@ -3,12 +3,11 @@ import type { RestoreResult } from '../../results/runResults';
 import { copyStreams, type CopyStreamsRequest } from '../copy/copyStreams';
 import type { RestorePlan } from '../restore/plan/restorePlan';
 import { forwardRunEvents } from '../run/forwardRunEvents';
-import { assertSameServerIdentity } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import type { MirrorOnServer } from './inspectMirror';
 import { promoteInPlace } from './promoteInPlace';
 import {
-  assertOriginStillLost,
+  assertPromotionPlanHolds,
   decidePromotion,
   withPromotionWarnings,
   type MirrorPromotionOptions,
@@ -40,14 +39,4 @@ export function promoteMirror(
         : promoteInPlace({ ...request, stream, subjects: promotion.subjects, ...(server && { server }) }, signal);
     return withPromotionWarnings(await forwardRunEvents(run, emit), mirror, request.as);
   });
-}
-
-/**
- * Checks that the plan for copying a mirror is for the inspected server, and that the origin has not returned.
- *
- * @throws BackupError `changedMeanwhile`
- */
-export function assertPromotionPlanHolds(mirror: MirrorOnServer, plan: RestorePlan): void {
-  if (mirror.server !== undefined) assertSameServerIdentity(plan.context, mirror.server, plan.server);
-  assertOriginStillLost(mirror, plan.streams);
 }

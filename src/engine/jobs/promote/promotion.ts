@@ -3,9 +3,11 @@ import type { JsonObject } from '../../model';
 import { serverRules } from '../../nats/api/serverRules';
 import type { SeenMirror } from '../../results/recoveryResults';
 import type { RestoreResult } from '../../results/runResults';
-import type { PlannedStream, RestoreRequest } from '../restore/plan/restorePlan';
+import type { PlannedStream, RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
 import { groupDigits } from '../../util/groupDigits';
 import { describeUnusableBucket, findUsableBucketName } from './bucketMirror';
+import type { MirrorOnServer } from './inspectMirror';
+import { assertSameServerIdentity } from '../run/knownServer';
 
 /** Options for promoting a mirror. */
 export interface MirrorPromotionOptions {
@@ -94,7 +96,7 @@ export function decidePromotion(mirrorStatus: SeenMirror, options: MirrorPromoti
  *
  * @throws BackupError `changedMeanwhile` if the origin is available again and would be replaced like any other stream.
  */
-export function assertOriginStillLost({ originIs, origin }: SeenMirror, planned: readonly PlannedStream[]): void {
+function assertOriginStillLost({ originIs, origin }: SeenMirror, planned: readonly PlannedStream[]): void {
   const isOriginAvailable = planned.some(
     ({ name, action, unanswered }) => name === origin && action === 'replace' && !unanswered,
   );
@@ -142,4 +144,14 @@ function notConfirmedError({ name, originIs }: SeenMirror, stream: string): Back
       : `deletes stream ${stream} ${originIs === 'reset' ? 'after' : 'without'} a safety backup`;
   const text = `Promoting mirror ${name} ${consequence}. Specify ${stream} in the option "confirm".`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
+}
+
+/**
+ * Checks that the plan for copying a mirror is for the inspected server, and that the origin has not returned.
+ *
+ * @throws BackupError `changedMeanwhile`
+ */
+export function assertPromotionPlanHolds(mirror: MirrorOnServer, plan: RestorePlan): void {
+  if (mirror.server !== undefined) assertSameServerIdentity(plan.context, mirror.server, plan.server);
+  assertOriginStillLost(mirror, plan.streams);
 }

@@ -1,0 +1,33 @@
+import { BackupError } from '../../../errors';
+import type { ConfigurationPlan } from '../../configuration/plan/plan';
+import type { RestorePlan } from './restorePlan';
+
+/**
+ * Combines the plans of several backups for the same server, so that they run as one restore.
+ *
+ * @throws BackupError `notABackup` if there is no plan.
+ */
+export function mergeRestorePlans(plans: readonly RestorePlan[]): RestorePlan {
+  const [first] = plans;
+  if (first === undefined) throw new BackupError('notABackup', 'There is nothing to restore.');
+  const { caution } = plans.find((plan) => plan.caution !== undefined) ?? {};
+  const configurations = plans.flatMap((plan) => plan.configuration ?? []);
+  const downloads = plans.flatMap((plan) => plan.downloads ?? []);
+  return {
+    ...first,
+    ...(downloads.length > 0 && { downloads }),
+    streams: plans.flatMap(({ streams }) => streams),
+    ...(caution !== undefined && { caution }),
+    ...(configurations.length > 0 && { configuration: configurations.reduce(mergeConfigurationPlans) }),
+  };
+}
+
+function mergeConfigurationPlans(a: ConfigurationPlan, b: ConfigurationPlan): ConfigurationPlan {
+  return {
+    ...a,
+    sources: [...a.sources, ...b.sources],
+    items: [...a.items, ...b.items],
+    switched: [...a.switched, ...b.switched],
+    problems: [...a.problems, ...b.problems],
+  };
+}
