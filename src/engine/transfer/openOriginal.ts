@@ -1,6 +1,6 @@
 import type { ArchivedConsumer } from '../archive/bytes/consumerState';
 import { MessageIndexer } from '../archive/messages/messageIndex';
-import type { MessageBatches } from '../archive/messages/messageSource';
+import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { readMessages, readSections } from '../archive/messages/readSections';
 import { findReusableBlocks, type ReusableBlock } from '../archive/messages/reusableBlocks';
 import type { ArchiveSummary } from '../model';
@@ -19,8 +19,13 @@ export interface OriginalArchive {
   summary: ArchiveSummary;
   consumers: ArchivedConsumer[];
   reusableBlocks: ReusableBlock[];
-  /** Starts a pass over the live messages. `passCount` is the total number of passes, for progress reports. */
-  readMessages(passCount: number): MessageBatches;
+  /**
+   * Starts a pass over the live messages.
+   *
+   * @param passCount Total number of passes, for progress reports.
+   * @param range Must begin and end between blocks.
+   */
+  readMessages(passCount: number, range?: SequenceBounds): MessageBatches;
   /** Returns the timestamp of the last live message, or 0 if there is none. */
   readLastTimestamp(): Promise<bigint>;
 }
@@ -67,17 +72,27 @@ export async function openOriginal(
   const messageCount = summary.messages + (summary.uncounted ?? 0);
   const yielder = new EventLoopYielder();
   let readCount = 0;
+  const advance = async (count: number, passCount: number) => {
+    readCount += count;
+    const share = Math.min(1, readCount / (passCount * messageCount));
+    report(verificationShare + (1 - verificationShare) * share, identity.size);
+    await yielder.yieldIfDue();
+    throwIfAborted(signal, `Rewriting ${archivePath}`);
+  };
   return {
     summary,
     consumers: observer.consumers,
-    reusableBlocks: findReusableBlocks(index, archive),
-    async *readMessages(passCount) {
-      for await (const batch of readMessages(index, archive, index.sections, { inPlace: true })) {
+    reusableBlocks: findReusableBlocks(index, archive).map((block) => ({
+      ...block,
+      copyTo: (target) => block.copyTo(target).then(() => advance(Number(block.lastSeq - block.firstSeq) + 1, 1)),
+    })),
+    async *readMessages(passCount, range) {
+      const sections = index.sections.filter(
+        ({ firstSeq, lastSeq }) => range === undefined || (firstSeq >= range.firstSeq && lastSeq <= range.lastSeq),
+      );
+      for await (const batch of readMessages(index, archive, sections, { inPlace: true })) {
         yield batch;
-        readCount += batch.length;
-        report(verificationShare + ((1 - verificationShare) * readCount) / (passCount * messageCount), identity.size);
-        await yielder.yieldIfDue();
-        throwIfAborted(signal, `Rewriting ${archivePath}`);
+        await advance(batch.length, passCount);
       }
     },
     async readLastTimestamp() {

@@ -1,4 +1,4 @@
-import type { MessageBatches } from '../archive/messages/messageSource';
+import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { selectRanges } from '../archive/messages/selectRanges';
 import type { StreamContent } from '../archive/write/streamContent';
 import { BackupError, isCancelled, toPlainError } from '../errors';
@@ -37,9 +37,9 @@ export async function transferMerge(
       return { failedLink: index, error: toPlainError(error) };
     }
   }
-  async function* readMergedMessages(): MessageBatches {
+  async function* readMergedMessages(range?: SequenceBounds): MessageBatches {
     for (const [index, original] of originals.entries())
-      yield* selectRanges(original.readMessages(countPasses(format)), links[index]!.ranges);
+      yield* selectRanges(original.readMessages(countPasses(format), range), links[index]!.ranges);
   }
   const content: StreamContent = {
     ...{ config, created, messages: readMergedMessages },

@@ -1,7 +1,7 @@
 import { highestSequence } from '../archive/bytes/limits';
 import { BucketRenamer } from '../archive/change/bucketRenamer';
 import { createMessageFilter, keepsEntireRange } from '../archive/change/messageFilter';
-import type { MessageBatches } from '../archive/messages/messageSource';
+import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import type { LastMessage, StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
@@ -33,12 +33,13 @@ export async function transferRewrite(
   const renamer = rename && new BucketRenamer(rename.from, rename.to);
   let dropped = 0;
   let firstDroppedSeq: bigint | undefined;
-  async function* readChangedMessages(): MessageBatches {
-    dropped = 0;
-    for await (const batch of original.readMessages(countPasses(format))) {
+  async function* readChangedMessages(range?: SequenceBounds): MessageBatches {
+    // A V1 archive is written in one pass over several ranges, and a V2 archive in two passes over all messages.
+    if (range === undefined) dropped = 0;
+    for await (const batch of original.readMessages(countPasses(format), range)) {
       const kept = batch.filter(isKept);
       dropped += batch.length - kept.length;
-      if (dropped > 0) firstDroppedSeq ??= batch.find((message, index) => message !== kept[index])?.seq;
+      if (kept.length < batch.length) firstDroppedSeq ??= batch.find((message, index) => message !== kept[index])?.seq;
       yield renamer === undefined ? kept : kept.map((message) => renamer.renameMessage(message));
     }
   }

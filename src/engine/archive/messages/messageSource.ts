@@ -9,6 +9,12 @@ export type MessageBatches = AsyncIterable<readonly MessageRecord[]>;
 /** Starts a new pass over the same messages on each call, so that they can be reread instead of buffered. */
 export type MessageSource = () => MessageBatches;
 
+/** The sequences from `firstSeq` to `lastSeq`, including both. */
+export interface SequenceBounds {
+  firstSeq: bigint;
+  lastSeq: bigint;
+}
+
 /** Yields the messages that `keep` accepts. */
 export async function* filterMessages(
   messages: MessageBatches,

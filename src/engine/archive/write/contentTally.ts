@@ -6,6 +6,7 @@ import { SequenceSet } from '../bytes/sequenceSet';
 import { SubjectCounts } from '../bytes/subjectCounts';
 import { splitIntoHalves } from '../bytes/uint64';
 import type { MessageRecord } from '../messages/messageRecord';
+import type { SequenceBounds } from '../messages/messageSource';
 import type { LastMessage, StreamContent } from './streamContent';
 
 /** Go's zero time, which a server reports for a message that does not exist. */
@@ -16,6 +17,7 @@ export class ContentTally {
   private readonly subjects = new SubjectCounts();
   /** Sequences of the messages. Collected only if a consumer refers to individual messages. */
   private readonly sequences: SequenceSet | undefined;
+  private readonly blocks: SequenceBounds[] = [];
   private first: LastMessage | undefined;
   private highestSeq = 0n;
   private count = 0;
@@ -44,6 +46,18 @@ export class ContentTally {
     }
   }
 
+  get isEmpty(): boolean {
+    return this.count === 0;
+  }
+
+  /** Adds a V1 block that has all sequences within its bounds. The state then omits the number of subjects. */
+  addBlock({ firstSeq, lastSeq, size }: SequenceBounds & { size: number }): void {
+    this.blocks.push({ firstSeq, lastSeq });
+    this.highestSeq = lastSeq;
+    this.count += Number(lastSeq - firstSeq) + 1;
+    this.bytes += size;
+  }
+
   /** Returns the fields of the stream state that depend on the messages, in the form of `state.json` and `backup.json`. */
   buildState(): JsonObject {
     const { first, count } = this;
@@ -58,7 +72,7 @@ export class ContentTally {
       first_ts: first === undefined ? zeroTime : formatTime(first.nanoseconds),
       last_seq: last.seq,
       last_ts: isUnused || last.nanoseconds === 0n ? zeroTime : formatTime(last.nanoseconds),
-      num_subjects: this.subjects.size,
+      ...(this.blocks.length === 0 && { num_subjects: this.subjects.size }),
       num_deleted: first === undefined ? 0 : last.seq - first.seq + 1n - BigInt(count),
     };
   }
@@ -70,7 +84,9 @@ export class ContentTally {
 
   private trimState(state: ConsumerState): ConsumerState {
     const { delivered, ackFloor } = state;
-    const isKept = ({ seq }: { seq: bigint }) => this.sequences?.has(...splitIntoHalves(seq)) === true;
+    const isKept = ({ seq }: { seq: bigint }) =>
+      this.sequences?.has(...splitIntoHalves(seq)) === true ||
+      this.blocks.some(({ firstSeq, lastSeq }) => firstSeq <= seq && seq <= lastSeq);
     // Server 2.15 rejects a V2 archive with a pending message outside this range.
     const pending = state.pending.filter(({ seq }) => seq > ackFloor.stream && seq <= delivered.stream).filter(isKept);
     const redelivered = state.redelivered.filter(isKept);

@@ -1,6 +1,6 @@
 import type { StreamConfig } from '../../model';
 import type { ArchivedConsumer } from '../bytes/consumerState';
-import type { MessageSource } from '../messages/messageSource';
+import type { MessageBatches, SequenceBounds } from '../messages/messageSource';
 import type { ReusableBlock } from '../messages/reusableBlocks';
 
 /** The last message that a stream stored, even if it has since been removed. The sequence is 0 if there was none. */
@@ -14,7 +14,8 @@ export interface StreamContent {
   config: StreamConfig;
   /** Creation time of the stream (RFC 3339), which only V1 records. Default: the current time. */
   created?: string | undefined;
-  messages: MessageSource;
+  /** Starts a pass over the messages. A range is requested only between `reusableBlocks`, or for one of them. */
+  messages: (range?: SequenceBounds) => MessageBatches;
   /** Blocks of a V1 archive of the same stream whose messages all occur unchanged in `messages`. */
   reusableBlocks?: readonly ReusableBlock[];
   /** The end of the stream, which is preserved so that the restored stream does not reuse a sequence. */

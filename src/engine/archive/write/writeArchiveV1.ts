@@ -1,7 +1,6 @@
 import type { JsonObject } from '../../model';
 import { hashKeys } from '../bytes/highwayHash';
-import { isUint64Greater, splitIntoHalves } from '../bytes/uint64';
-import type { MessageRecord } from '../messages/messageRecord';
+import { highestSequence } from '../bytes/limits';
 import { encodeConsumerState } from '../v1/consumerState';
 import { BlockWriter } from './blockWriter';
 import { CompressedTarWriter } from './compressedTarWriter';
@@ -30,32 +29,26 @@ export async function writeArchiveV1(content: StreamContent, write: WriteBytes):
   return { ...tally.buildState(), consumer_count: content.consumers.length };
 }
 
-/** Writes the messages as blocks. Copying a reusable block saves the time to hash and compress its messages. */
+/** Writes the messages as blocks. Copying a reusable block saves the time to read, hash and compress its messages. */
 async function writeMessages(content: StreamContent, tally: ContentTally, tar: CompressedTarWriter): Promise<void> {
   const blocks = new BlockWriter(content.config.name, (path, bytes) => tar.writeFile(path, bytes));
-  const reusableBlocks = (content.reusableBlocks ?? []).values();
-  let next = reusableBlocks.next().value;
-  let copiedUpTo = 0n;
-  for await (const batch of content.messages()) {
-    tally.add(batch);
-    let at = indexAfter(batch, copiedUpTo);
-    for (; next !== undefined; next = reusableBlocks.next().value) {
-      const start = indexAfter(batch, next.firstSeq - 1n);
-      if (start === batch.length) break;
-      while (at < start) blocks.add(batch[at++]!);
-      if (!blocks.reserve(next)) continue;
-      await tar.copyBlock(next);
-      copiedUpTo = next.lastSeq;
-      at = indexAfter(batch, copiedUpTo);
+  let nextSeq = 0n;
+  const writeUpTo = async (lastSeq: bigint) => {
+    for await (const batch of content.messages({ firstSeq: nextSeq, lastSeq })) {
+      tally.add(batch);
+      for (const message of batch) blocks.add(message);
     }
-    while (at < batch.length) blocks.add(batch[at++]!);
+    nextSeq = lastSeq + 1n;
+  };
+  for (const block of content.reusableBlocks ?? []) {
+    await writeUpTo(block.firstSeq - 1n);
+    if (!blocks.reserve(block)) continue;
+    // The state has the time of the first message.
+    if (tally.isEmpty) for await (const batch of content.messages(block)) tally.add(batch);
+    else tally.addBlock(block);
+    await tar.copyBlock(block);
+    nextSeq = block.lastSeq + 1n;
   }
+  await writeUpTo(highestSequence);
   blocks.end(content.last);
-}
-
-/** Returns the index of the first message after `seq`, or the length of the batch if there is none. */
-function indexAfter(batch: readonly MessageRecord[], seq: bigint): number {
-  const [high, low] = splitIntoHalves(seq);
-  const index = batch.findIndex(({ seqHigh, seqLow }) => isUint64Greater(seqHigh, seqLow, high, low));
-  return index < 0 ? batch.length : index;
 }
