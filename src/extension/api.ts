@@ -116,7 +116,7 @@ export interface BackupOptions extends Cancellable {
   /** Whether to include consumers and their positions. Default: true. */
   consumers?: boolean;
   /**
-   * Whether to save only the changes since each stream's last backup with this option, where possible. This creates a
+   * Whether to save only the changes since each stream's last backup with this option, if possible. This creates a
    * temporary consumer. Default: false.
    */
   incremental?: boolean;

@@ -105,8 +105,16 @@ export class Catalog {
 
   /** Returns whether a restore point or one that it needs is missing, has damaged files or has failed a drill. */
   isDamaged(point: RestorePoint): boolean {
-    const isIntact = (each: RestorePoint) => !this.input.damaged.has(each) && !this.input.drillFailures.has(each);
-    return !isIntact(point) || !this.chains.hasIntactAncestors(point, isIntact);
+    return !this.isIntact(point) || this.chains.lacksAncestor(point) || this.findDamagedAncestor(point) !== undefined;
+  }
+
+  /** Returns the newest restore point that an increment needs and that has damaged files or has failed a drill. */
+  findDamagedAncestor(point: RestorePoint): RestorePoint | undefined {
+    return this.chains.listAncestors(point).find((each) => !this.isIntact(each));
+  }
+
+  private isIntact(point: RestorePoint): boolean {
+    return !this.input.damaged.has(point) && !this.input.drillFailures.has(point);
   }
 
   /** Returns whether a set is not encrypted, or a backup with the same recipients has been decrypted. */

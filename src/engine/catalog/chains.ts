@@ -40,11 +40,9 @@ export class Chains {
     return ancestors;
   }
 
-  /** Returns whether a restore point is a full backup, or has all its ancestors and none of them fails a test. */
-  hasIntactAncestors(point: RestorePoint, isIntact: (ancestor: RestorePoint) => boolean): boolean {
-    if (point.parent === undefined) return true;
-    const ancestors = this.listAncestors(point);
-    return (ancestors.at(-1) ?? point).parent === undefined && ancestors.every(isIntact);
+  /** Returns whether a restore point is an increment whose chain does not reach a full backup. */
+  lacksAncestor(point: RestorePoint): boolean {
+    return (this.listAncestors(point).at(-1) ?? point).parent !== undefined;
   }
 
   /**

@@ -43,6 +43,28 @@ export function encodeArchiveSample(config: JsonObject, state: JsonObject, archi
   };
 }
 
+/**
+ * Encodes the state of a stream that was saved as an increment. It is unknown which of the older messages have a time to
+ * live, so this assumes that those were removed first. A mistake then reports a reset instead of hiding one.
+ *
+ * @param previous The stored sample of the restore point that the increment continues.
+ */
+export function encodeIncrementSample(
+  config: JsonObject,
+  state: JsonObject,
+  { messages, expiring = 0 }: ArchiveSummary,
+  previous: JsonObject = {},
+): JsonObject {
+  const olderCount = numberOf(state['messages']) - messages;
+  const olderWithoutTtl = previous['allow_msg_ttl'] === true ? numberOf(previous['without_ttl']) : olderCount;
+  return {
+    ...encodeSample(config, state),
+    ...(config['allow_msg_ttl'] === true && {
+      without_ttl: Math.min(olderCount, olderWithoutTtl) + messages - expiring,
+    }),
+  };
+}
+
 /** Encodes a live stream's state and configuration for storage in the history log. */
 export function encodeLiveSample({ config, state }: StreamInfo): JsonObject {
   const { messages, bytes, firstSeq, firstTime, lastSeq, lastTime } = state;

@@ -7,6 +7,7 @@ import { flipBit } from '../../support/disk/flipBit';
 import { otherTestKey, setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
 import { plainSettings } from '../../support/engine/engineRun';
 import { useChain } from '../../support/engine/useChain';
+import { withFault } from '../../support/faults/withFault';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { deleteStream } from '../../support/streams/sampleStreams';
@@ -118,6 +119,32 @@ eachServerTiered('a run with the incremental option', (server, version) => {
     assert.equal((await verify(increment)).whole, false);
     await assertFullBackup(/damaged or missing/);
   });
+
+  it('starts a new chain for every stream if one stream of the base is damaged', async () => {
+    await create('OTHER');
+    const { set } = await backUp();
+    rmSync(join(set, 'config', 'stream_OTHER.json'));
+    await assertFullBackup(/damaged or missing/);
+  });
+
+  for (const hasConsumer of [false, true]) {
+    it(`saves a consumer that is created while a stream ${hasConsumer ? 'with' : 'without'} consumers waits`, async () => {
+      const addConsumer = (name: string) =>
+        request(`CONSUMER.DURABLE.CREATE.LOG.${name}`, {
+          stream_name: 'LOG',
+          config: { durable_name: name, ack_policy: 'explicit' },
+        });
+      if (hasConsumer) await addConsumer('EARLY');
+      await backUp();
+      // The run has listed the streams and consumers when it creates the configuration folder.
+      const effect = async () => void (await addConsumer('LATE'));
+      const { value, hit } = await withFault({ calls: ['mkdir'], place: chain.folder('sets'), nth: 2, effect }, () =>
+        backUp(),
+      );
+      assert.match(hit ?? '', /config$/);
+      assert.ok((await replaceFrom(value.set)).consumers.has('LATE'));
+    });
+  }
 
   it('continues a modified base only after it was verified @full', async () => {
     await withServer(async (nc) => {

@@ -88,7 +88,7 @@ describe('the command-line tool with increments in a bucket @full', () => {
     for (const command of ['verify', 'status']) {
       const { code, out } = await run(location, [command]);
       assert.notEqual(code, 0);
-      assert.match(out, /is missing from|needs a backup that is damaged or missing/);
+      assert.match(out, /is missing from|needs a backup that is missing/);
     }
   });
 });

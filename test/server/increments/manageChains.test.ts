@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { assertSetDeletable, assessSetDeletion, copySet, copyStandaloneSet } from '../../../src/engine';
 import { createSet } from '../../../src/engine/backupSet/write/writeSet';
+import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { flipBit } from '../../support/disk/flipBit';
 import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
 import { deletedSetDirectories, readRestorePoints, runPrune } from '../../support/engine/catalogRun';
@@ -14,8 +15,8 @@ import { deleteStream } from '../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
 
-eachServerTiered('a chain of increments', (server) => {
-  const { folder, create, publish, backUp, addIncrement, observe, plan, replaceFrom, verify } = useChain(
+eachServerTiered('a chain of increments', (server, version) => {
+  const { folder, request, create, publish, backUp, addIncrement, observe, plan, replaceFrom, verify } = useChain(
     () => server().url,
   );
   useKeys([], []);
@@ -105,6 +106,42 @@ eachServerTiered('a chain of increments', (server) => {
     assert.equal((await verify(second)).whole, false);
     assert.match(await readError(join(first, 'data', 'LOG')), /is an increment, which has only the newest messages/);
     assert.match(await readError(join(first, 'data', 'LOG', 'increment.arc.s2')), /not a backup folder/);
+  });
+
+  it('is kept if a stream that allows message TTLs was purged afterward', async function () {
+    if (minorVersionOf(version) < 11) this.skip();
+    await request('STREAM.UPDATE.LOG', { ...(await observe()).config, allow_msg_ttl: true });
+    await backUp();
+    await addIncrement();
+    await request('STREAM.PURGE.LOG');
+    await backUp();
+    assert.deepEqual(await prune(1), []);
+  });
+
+  it('is not pruned while the manifest of a later set is from a newer release', async () => {
+    const [{ set: base }, increment] = [await backUp(), await addIncrement()];
+    const manifest = join(increment, 'manifest.json');
+    writeFileSync(manifest, readFileSync(manifest, 'utf8').replace('"version": 3', '"version": 99'));
+    await startNewChain();
+    assert.deepEqual(await prune(1), []);
+    await assert.rejects(assertSetDeletable(base), /its manifest cannot be read/);
+  });
+
+  it('is verified through a symbolic link to its last set', async () => {
+    await backUp();
+    symlinkSync(await addIncrement(), folder('latest'));
+    assert.equal((await verify(folder('latest'))).whole, true);
+  });
+
+  it('is exported only once into the same location', async () => {
+    await backUp();
+    const set = await addIncrement();
+    const { directory } = await copy(set, copyStandaloneSet);
+    await assert.rejects(copy(set, copyStandaloneSet), /already exists/);
+    const again = await copy(set, (request, signal) =>
+      copyStandaloneSet({ ...request, acceptsExistingCopy: true }, signal),
+    );
+    assert.deepEqual([again.directory, again.wasAlreadyCopied], [directory, true]);
   });
 
   it('rejects the deletion of an ancestor without its dependents', async () => {

@@ -1,8 +1,11 @@
+import { lstat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
+import { ifExists } from '../../disk/readJson';
 import { BackupError } from '../../errors';
-import { joinPath } from '../../storage/address';
+import { isRemote, joinPath } from '../../storage/address';
 import { formatSetFolderName, isPartialFolderName, isSetFolderName } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
+import { realPathOf } from '../layout/resolveFolderLinks';
 import { toFileProblem } from '../layout/storedFiles';
 import { dataFilesOf, type Manifest, type ManifestStream, type ParentReference } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
@@ -53,11 +56,15 @@ export class AncestorFinder {
   private readonly candidates = new Map<string, string[]>();
   private readonly points = new Map<string, Promise<Map<string, ChainPoint>>>();
 
-  constructor(private readonly contextFolder: string) {}
+  /** @param set A set in the folder. If it is a symbolic link, the folder of its target is searched too. */
+  constructor(
+    private readonly contextFolder: string,
+    private readonly set?: string,
+  ) {}
 
   /** Returns a finder for the increments of a set. */
   static around(set: string): AncestorFinder {
-    return new AncestorFinder(dirname(set));
+    return new AncestorFinder(dirname(set), set);
   }
 
   /**
@@ -89,9 +96,15 @@ export class AncestorFinder {
   }
 
   private async listSets(): Promise<string[]> {
-    const listing = await listFolder(this.contextFolder).catch((error: unknown) => void toFileProblem(error));
-    const names = listing === undefined ? [] : [...listing.folders, ...listing.linkedFolders];
-    return names.map((name) => joinPath(this.contextFolder, name));
+    const { set, contextFolder } = this;
+    const isLink = set !== undefined && !isRemote(set) && (await ifExists(lstat(set)))?.isSymbolicLink() === true;
+    const sets: string[] = [];
+    for (const folder of [contextFolder, ...(isLink ? [dirname(await realPathOf(set))] : [])]) {
+      const listing = await listFolder(folder).catch((error: unknown) => void toFileProblem(error));
+      for (const name of [listing?.folders ?? [], listing?.linkedFolders ?? []].flat())
+        sets.push(joinPath(folder, name));
+    }
+    return sets;
   }
 
   private readPoints(set: string): Promise<Map<string, ChainPoint>> {

@@ -1,5 +1,5 @@
 import { maxConcurrentFlushes } from '../../backupSet/write/writeSet';
-import { messageOf, toBackupError, type BackupError } from '../../errors';
+import { toBackupError, type BackupError } from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
 import { isApiImported } from '../../nats/api/importedApi';
 import { missingExportsError } from '../../nats/stream/missingExports';
@@ -106,9 +106,7 @@ export class BackupScheduler {
       findPredecessor,
     } = this;
     const skipsMessages = mayRejectSnapshot(api, backup.info) && request.memoryStreams !== true;
-    const plan = skipsMessages
-      ? undefined
-      : findPredecessor && (await this.increments.plan(backup, findPredecessor).catch(messageOf));
+    const plan = skipsMessages ? undefined : findPredecessor && (await this.increments.plan(backup, findPredecessor));
     const increment =
       typeof plan === 'object'
         ? await this.transfer(backup, estimateNewBytes(plan) <= maxSmallStreamBytes, () => this.increments.take(plan))
@@ -133,7 +131,7 @@ export class BackupScheduler {
     return saved;
   }
 
-  /** Runs `take` when the stream's turn has come, and uploads its files. An error becomes the stream's result. */
+  /** Runs `take` in a concurrency slot, and uploads its files. An error becomes the stream's result. */
   private async transfer<Declined extends string>(
     backup: ListedStream,
     isSmall: boolean,

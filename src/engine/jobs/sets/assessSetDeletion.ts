@@ -85,11 +85,13 @@ export async function assertSetDeletable(
 }
 
 /** Orders sets so that each increment comes before the sets that it needs. Never throws. */
-export async function sortForDeletion(directories: Iterable<string>): Promise<string[]> {
+export async function sortForDeletion(
+  directories: Iterable<string>,
+): Promise<{ directory: string; isChainSet: boolean }[]> {
   const depths = new Map<string, number>();
   for (const directory of directories)
-    depths.set(directory, (await readManifest(directory).catch(() => undefined))?.chain?.depth ?? 0);
-  return [...depths].sort(([, a], [, b]) => b - a).map(([directory]) => directory);
+    depths.set(directory, (await readManifest(directory).catch(() => undefined))?.chain?.depth ?? -1);
+  return [...depths].sort(([, a], [, b]) => b - a).map(([directory, depth]) => ({ directory, isChainSet: depth >= 0 }));
 }
 
 async function hasManifestFile(directory: string): Promise<boolean> {
@@ -108,7 +110,7 @@ async function hasManifestFile(directory: string): Promise<boolean> {
  *
  * @param directories Absolute paths of the sets.
  * @param folders The folders that are searched for other backups of their streams, and for unfinished operations.
- * @throws BackupError `notABackup` if a folder is not a backup set; `fileAccess` if a set is in use, is needed by an increment that stays, or cannot be read.
+ * @throws BackupError `notABackup` if a folder is not a backup set; `fileAccess` if a set is in use, is needed by an increment that is kept, or cannot be read.
  */
 export async function assessSetDeletion(
   directories: readonly string[],

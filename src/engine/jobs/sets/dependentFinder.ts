@@ -1,11 +1,12 @@
 import { basename, dirname } from 'node:path';
-import { isPartialFolderName } from '../../backupSet/layout/layout';
+import { isPartialFolderName, isSetFolderName, manifestName, parseSetFolderTime } from '../../backupSet/layout/layout';
 import { listFolder } from '../../backupSet/layout/listFolder';
+import { pathExists, toFileProblem } from '../../backupSet/layout/storedFiles';
 import type { Manifest, ManifestStream } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { AncestorFinder } from '../../backupSet/read/ancestorFinder';
 import { isBeingUploaded } from '../../backupSet/remote/readUploadState';
-import { ignoreUnreadable } from '../../catalog/catalogFolder';
+import { isDamageCode } from '../../catalog/verificationLog';
 import { isAbandoned } from '../../disk/owner';
 import { BackupError } from '../../errors';
 import { isRemote, joinPath } from '../../storage/address';
@@ -23,7 +24,7 @@ export class DependentFinder {
   private readonly increments = new Map<string, IncrementsByParent>();
 
   /**
-   * Returns a sentence that explains why a set must stay, or undefined if no other set depends on it.
+   * Returns a sentence that explains why a set must be kept, or undefined if no other set depends on it.
    *
    * @param manifest The set's manifest, or undefined if it is damaged. No increment can use such a set.
    * @param alsoDeleted Sets that are deleted first.
@@ -41,10 +42,13 @@ export class DependentFinder {
       .filter((other) => other !== set && !alsoDeleted.includes(other));
     const found = await inParallel(others, maxConcurrentSets, (other) => this.readIncrements(other));
     if (found.includes('inProgress')) return 'A backup or copy that is in progress may need it.';
+    const isOlder = (other: string) => parseSetFolderTime(basename(other)) < Date.parse(manifest.started) - 1000;
+    const unreadable = others.find((other, index) => found[index] === 'unreadable' && !isOlder(other));
+    if (unreadable !== undefined) return `${basename(unreadable)} may need it, but its manifest cannot be read.`;
     const finder = AncestorFinder.around(set);
     const dependents = new Set<string>();
     for (const [index, increments] of found.entries()) {
-      for (const { name, increment } of (increments !== 'inProgress' && increments.get(manifest.started)) || []) {
+      for (const { name, increment } of (typeof increments === 'object' && increments.get(manifest.started)) || []) {
         if (increment === undefined || (await finder.findPoint(name, increment.parent))?.link.set !== set) continue;
         dependents.add(basename(others[index]!));
       }
@@ -62,16 +66,21 @@ export class DependentFinder {
     throw new BackupError('fileAccess', `${set} cannot be deleted. ${why} ${advice}`);
   }
 
-  private async readIncrements(set: string): Promise<IncrementsByParent | 'inProgress'> {
+  private async readIncrements(set: string): Promise<IncrementsByParent | 'inProgress' | 'unreadable'> {
     const known = this.increments.get(set);
     if (known !== undefined) return known;
     const isPartial = isPartialFolderName(basename(set));
     // A backup starts its set before it chooses the parents, and ends by writing the manifest.
     if (isPartial ? !(await isAbandoned(set)) : isRemote(set) && (await isBeingUploaded(set))) return 'inProgress';
-    const manifest = isPartial ? undefined : await readManifest(set).catch(ignoreUnreadable);
-    const streams = manifest?.streams.filter(({ increment }) => increment !== undefined) ?? [];
+    const hasManifest = () => pathExists(joinPath(set, manifestName)).catch(() => isSetFolderName(basename(set)));
+    if (isPartial || !(await hasManifest())) return new Map();
+    const manifest = await readManifest(set).catch(toFileProblem);
+    // The increments of a set with a damaged manifest are lost anyway.
+    if (manifest instanceof BackupError)
+      return isDamageCode(manifest.code) || manifest.code === 'notABackup' ? new Map() : 'unreadable';
+    const streams = manifest.streams.filter(({ increment }) => increment !== undefined);
     const increments = groupBy(streams, ({ increment }) => increment?.parent.started ?? '');
-    if (manifest !== undefined) this.increments.set(set, increments);
+    this.increments.set(set, increments);
     return increments;
   }
 }

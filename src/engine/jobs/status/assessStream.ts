@@ -53,13 +53,15 @@ export function assessStream(
   return { ...status, state, problems: findings.map(([, text]) => text) };
 }
 
-function describeDamage({ input }: Catalog, point: RestorePoint): string {
-  const problem = input.drillFailures.get(point);
-  if (problem === undefined && !input.damaged.has(point))
-    return `Its increment in ${point.set.directory} needs a backup that is damaged or missing. Run verify on that set for details.`;
-  return problem === undefined || input.damaged.has(point)
-    ? `Its backup in ${point.set.directory} is damaged. Run verify on that set for details.`
-    : `Its backup in ${point.set.directory} failed a drill. ${problem}`;
+function describeDamage(catalog: Catalog, point: RestorePoint): string {
+  const { damaged, drillFailures } = catalog.input;
+  const [{ directory }, problem] = [point.set, drillFailures.get(point)];
+  if (damaged.has(point)) return `Its backup in ${directory} is damaged. Run verify on that set for details.`;
+  if (problem !== undefined) return `Its backup in ${directory} failed a drill. ${problem}`;
+  const ancestor = catalog.findDamagedAncestor(point);
+  return ancestor === undefined
+    ? `Its increment in ${directory} needs a backup that is missing. Run verify on that set for details.`
+    : `Its increment in ${directory} needs an earlier backup. ${describeDamage(catalog, ancestor)}`;
 }
 
 function describeLostSet({ scope, lastSet }: JobRecord): string {

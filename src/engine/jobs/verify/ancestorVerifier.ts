@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import type { ChainLink, SourceStream } from '../../backupSet/read/source';
 import type { VerificationLog } from '../../catalog/verificationLog';
 import { isCancelled, toBackupError, type BackupError } from '../../errors';
+import { groupBy } from '../../util/groupBy';
 import { pathInSetOf, recordLinkFailure } from '../run/mergeChain';
 
 export interface AncestorProblem {
@@ -11,7 +12,7 @@ export interface AncestorProblem {
 
 /** Verifies the archives that increments need, and records the results in the sets that have those archives. */
 export class AncestorVerifier {
-  private readonly intactFiles = new Map<string, { file: string }[]>();
+  private readonly intact: { link: ChainLink; isDecrypted: boolean }[] = [];
 
   /** @param hasKeys Whether a private key is available. Without one, a matching hash is enough. */
   constructor(
@@ -32,19 +33,16 @@ export class AncestorVerifier {
     const problems: AncestorProblem[] = [];
     let bytesDone = 0;
     for (const link of ancestors) {
-      const { set, archivePath, archiveBytes, sha256 } = link;
+      const { archivePath, archiveBytes, sha256 } = link;
       const archive = { name, folder: dirname(archivePath), archivePath, archiveBytes, sha256, missingConsumers: [] };
       try {
         await verify({ ...archive, ...(config && { config }) }, bytesDone);
-        this.intactFiles
-          .set(set, this.intactFiles.get(set) ?? [])
-          .get(set)
-          ?.push({ file: pathInSetOf(link) });
+        this.intact.push({ link, isDecrypted: true });
       } catch (thrown) {
         const error = toBackupError(thrown);
         if (isCancelled(error) || error.code === 'changedMeanwhile') throw error;
-        if (error.code !== 'keyRequired' || this.hasKeys)
-          problems.push({ link, error: await recordLinkFailure(link, error, this.log) });
+        if (error.code === 'keyRequired' && !this.hasKeys) this.intact.push({ link, isDecrypted: false });
+        else problems.push({ link, error: await recordLinkFailure(link, error, this.log) });
       }
       bytesDone += archiveBytes;
     }
@@ -53,6 +51,15 @@ export class AncestorVerifier {
 
   /** Records the archives that were intact, with one write for each set. Never throws. */
   async recordIntactArchives(): Promise<void> {
-    for (const [set, files] of this.intactFiles) await this.log.record(set, files);
+    for (const [set, archives] of groupBy(this.intact, ({ link }) => link.set)) {
+      // A matching hash does not rule out the damage that a verification with the private key found.
+      const failures = await this.log.read(set, 'failures').catch(() => undefined);
+      const hasFailed = (file: string) => failures?.some((each) => each.file === file && !each.isOutdated) ?? true;
+      const confirmed = archives.filter(({ link, isDecrypted }) => isDecrypted || !hasFailed(pathInSetOf(link)));
+      await this.log.record(
+        set,
+        confirmed.map(({ link }) => ({ file: pathInSetOf(link) })),
+      );
+    }
   }
 }

@@ -3,7 +3,7 @@ import { assertDownloadSpace, downloadArchive } from '../../backupSet/remote/dow
 import { makeDownloadSpace } from '../../backupSet/remote/sharedDownloads';
 import { toBackupError, type BackupError } from '../../errors';
 import type { TransferProgress } from '../../progress';
-import { chainBytesOf, toDownloadProgress, toRemoteArchive, withAddress } from '../run/remoteArchive';
+import { toDownloadProgress, toRemoteArchive, withAddress } from '../run/remoteArchive';
 import { storageOf } from '../../storage/storageOf';
 
 type OnProgress = (progress: TransferProgress) => void;
@@ -15,7 +15,11 @@ type OnProgress = (progress: TransferProgress) => void;
  */
 export async function fitToFreeSpace(streams: readonly SourceStream[], parallel: number): Promise<number> {
   const sizes = streams
-    .flatMap((stream) => (toRemoteArchive(stream) === undefined ? [] : chainBytesOf(stream)))
+    .flatMap((stream) =>
+      toRemoteArchive(stream) === undefined
+        ? []
+        : Math.max(...[stream, ...(stream.ancestors ?? [])].map(({ archiveBytes }) => archiveBytes)),
+    )
     .sort((a, b) => b - a);
   await makeDownloadSpace(sizes[0] ?? 0);
   return await assertDownloadSpace(sizes.slice(0, parallel).reduce((sum, size) => sum + size, 0)).then(

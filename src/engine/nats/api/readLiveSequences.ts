@@ -1,4 +1,5 @@
-import type { JsonObject, SequenceRange, StreamInfo } from '../../model';
+import { BackupError } from '../../errors';
+import type { JsonObject, SequenceRange, StreamInfo, StreamState } from '../../model';
 import { appendRange, countSequences } from '../../util/sequenceRanges';
 import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest } from './apiRequest';
@@ -15,13 +16,16 @@ export interface LiveSequences extends StreamInfo {
 /**
  * Reads a stream's configuration and state together with the sequences of its messages.
  *
- * @throws BackupError as `apiRequest`
+ * @throws BackupError as `apiRequest`; `serverError` if the stream has no leader
  */
 export async function readLiveSequences(connection: ServerConnection, stream: string): Promise<LiveSequences> {
   const read = async (body?: JsonObject): Promise<LiveSequences> => {
     const reply = await apiRequest(connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`, body, 30_000);
     const { deleted, ...stateJson } = objectOf(reply['state']);
     const info = toStreamInfo(reply);
+    // Without a leader, any replica replies, however far behind it is.
+    if (info.cluster !== undefined && info.cluster.leader === undefined)
+      throw new BackupError('serverError', `Stream ${stream} has no leader.`);
     return { ...info, stateJson, ranges: buildRanges(info, listOf(deleted).map(numberOf)) };
   };
   const live = await read();
@@ -30,6 +34,11 @@ export async function readLiveSequences(connection: ServerConnection, stream: st
   const listBytes = (Number(lastSeq - firstSeq) + 1 - messages) * `${lastSeq},`.length;
   const shouldList = live.ranges === undefined && listBytes <= connection.info.maxPayload / 2;
   return shouldList ? await read({ deleted_details: true }) : live;
+}
+
+/** Estimates the size of a stream's messages above a sequence from their average size. */
+export function estimateBytesAfter({ bytes, messages, lastSeq }: StreamState, seq: bigint): number {
+  return Math.round(bytes * Math.min(1, Math.max(0, Number(lastSeq - seq)) / Math.max(1, messages)));
 }
 
 /** Returns undefined if the list does not explain the message count. Server 2.9.10 returns incomplete lists. */

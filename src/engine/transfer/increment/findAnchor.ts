@@ -18,6 +18,7 @@ export const unlistableGapsReason = 'The server cannot list the deleted messages
 export function findAnchor(parent: IncrementParent, live: LiveSequences): Checkpoint {
   assertContinues(parent, live, 0);
   const { ranges = [], state } = live;
+  if (state.messages === 0) throw new Declined('The stream is empty.');
   const anchor = parent.checkpoints.findLast(([seq]) => containsRange(ranges, seq));
   if (anchor === undefined) throw new Declined('The stream has too few messages in common with the previous backup.');
   assertContinues(parent, live, anchor[0]);

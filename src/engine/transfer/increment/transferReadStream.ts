@@ -6,7 +6,7 @@ import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
 import { readOwnFile } from '../../encryption/encryptedFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
 import type { Checkpoint } from '../../model';
-import { readLiveSequences, type LiveSequences } from '../../nats/api/readLiveSequences';
+import { estimateBytesAfter, readLiveSequences, type LiveSequences } from '../../nats/api/readLiveSequences';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { TransferProgress } from '../../progress';
 import { clipRanges } from '../../util/sequenceRanges';
@@ -48,6 +48,8 @@ async function readStream(
   // The stream may have been replaced since it was listed.
   if ((initial.config.retention ?? 'limits') !== 'limits')
     throw new Declined('The stream does not have limits retention.');
+  if (task.expectsNoConsumers && initial.state.consumerCount > 0)
+    throw new Declined('A consumer was created during the backup.');
   const anchor = parent && findAnchor(parent, initial);
   const after = anchor?.[0] ?? 0;
   if (anchor !== undefined && endsWith(initial, anchor)) {
@@ -56,7 +58,7 @@ async function readStream(
   }
   const file = await openArchiveFile(folder, { key: await createKeyForFile(encryption), shouldHash: false });
   try {
-    const total = estimateBytesAfter(initial, after);
+    const total = estimateBytesAfter(initial.state, BigInt(after));
     const onProgress = (bytes: number) =>
       emit({ stream, phase: 'backup', bytes, total, archiveBytes: file.bytes, chunks: 0 });
     const moment = await spoolNewMessages({ task, connection, initial, anchor, file, onProgress, signal });
@@ -72,8 +74,4 @@ async function readStream(
 function endsWith({ state }: LiveSequences, [seq, time]: Checkpoint): boolean {
   const last = lastMessageOf(state);
   return last.seq === BigInt(seq) && toCheckpointTime(Number(last.nanoseconds)) === time;
-}
-
-function estimateBytesAfter({ state }: LiveSequences, after: number): number {
-  return Math.round(state.bytes * Math.min(1, (Number(state.lastSeq) - after) / Math.max(1, state.messages)));
 }

@@ -33,6 +33,8 @@ export interface ReadStreamTask {
   parent: IncrementParent | undefined;
   /** The consumers to save. They must have been listed before the task, so that none is ahead of the messages. */
   consumers: ArchivedConsumer[];
+  /** True if the consumers were not listed because the stream had none. */
+  expectsNoConsumers: boolean;
   encryption: Encryption | undefined;
   recordsSequences: boolean;
   /** Whether so few messages are expected that the task can share its thread. */

@@ -63,17 +63,14 @@ export class BackupSetManager {
   async remove(directories: readonly string[], forGood: boolean): Promise<DeleteBackupResult> {
     const results = new Map<string, RemovedSet>();
     const locations = this.destinations.operationLocations();
-    for (const directory of await sortForDeletion(directories)) {
-      const unconfirmed = [...results.values()].filter(({ error }) => error?.code === 'confirmationRequired');
+    for (const { directory, isChainSet } of await sortForDeletion(directories)) {
+      const unconfirmed = [...results.values()].flatMap((set) =>
+        set.error?.code === 'confirmationRequired' ? set.directory : [],
+      );
       try {
-        await assertSetDeletable(
-          directory,
-          locations,
-          unconfirmed.map((set) => set.directory),
-        );
-        // A set stays as long as an increment that needs it waits for the confirmation.
-        if (unconfirmed.length > 0)
-          await assertSetDeletable(directory, locations).catch(() => Promise.reject(createUntrashedError(directory)));
+        await assertSetDeletable(directory, locations, unconfirmed);
+        // A set of a chain is kept while an increment waits for the confirmation of its permanent deletion.
+        if (isChainSet && unconfirmed.length > 0) throw createUntrashedError(directory);
         results.set(directory, { directory, outcome: await removeFolder(directory, () => forGood) });
         await this.sets.closeFolder(directory);
       } catch (error) {

@@ -1,20 +1,24 @@
-import { encodeArchiveSample, encodeSample } from '../../../catalog/streamSample';
+import { isDeepStrictEqual } from 'node:util';
+import { encodeArchiveSample, encodeIncrementSample } from '../../../catalog/streamSample';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../config/names/pausedSubject';
-import { canonicalStreamConfig } from '../../../config/text/canonicalJson';
 import { toBackupError, type ErrorCode } from '../../../errors';
-import type { ArchiveFormat, ConsumerInfo } from '../../../model';
+import type { ArchiveFormat, ConsumerInfo, JsonObject } from '../../../model';
+import { estimateBytesAfter } from '../../../nats/api/readLiveSequences';
 import { toStreamState } from '../../../nats/api/replies';
+import { isBackupConsumerName } from '../../../nats/connection/readOnly';
 import type { TransferProgress } from '../../../progress';
 import type { StreamBackupResult } from '../../../results/runResults';
 import type { IncrementParent, ReadStreamTask, StreamArchiveWritten } from '../../../transfer/threads/incrementTasks';
 import { countOf } from '../../../util/countOf';
 import { formatBytes } from '../../../util/formatBytes';
 import { describeRolledBackConsumers } from '../../run/describeRolledBackConsumers';
+import { hasNoConsumers } from '../../run/hasNoConsumers';
 import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import { buildNotRestorableField } from '../../run/notRestorable';
 import { createEmptyStreamResult, getDurableConsumerConfigs } from '../common/backupStreams';
 import type { ListedStream, StreamBackup } from '../common/buildBackupManifest';
 import type { DataBackupRun } from '../common/dataBackupRun';
+import { unlistedConsumersReason } from './planIncrement';
 import { toArchivedConsumer } from './toArchivedConsumer';
 
 /** Errors that another kind of backup would not avoid. */
@@ -26,13 +30,13 @@ export interface StreamRead {
   format: ArchiveFormat;
   /** Undefined for a full backup. */
   parent: IncrementParent | undefined;
+  /** The catalog's sample of the previous backup. */
+  previousSample?: JsonObject | undefined;
 }
 
 /** Estimates the bytes that a consumer must read. */
-export function estimateNewBytes({ backup: { info }, parent }: StreamRead): number {
-  const { bytes, messages, lastSeq } = info.state;
-  const newCount = Math.max(0, Number(lastSeq - (parent?.lastSeq ?? 0n)));
-  return Math.round(bytes * Math.min(1, newCount / Math.max(1, messages)));
+export function estimateNewBytes({ backup, parent }: StreamRead): number {
+  return estimateBytesAfter(backup.info.state, parent?.lastSeq ?? 0n);
 }
 
 /**
@@ -45,16 +49,31 @@ export async function backUpThroughConsumer(
   read: StreamRead,
   run: DataBackupRun,
 ): Promise<{ saved: StreamBackup; after: number } | string> {
+  const outcome = await readAndAccept(read, run).catch((thrown: unknown) => {
+    const error = toBackupError(thrown);
+    if (fatalErrorCodes.has(error.code)) throw error;
+    return error.message;
+  });
+  if (typeof outcome === 'string') await run.set.discardStream(read.backup.info.config.name);
+  return outcome;
+}
+
+async function readAndAccept(read: StreamRead, run: DataBackupRun): ReturnType<typeof backUpThroughConsumer> {
   const { backup, format, parent } = read;
-  const { set, pool, server, meter, emit, signal, request } = run;
+  const { set, api, pool, server, meter, emit, signal, request } = run;
   const stream = backup.info.config.name;
+  // List the consumers again, because the stream may have waited for hours.
+  const isListed = request.consumers && !hasNoConsumers(api, backup.info);
+  const listing = isListed ? await api.readConsumerListing(stream) : { consumers: [], missing: [] };
+  if (listing.missing.length > 0) return unlistedConsumersReason;
+  const consumers = listing.consumers.filter(({ name }) => !isBackupConsumerName(name));
   // A V1 archive has only consumers with file storage. The others are recreated from the manifest.
   const isOmitted = ({ config }: ConsumerInfo) => format === 'v1' && config['mem_storage'] === true;
-  const { consumers = [] } = backup;
   const task: ReadStreamTask = {
     ...{ kind: 'readStream', settings: request.settings, stream, parent, encryption: request.encryption },
     folder: await set.createStreamFolder(stream),
     consumers: consumers.filter((consumer) => !isOmitted(consumer)).map(toArchivedConsumer),
+    expectsNoConsumers: request.consumers && !isListed,
     recordsSequences: request.incremental === true,
     isSmall: estimateNewBytes(read) <= maxSmallStreamBytes,
   };
@@ -62,27 +81,24 @@ export async function backUpThroughConsumer(
     server.recordActivity();
     emit({ kind: 'progress', progress: meter.report(progress) });
   };
-  const result = await pool.run(task, onProgress, signal).catch((thrown: unknown) => {
-    const error = toBackupError(thrown);
-    if (fatalErrorCodes.has(error.code)) throw error;
-    return { declinedBecause: error.message };
-  });
-  if ('files' in result && result.created === backup.info.created)
-    return { saved: await acceptArchive(read, result, consumers.filter(isOmitted), run), after: result.after };
-  await set.discardStream(stream);
-  return 'files' in result ? 'The stream was recreated during the backup.' : result.declinedBecause;
+  const result = await pool.run(task, onProgress, signal);
+  if ('declinedBecause' in result) return result.declinedBecause;
+  if (result.created !== backup.info.created) return 'The stream was recreated during the backup.';
+  if (hasPlaceholderSubject(result.config)) throw createPlaceholderSubjectError(stream);
+  const [written, current] = [getDurableConsumerConfigs(backup.consumers ?? []), getDurableConsumerConfigs(consumers)];
+  if (!isDeepStrictEqual([backup.info.config, written], [result.config, current]))
+    await set.writeConfiguration(stream, result.config, current);
+  const saved = acceptArchive({ ...read, backup: { ...backup, consumers } }, result, consumers.filter(isOmitted), run);
+  return { saved, after: result.after };
 }
 
-async function acceptArchive(
-  { backup, format, parent }: StreamRead,
+function acceptArchive(
+  { backup, format, parent, previousSample }: StreamRead,
   { summary, config, state, takenAt, files }: StreamArchiveWritten,
   missingConsumers: ConsumerInfo[],
   { set, emit }: DataBackupRun,
-): Promise<StreamBackup> {
+): StreamBackup {
   const { name } = config;
-  if (hasPlaceholderSubject(config)) throw createPlaceholderSubjectError(name);
-  if (canonicalStreamConfig(config) !== canonicalStreamConfig(backup.info.config))
-    await set.writeConfiguration(name, config, getDurableConsumerConfigs(backup.consumers ?? []));
   for (const file of files) set.addDataFile(name, file);
   const { messages, bytes, firstSeq } = parent === undefined ? summary : toStreamState(state);
   const { archiveBytes, uncompressedBytes, lastSeq, consumers } = summary;
@@ -108,6 +124,9 @@ async function acceptArchive(
       config: each.config,
       position: each.position,
     })),
-    sample: parent === undefined ? encodeArchiveSample(config, state, summary) : encodeSample(config, state),
+    sample:
+      parent === undefined
+        ? encodeArchiveSample(config, state, summary)
+        : encodeIncrementSample(config, state, summary, previousSample),
   };
 }

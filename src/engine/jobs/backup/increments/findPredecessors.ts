@@ -3,10 +3,12 @@ import type { ManifestStream, ParentReference } from '../../../backupSet/manifes
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { readListedStreams } from '../../../backupSet/read/readSet';
 import type { SourceStream } from '../../../backupSet/read/source';
+import { decodeStoredSequences } from '../../../backupSet/read/storedSequences';
 import type { Catalog } from '../../../catalog/catalog';
 import { recipientsIdOf } from '../../../catalog/decryptionLog';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import { messageOf } from '../../../errors';
+import type { StoredSequences } from '../../../model';
 import { groupBy } from '../../../util/groupBy';
 import { contextFolderOf, type StartedBackupRequest } from '../common/backupRequest';
 
@@ -14,12 +16,16 @@ import { contextFolderOf, type StartedBackupRequest } from '../common/backupRequ
  * Maximum number of incremental runs between full ones. It counts sets and not the links of one stream. Otherwise the
  * chains of different streams could overlap indefinitely, and prune could never remove a set.
  */
-export const maxChainDepth = 30;
+const maxChainDepth = 30;
+
+const damageReason = 'The previous backup, or one that it needs, is damaged or missing.';
 
 /** A stream's latest restore point that was written with the incremental option. */
 export interface Predecessor {
   stream: SourceStream;
   entry: ManifestStream;
+  /** Undefined if the backup had too many gaps to record them. */
+  sequences: StoredSequences | undefined;
   reference: ParentReference;
   /** Chain depth of its set. */
   depth: number;
@@ -40,10 +46,20 @@ export async function findPredecessors(
   const found = new Map<string, Predecessor | string>();
   try {
     const { catalog, points } = await readLatestChainPoints(streams, request, signal);
-    const obstacles = points.map((point) => findObstacle(point, catalog, request));
-    for (const [at, { stream }] of points.entries()) if (obstacles[at] !== undefined) found.set(stream, obstacles[at]);
-    const usable = points.filter(({ stream }) => !found.has(stream));
-    for (const [set, group] of groupBy(usable, (point) => point.set)) await readPredecessors(set, group, found);
+    const damagedSets = new Set([...catalog.input.damaged].map(({ set }) => set));
+    for (const [set, group] of groupBy(points, (point) => point.set)) {
+      // Damage to any stream counts, because a set is copied only together with the entire sets that it needs.
+      const hasDamage = [set, ...catalog.chains.findNeededSets([set]).keys()].some((each) => damagedSets.has(each));
+      for (const point of group) {
+        const obstacle = hasDamage ? damageReason : findObstacle(point, catalog, request);
+        if (obstacle !== undefined) found.set(point.stream, obstacle);
+      }
+      await readPredecessors(
+        set,
+        group.filter(({ stream }) => !found.has(stream)),
+        found,
+      );
+    }
   } catch (error) {
     return () => `The earlier backups could not be read: ${messageOf(error)}`;
   }
@@ -74,7 +90,7 @@ function findObstacle(
   { encryption, catalogReader }: StartedBackupRequest,
 ): string | undefined {
   const { chainDepth = 0, recipientsId } = point.set;
-  if (!catalog.isGood(point)) return 'The previous backup, or one that it needs, is damaged or missing.';
+  if (!catalog.isGood(point)) return damageReason;
   if (!point.isComplete) return 'The previous backup is incomplete.';
   if (recipientsId !== (encryption && recipientsIdOf({ format: 'age', recipients: [...encryption.recipients] })))
     return 'The encryption keys have changed.';
@@ -89,13 +105,17 @@ async function readPredecessors(
   points: readonly RestorePoint[],
   found: Map<string, Predecessor | string>,
 ): Promise<void> {
+  if (points.length === 0) return;
   const references = new Map(points.map(({ stream, reference }) => [stream, reference]));
   const manifest = await readManifest(directory);
   const entries = manifest.streams.filter(({ name }) => references.has(name));
   for (const stream of await readListedStreams(directory, manifest, entries)) {
     const { name, manifestEntry: entry, problem } = stream;
     const reference = references.get(name);
+    const sequences =
+      problem === undefined ? stream.sequences && decodeStoredSequences(stream.sequences, stream.folder) : undefined;
     if (problem !== undefined) found.set(name, `The previous backup cannot be read: ${problem.message}`);
-    else if (entry !== undefined && reference !== undefined) found.set(name, { stream, entry, reference, depth });
+    else if (entry !== undefined && reference !== undefined)
+      found.set(name, { stream, entry, sequences, reference, depth });
   }
 }

@@ -27,7 +27,9 @@ export class IncrementTaker {
     if (typeof predecessor === 'string') return predecessor;
     const format = fullFormatOf(this.run.api, backup);
     const parent = planIncrement(predecessor, format, this.run.request);
-    return typeof parent === 'string' ? parent : { backup, format, parent, predecessor };
+    return typeof parent === 'string'
+      ? parent
+      : { backup, format, parent, predecessor, previousSample: predecessor.entry.sample };
   }
 
   /** @throws BackupError if a full backup should not be attempted either */

@@ -1,4 +1,3 @@
-import { decodeStoredSequences } from '../../../backupSet/read/storedSequences';
 import type { ArchiveFormat } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { safeReplyBytes } from '../../../nats/api/leafNodeLimits';
@@ -9,6 +8,8 @@ import type { Predecessor } from './findPredecessors';
 
 /** Share of new messages above which a snapshot is about as fast, because a consumer is slower for each message. */
 const maxNewShare = 0.25;
+
+export const unlistedConsumersReason = 'Not all consumers could be listed.';
 
 interface ReaderConditions {
   api: JetStreamApi;
@@ -26,9 +27,9 @@ export async function findReaderObstacle(
   if (settings.readOnly === true && settings.allowsBackupConsumer !== true) return 'The context is read-only.';
   if (isApiImported) return 'The JetStream API is imported from another account.';
   if (checkMessages && info.config.storage !== 'memory') return 'The server checks messages only during a snapshot.';
-  if (listingDenial !== undefined || offlineConsumers.length > 0) return 'Not all consumers could be listed.';
+  if (listingDenial !== undefined || offlineConsumers.length > 0) return unlistedConsumersReason;
   // A server adds a header to each sourced message, which can push it above `max_payload`.
-  if (sources !== undefined && (await safeReplyBytes(api, info)) !== Infinity)
+  if (sources !== undefined && (await safeReplyBytes(api, info).catch(() => 0)) !== Infinity)
     return 'Reading its sourced messages could close a leaf node connection.';
   return undefined;
 }
@@ -40,22 +41,20 @@ export function fullFormatOf({ rules }: JetStreamApi, { info }: ListedStream): A
 
 /**
  * Returns what a worker needs to continue a predecessor, or a sentence that explains why it should not.
- *
- * @throws BackupError `archiveDamaged`
  */
 export function planIncrement(
-  { stream, entry }: Predecessor,
+  { stream, entry, sequences }: Predecessor,
   format: ArchiveFormat,
   { ignoresIncrementSize = false }: BackupRequest,
 ): IncrementParent | string {
-  const { sequences, folder, ancestors = [] } = stream;
+  const { ancestors = [] } = stream;
   if (entry.format !== format) return 'The archive format of the server has changed.';
   if (sequences === undefined) return 'The previous backup has too many gaps between its sequences.';
   const [baseBytes = 0, ...incrementBytes] = [...ancestors, stream].map(({ archiveBytes }) => archiveBytes);
   if (!ignoresIncrementSize && incrementBytes.reduce((sum, bytes) => sum + bytes, 0) > baseBytes)
     return 'The increments have become larger than their base.';
   return {
-    ...decodeStoredSequences(sequences, folder),
+    ...sequences,
     created: entry.created ?? '',
     lastSeq: BigInt(entry.lastSeq),
     maxNewShare: ignoresIncrementSize ? 1 : maxNewShare,
