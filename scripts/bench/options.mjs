@@ -4,15 +4,13 @@ import { workloads } from './workloads.mjs';
 
 /** Value of `--only` that selects the benchmark of a large account inside VS Code. */
 const vscodeBenchmarkId = 'vscode';
-/** Value of `--only` that selects every workload of the command-line tool. */
-const toolBenchmarkId = 'tool';
 
 /**
  * @typedef {object} BenchOptions
  * @property {import('./workloads.mjs').Workload[]} workloads
  * @property {number} runs Number of runs for each implementation.
  * @property {string[]} servers Server versions.
- * @property {number} parallel Number of streams that the engine processes concurrently, as in the VS Code setting.
+ * @property {number} parallel Number of streams that our tool processes concurrently, as in the VS Code setting.
  * @property {import('./inVscode.mjs').Load | undefined} inVscode Workload to measure inside VS Code, if any.
  * @property {string | undefined} json Output file for the measurements.
  */
@@ -39,9 +37,7 @@ export function parseBenchOptions(args) {
     only ?? workloads.flatMap(({ id, inQuick, onlyByName }) => (onlyByName || (quick && !inQuick) ? [] : [id]));
   const inVscode = only === undefined || only.includes(vscodeBenchmarkId);
   return {
-    workloads: chosenIds
-      .filter((id) => id !== vscodeBenchmarkId)
-      .flatMap((id) => (id === toolBenchmarkId ? workloads.filter(({ usesTool }) => usesTool) : [findWorkload(id)])),
+    workloads: chosenIds.filter((id) => id !== vscodeBenchmarkId).map(findWorkload),
     inVscode: inVscode ? { streams: quick ? 1_500 : 10_000, big: findWorkload(quick ? 'far' : 'big') } : undefined,
     runs: parsePositiveInteger('--runs', values.runs ?? (quick ? '1' : '5')),
     servers: values.server ?? (quick ? versions.natsServer.slice(-1) : versions.natsServer.slice(1)),
@@ -55,7 +51,7 @@ function findWorkload(requested) {
   const found = workloads.find(({ id }) => id === requested);
   if (found !== undefined) return found;
   throw new Error(
-    `--only ${requested}: expected one of ${[...workloads.map(({ id }) => id), toolBenchmarkId, vscodeBenchmarkId].join(', ')}`,
+    `--only ${requested}: expected one of ${[...workloads.map(({ id }) => id), vscodeBenchmarkId].join(', ')}`,
   );
 }
 

@@ -15,16 +15,29 @@ const maxConcurrentStreams = 16;
  * @param {import('./workloads.mjs').Workload} workload
  * @returns {Promise<number>} Total size of the streams in bytes, as the server reports it.
  */
-export async function createStreams(nc, { streams, messages, messageSize }) {
+export async function createStreams(nc, workload) {
+  const jsm = await nc.jetstreamManager({ timeout: 60_000 });
+  await forEachConcurrently(listNames(workload), (name) =>
+    jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File }),
+  );
+  return await appendMessages(nc, workload);
+}
+
+/**
+ * Adds `messages` messages to each stream of a workload.
+ * @param {import('nats').NatsConnection} nc
+ * @param {import('./workloads.mjs').Workload} workload
+ * @returns {Promise<number>} Total size of the streams in bytes, as the server reports it.
+ */
+export async function appendMessages(nc, workload) {
+  const { messages, messageSize } = workload;
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
   const random = randomBytes(Math.min(randomPoolBytes, messages * messageSize + messageSize));
   const text = Buffer.alloc(messageSize, 'one order of many, ');
   const messagesPerBatch = Math.max(1, Math.floor(batchBytes / messageSize));
-  const names = Array.from({ length: streams }, (_, index) => `BENCH-${String(index).padStart(4, '0')}`);
   let bytes = 0;
-  await forEachConcurrently(names, async (name) => {
-    await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File });
-    await publishFirstMessage(nc, `${name}.0`, text);
+  await forEachConcurrently(listNames(workload), async (name) => {
+    const { seq: firstSeq } = await publishFirstMessage(nc, `${name}.0`, text);
     for (let messageIndex = 1; messageIndex < messages; messageIndex++) {
       const offset =
         random.length === messageSize ? 0 : (messageIndex * messageSize * 7) % (random.length - messageSize);
@@ -33,11 +46,17 @@ export async function createStreams(nc, { streams, messages, messageSize }) {
         messageIndex % 2 === 0 ? random.subarray(offset, offset + messageSize) : text,
       );
       if (messageIndex % messagesPerBatch === messagesPerBatch - 1 || messageIndex === messages - 1)
-        await waitForMessageCount(jsm, name, messageIndex + 1);
+        await waitForMessageCount(jsm, name, firstSeq + messageIndex);
     }
-    bytes += (await jsm.streams.info(name)).state.bytes;
+    const { state } = await jsm.streams.info(name);
+    bytes += state.bytes;
   });
   return bytes;
+}
+
+/** @param {import('./workloads.mjs').Workload} workload */
+function listNames({ streams }) {
+  return Array.from({ length: streams }, (_, index) => `BENCH-${String(index).padStart(4, '0')}`);
 }
 
 /**
@@ -86,8 +105,7 @@ export async function forEachConcurrently(names, work) {
 async function publishFirstMessage(nc, subject, body) {
   for (;;) {
     try {
-      await nc.jetstream().publish(subject, body);
-      return;
+      return await nc.jetstream().publish(subject, body);
     } catch (error) {
       if (!(error instanceof Error) || !('code' in error) || error.code !== '503') throw error;
       await new Promise((resolve) => setTimeout(resolve, 5));

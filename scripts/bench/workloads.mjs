@@ -10,7 +10,7 @@
  * @property {boolean} cluster Whether to use three servers instead of one.
  * @property {boolean} inQuick Whether `--quick` includes the workload.
  * @property {boolean} [onlyByName] Whether the workload runs only if `--only` names it.
- * @property {boolean} [usesTool] Whether to time the command-line tool as a whole process instead of the engine.
+ * @property {number} [growth] If set, time increments. Before each, the streams grow by this fraction of their size.
  * @property {boolean} [uploads] Whether to time only an encrypted backup to object storage.
  * @property {boolean} [filters] Whether to also time a restore that drops the last tenth of the messages.
  */
@@ -56,13 +56,13 @@ export const workloads = [
   },
   {
     id: 'encrypted-s3',
-    title: 'command-line tool: one stream of 1.1 GB, encrypted, to S3 on loopback',
+    title: 'one stream of 1.1 GB, encrypted, to S3 on loopback',
     ...{ streams: 1, messages: 1_000_000, messageSize: 1024, roundTripMs: 0, cluster: false, inQuick: false },
     ...{ uploads: true, onlyByName: true },
   },
   {
     id: 'encrypted-s3-small',
-    title: 'command-line tool: one stream of 55 MB, encrypted, to S3 on loopback',
+    title: 'one stream of 55 MB, encrypted, to S3 on loopback',
     ...{ streams: 1, messages: 50_000, messageSize: 1024, roundTripMs: 0, cluster: false, inQuick: false },
     ...{ uploads: true, onlyByName: true },
   },
@@ -78,21 +78,15 @@ export const workloads = [
     ...{ streams: 1, messages: 60_000, messageSize: 960, roundTripMs: 40, cluster: false, inQuick: true },
   },
   {
-    id: 'tool-few',
-    title: 'command-line tool: 20 streams of 20 messages, loopback',
-    ...{ streams: 20, messages: 20, messageSize: 256, roundTripMs: 0, cluster: false, inQuick: true },
-    usesTool: true,
+    id: 'increments',
+    title: 'one stream of 1.1 GB that grows by 1% before each increment, loopback',
+    ...{ streams: 1, messages: 1_000_000, messageSize: 1024, roundTripMs: 0, cluster: false, inQuick: false },
+    growth: 0.01,
   },
   {
-    id: 'tool-many',
-    title: 'command-line tool: 300 streams of 20 messages, loopback',
-    ...{ streams: 300, messages: 20, messageSize: 256, roundTripMs: 0, cluster: false, inQuick: false },
-    usesTool: true,
-  },
-  {
-    id: 'tool-large',
-    title: 'command-line tool: one stream of 220 MB, loopback',
-    ...{ streams: 1, messages: 200_000, messageSize: 1024, roundTripMs: 0, cluster: false, inQuick: false },
-    usesTool: true,
+    id: 'unchanged-far',
+    title: '300 unchanged streams of 1 MB, 40 ms round trip',
+    ...{ streams: 300, messages: 1000, messageSize: 960, roundTripMs: 40, cluster: false, inQuick: false },
+    growth: 0,
   },
 ];
