@@ -1,4 +1,6 @@
 import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../src/engine/results/runResults';
+import { discardDownloads } from '../../src/engine/backupSet/remote/sharedDownloads';
+import { plainSettings, restoreRequest, runRestore } from '../support/engine/engineRun';
 import { natsCli } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
 import { join } from 'node:path';
@@ -18,8 +20,8 @@ export interface AccountBeforeAndAfter {
 }
 
 /**
- * Restores each stream that is reported as backed up onto a new server with the NATS CLI, and compares it with the
- * original.
+ * Restores each stream that is reported as backed up onto a new server, and compares it with the original. The NATS CLI
+ * restores everything except increments.
  */
 export async function checkSoakBackup(
   version: string,
@@ -36,8 +38,10 @@ export async function checkSoakBackup(
   }
   return await withNatsServer({ version }, async ({ url }) => {
     const findings: Finding[] = [];
-    for (const { name } of saved) {
-      const problem = await restoreWithNatsCli(url, join(directory, 'data', name));
+    for (const { name, increment } of saved) {
+      const problem = await (increment === undefined
+        ? restoreWithNatsCli(url, join(directory, 'data', name))
+        : restoreWithEngine(url, directory, name));
       if (problem !== undefined)
         findings.push({ broken: 'false success', text: `${name} cannot be restored: ${problem}` });
     }
@@ -72,6 +76,13 @@ function compareBucketKeys(
   return lost.length === 0
     ? undefined
     : `${lost.length} of ${original.latestSeqBySubject.size} keys are missing or changed`;
+}
+
+/** Restores a stream with one replica, and returns the reason if that fails. */
+async function restoreWithEngine(url: string, source: string, name: string): Promise<string | undefined> {
+  const request = restoreRequest(plainSettings(url), source, { streams: [name], overrides: { replicas: 1 } });
+  const [stream] = (await runRestore(request).finally(discardDownloads)).result.streams;
+  return stream?.outcome === 'restored' ? undefined : `${stream?.outcome}: ${stream?.error?.message}`;
 }
 
 /** NATS CLI arguments for a restore with one replica, because the new server is standalone. */
@@ -148,6 +159,8 @@ export function compareStreamCopy(
   const unexpected = [...copy.messages].filter(([seq, hash]) => seq <= newest && original.messages.get(seq) !== hash);
   if (unexpected.length > 0) return `${unexpected.length} deleted messages reappeared`;
   for (const [consumer, floor] of original.consumers) {
+    // A killed backup leaves its temporary consumer for 30 seconds.
+    if (consumer.startsWith('jetstream-backup-reader-')) continue;
     const copied = copy.consumers.get(consumer);
     if (copied === undefined && !mayBeMissing.includes(consumer)) return `consumer ${consumer} is missing`;
     if (copied !== undefined && copied !== floor && !serverKilled) {

@@ -25,10 +25,11 @@ export async function withDestination<T>(
     mkdirSync(backupFolder);
     return await body(backupFolder);
   }
+  const baseMegabytes = scenario.incremental ? Math.ceil(1.2 * megabytes) + 1 : 0;
   let result: { value: T } | undefined;
   await withFullDisk(
     join(folder, 'small'),
-    Math.ceil(megabytes * diskFullFault.progressFraction) || 1,
+    baseMegabytes + Math.ceil(megabytes * diskFullFault.progressFraction) || 1,
     async (smallDiskFolder) => {
       result = { value: await body(smallDiskFolder) };
     },

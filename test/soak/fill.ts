@@ -24,6 +24,20 @@ export async function publishMoreMessages(url: string, streams: readonly Planned
   });
 }
 
+/** Changes the streams after a base backup. Rewrites some keys of a bucket, and doubles the size of other streams. */
+export async function growStreams(url: string, streams: readonly PlannedStream[]): Promise<void> {
+  await withClient(url, async (nc, jsm) => {
+    for (const { name, kind, messages, messageSize } of streams) {
+      const isBucket = kind === 'bucket' || kind === 'busy bucket';
+      const subjectOf = (index: number) => (isBucket ? `$KV.${name}.key-${index}` : `${name}.${index % 7}`);
+      await inParallel([...Array(isBucket ? 10 : messages).keys()], 64, (index) =>
+        nc.jetstream().publish(subjectOf(index), randomBytes(messageSize)),
+      );
+      if (kind === 'plain' && messages > 2 * messagesToFetch) await jsm.streams.deleteMessage(name, messages - 2);
+    }
+  });
+}
+
 /** Returns the name of a stream on the server. A bucket's stream has the `KV_` prefix. */
 export function streamNameOnServer({ kind, name }: PlannedStream): string {
   return kind === 'bucket' || kind === 'busy bucket' ? `KV_${name}` : name;

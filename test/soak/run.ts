@@ -11,6 +11,11 @@ export const context = 'soak';
 /** Timeout in milliseconds after which a run counts as hung. It far exceeds every timeout in the engine. */
 const hangTimeoutMs = 5 * 60_000;
 
+/** Returns the backup options for a scenario's increments, which are as large as their base. */
+export function getChainOptions({ incremental }: Scenario) {
+  return incremental ? { incremental, ignoresIncrementSize: true } : {};
+}
+
 export interface RunRequest {
   scenario: Scenario;
   url: string;
@@ -47,8 +52,9 @@ export class Run {
     const streams = this.backup?.streams ?? this.restore?.streams;
     if (streams === undefined) return this.failure?.code ?? this.failure?.message ?? 'runs';
     const counts = new Map<string, number>();
-    for (const { outcome, error } of streams) {
-      const label = outcome === 'backedUp' && error !== undefined ? 'incomplete' : outcome;
+    for (const stream of streams) {
+      const kind = 'increment' in stream ? 'increments' : stream.outcome;
+      const label = stream.outcome === 'backedUp' && stream.error !== undefined ? 'incomplete' : kind;
       counts.set(label, (counts.get(label) ?? 0) + 1);
     }
     return [...counts].map(([outcome, count]) => `${count} ${outcome}`).join(', ');
@@ -80,7 +86,7 @@ export class Run {
     const settings = plainSettings(url, context);
     if (source === undefined) {
       this.backup = await this.engine.backup(
-        backupRequest(settings, backupFolder, { parallel, keepPartial, ...timeouts }),
+        backupRequest(settings, backupFolder, { parallel, keepPartial, ...timeouts, ...getChainOptions(scenario) }),
       );
     } else if (scenario.operation === 'replace') {
       const confirmed = streams.map(({ name }) => name);

@@ -11,7 +11,7 @@ import { startRelay, type Relay } from '../support/servers/relay';
 import { withClient } from '../support/streams/sampleStreams';
 import { readAccount } from './streamContents';
 import { withDestination } from './destination';
-import { fillStreams, publishMoreMessages, streamNameOnServer } from './fill';
+import { fillStreams, growStreams, publishMoreMessages, streamNameOnServer } from './fill';
 import type { Finding } from './finding';
 import { applyFault } from './applyFault';
 import { HazardDriver } from './hazards';
@@ -19,7 +19,7 @@ import { checkReplace } from './checkReplace';
 import { checkSoakBackup, checkSoakRestore, type AccountContents } from './checkStreams';
 import { OtherClient } from './otherClient';
 import { Deployment } from './deployment';
-import { context, Run } from './run';
+import { context, getChainOptions, Run } from './run';
 import { totalPayloadBytes, type PlannedFault, type Scenario } from './scenario';
 import {
   listContextEntries,
@@ -102,6 +102,10 @@ class ScenarioRunner {
     try {
       await this.others.tryCreateStream('BYSTANDER');
       await this.hazard.prepare();
+      if (this.scenario.incremental) {
+        await this.backUpWithoutFaults(true);
+        await growStreams(this.deployment.url, this.scenario.streams);
+      }
       const backedUp = await readAccount(this.deployment.url);
       const source = await this.createEarlierSet();
       const before = this.scenario.operation === 'replace' ? await readAccount(this.deployment.url) : backedUp;
@@ -131,13 +135,7 @@ class ScenarioRunner {
   private async createEarlierSet(): Promise<string | undefined> {
     const data = this.scenario.operation !== 'backup';
     const names = this.scenario.streams.map(streamNameOnServer);
-    const request = backupRequest(plainSettings(this.deployment.url, context), this.backupFolder, {
-      data,
-      streams: names,
-    });
-    const { directory, streams } = await this.engine.backup(request);
-    const failed = streams.find(({ error }) => error !== undefined);
-    if (failed !== undefined) throw new Error(`the set before the run failed: ${failed.error?.message}`);
+    const directory = await this.backUpWithoutFaults(data);
     if (!data) return undefined;
     if (this.scenario.operation === 'replace') {
       await publishMoreMessages(this.deployment.url, this.scenario.streams);
@@ -147,6 +145,27 @@ class ScenarioRunner {
       for (const name of names) await jsm.streams.delete(name);
     });
     return directory;
+  }
+
+  private async backUpWithoutFaults(data: boolean): Promise<string | undefined> {
+    const { scenario, deployment, backupFolder } = this;
+    const options = { data, streams: scenario.streams.map(streamNameOnServer), ...(data && getChainOptions(scenario)) };
+    const { directory, streams } = await this.engine.backup(
+      backupRequest(plainSettings(deployment.url, context), backupFolder, options),
+    );
+    const failed = streams.find(({ error }) => error !== undefined);
+    if (failed !== undefined) throw new Error(`the set before the run failed: ${failed.error?.message}`);
+    return directory;
+  }
+
+  /** Checks that the next backup is correct, whatever the faults did to the chain. */
+  private async checkNextIncrement(before: AccountContents): Promise<Finding[]> {
+    const { scenario, deployment, backupFolder, safetyFolder } = this;
+    const run = new Run({ scenario, url: deployment.url, backupFolder, safetyFolder, source: undefined });
+    this.runs.push(run);
+    await run.ended;
+    if (run.backup === undefined) return run.checkCompletion(false);
+    return await checkSoakBackup(scenario.version, run.backup, { before, after: before, serverKilled: false });
   }
 
   private async runWithFaults(source: string | undefined): Promise<void> {
@@ -208,6 +227,7 @@ class ScenarioRunner {
     }
     const missing = others.findLostStreams(after);
     if (missing.length > 0) findings.push({ broken: 'stream of others deleted', text: missing.join(', ') });
+    if (scenario.incremental) findings.push(...(await this.checkNextIncrement(after)));
     return findings;
   }
 

@@ -78,6 +78,8 @@ export interface Scenario {
   clustered: boolean;
   operation: 'backup' | 'restore' | 'replace';
   hazard?: Hazard;
+  /** Whether the backup that is taken or restored continues a base. */
+  incremental?: boolean;
   streams: PlannedStream[];
   faults: PlannedFault[];
   parallel: number;
@@ -106,9 +108,14 @@ export function parseHazard(value: string | undefined): HazardKind | undefined {
 /**
  * Generates the scenario for a seed.
  * @param forcedHazard Hazard to add. By default, 30% of the seeds get a random one.
+ * @param forcesIncrements Whether to use increments. By default, 30% of the seeds do.
  */
-export function generateScenario(seed: number, forcedHazard?: HazardKind): Scenario {
+export function generateScenario(seed: number, forcedHazard?: HazardKind, forcesIncrements = false): Scenario {
   const random = new Random(seed);
+  return { ...generateWithHazard(seed, random, forcedHazard), incremental: random.chance(0.3) || forcesIncrements };
+}
+
+function generateWithHazard(seed: number, random: Random, forcedHazard: HazardKind | undefined): Scenario {
   const scenario = generatePlainScenario(seed, random);
   const [hasHazard, randomHazard] = [random.chance(0.3), random.pick(hazardKinds)];
   if (forcedHazard === undefined && !hasHazard) return scenario;
@@ -215,9 +222,9 @@ export function totalPayloadBytes({ streams }: Pick<Scenario, 'streams'>): numbe
 
 /** Returns a short description of a scenario for the log line. */
 export function describeScenario(scenario: Scenario): string {
-  const { version, clustered, operation: verb, streams, hazard } = scenario;
+  const { version, clustered, operation: verb, streams, hazard, incremental } = scenario;
   const size = `${streams.length} streams, ${(totalPayloadBytes(scenario) / bytesPerMiB).toFixed(1)} MiB`;
-  return `${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${hazard ? `, ${hazard.kind}` : ''}`;
+  return `${incremental ? 'incremental ' : ''}${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${hazard ? `, ${hazard.kind}` : ''}`;
 }
 
 /** Lists the faults and the progress at which each one fires. */

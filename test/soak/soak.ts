@@ -10,11 +10,11 @@ import { SoakStatistics } from './soakStatistics';
  * stops it after the scenarios in progress.
  *
  * @param args `--minutes 60 --seed N`, or `--seed N --only` to repeat one scenario. `--lanes N` runs N scenarios
- * concurrently. `--hazard NAME` adds that hazard to every scenario.
+ * concurrently. `--hazard NAME` adds that hazard to every scenario, and `--incremental` adds increments.
  * @returns Whether no invariant was violated.
  */
 export async function soak(args: string[]): Promise<boolean> {
-  const { minutes, seed, only, lanes, hazard } = readOptions(args);
+  const { minutes, seed, only, lanes, hazard, incremental } = readOptions(args);
   // Fail early if the NATS CLI is missing. Otherwise, every backup would appear to be unrestorable.
   natsCliPath();
   const tally = new SoakStatistics();
@@ -23,7 +23,7 @@ export async function soak(args: string[]): Promise<boolean> {
   let stopped = false;
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => (stopped = true));
   const runLoop = async () => {
-    do await runAndReport(generateScenario(nextSeed++, hazard), tally, () => stopped);
+    do await runAndReport(generateScenario(nextSeed++, hazard, incremental), tally, () => stopped);
     while (!only && !stopped && performance.now() < end);
   };
   await Promise.all(Array.from({ length: only ? 1 : lanes }, runLoop));
@@ -39,6 +39,7 @@ function readOptions(args: string[]) {
       seed: { type: 'string', default: String(randomInt(1_000_000)) },
       only: { type: 'boolean', default: false },
       hazard: { type: 'string' },
+      incremental: { type: 'boolean', default: false },
       lanes: { type: 'string', default: '2' },
     },
   });
@@ -51,6 +52,7 @@ function readOptions(args: string[]) {
     minutes: readNumberOption('minutes'),
     seed: readNumberOption('seed'),
     only: values.only,
+    incremental: values.incremental,
     lanes: readNumberOption('lanes'),
     hazard: parseHazard(values.hazard),
   };
