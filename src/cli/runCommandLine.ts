@@ -1,4 +1,4 @@
-import { configureStorage, exitCodes, reportError, toPlainError } from '../engine';
+import { configureStorage, exitCodes, prepareThread, reportError, toPlainError } from '../engine';
 import { runApply } from './commands/apply';
 import { runAssess } from './commands/assess';
 import { runBackup } from './commands/backup';
@@ -12,6 +12,7 @@ import { runPrune } from './commands/prune';
 import { runRestore } from './commands/restore';
 import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
+import { workerFile } from './installation';
 import { loadKeys } from './loadKeys';
 import { printLog, printOutcome, type Outcome } from './output';
 import { readArguments, type Invocation } from './readArguments';
@@ -46,11 +47,14 @@ export async function runCommandLine(args: string[]): Promise<number> {
     const invocation = readArguments(args);
     const signal = createTerminationSignal();
     if (needsRelaunch()) return await relaunch(signal);
+    const { command } = invocation;
+    // Let the first worker start while this thread connects or reads the manifest.
+    if (command === 'backup' || command === 'restore' || command === 'verify') prepareThread(workerFile, command);
     if (invocation.directoryWarning !== undefined) printLog(invocation, 'warning', invocation.directoryWarning);
     configureStorage(createStorageAccess(invocation));
     // A backup loads its keys itself, so that an unreadable key file is recorded as a failed run.
-    if (invocation.command !== 'backup') await loadKeys(invocation);
-    outcome = await runners[invocation.command](await resolveSetName(invocation), signal);
+    if (command !== 'backup') await loadKeys(invocation);
+    outcome = await runners[command](await resolveSetName(invocation), signal);
   } catch (error) {
     outcome = { ...reportError(error), error: toPlainError(error) };
   }
