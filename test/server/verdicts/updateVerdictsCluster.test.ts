@@ -35,13 +35,16 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
     before(async () => {
       cluster = await startCluster({ version, config: 'server_tags: ["ssd"]' });
       api = await JetStreamApi.open(await connectForRun(plainSettings(cluster.url), neverAborted));
+      // A server removes the account folder shortly after its last stream is deleted, and creating a stream at that
+      // moment fails (10049). This stream keeps the folder on every server.
+      await api.createStream({ name: 'KEPT', subjects: ['kept'], num_replicas: 3 });
     });
     after(async () => {
       await api.connection.close();
       await cluster?.stop();
     });
     afterEach(async () => {
-      for (const name of await api.streamNames()) await api.deleteStream(name);
+      for (const name of await api.streamNames()) if (name !== 'KEPT') await api.deleteStream(name);
     });
 
     const createRuleContext = (overrides: Partial<RuleContext> = {}): RuleContext => ({

@@ -72,7 +72,7 @@ describe('manifest', () => {
   it('is rejected if it contains an invalid value, with an error that locates the value', async () => {
     const cases: [change: (text: string) => string, code: string, place: string][] = [
       [(text) => text.replace('"jetstream-backup-set"', '"other"'), 'notABackup', 'not the manifest of a backup set'],
-      [(text) => text.replace('"version": 1,', '"version": 3,'), 'notSupported', 'Update the extension'],
+      [(text) => text.replace('"version": 1,', '"version": 99,'), 'notSupported', 'Update the extension'],
       [(text) => text.replace('"context": "local"', '"context": 7'), 'archiveDamaged', 'context is not a string'],
       [(text) => text.replace('"messages": 3', '"messages": -3'), 'archiveDamaged', 'streams.0.messages'],
       [(text) => text.replace('"messages": 3', '"messages": 9007199254740993'), 'archiveDamaged', 'streams.0.messages'],
