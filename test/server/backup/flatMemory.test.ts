@@ -46,6 +46,21 @@ describe('memory usage of a transfer @full', () => {
       });
     });
   }
+
+  it('stays below the same limit for 200 streams that are too large to be buffered', async () => {
+    await withNatsServer({ version: newestV1! }, async (server) => {
+      for (let index = 0; index < 200; index++)
+        await createBigStream(server.url, { name: `S${index}`, megabytes: 1, messageSize: 64 * 1024, mixed: true });
+      const engine = new EngineProcess();
+      try {
+        const { streams } = await engine.backup(backupRequest(plainSettings(server.url), temp('many')));
+        assert.equal(streams.filter(({ outcome }) => outcome === 'backedUp').length, 200);
+        assertPeakMemoryWithinLimit(engine, 'backup');
+      } finally {
+        await engine.kill();
+      }
+    });
+  });
 });
 
 /** Backs up, verifies and restores the stream, checking the peak memory of each step. */

@@ -33,6 +33,11 @@ const fullRingTimeoutMs = 60_000;
 export class SpoolThread {
   private worker: Worker | undefined;
   private readonly bufferedWriters = new WeakMap<Worker, BufferedArchiveWriter>();
+  /**
+   * Ring memory of the last completed archive. Shared memory does not trigger garbage collection, so a new ring for each
+   * stream would accumulate.
+   */
+  private unusedMemory: SharedArrayBuffer | undefined;
 
   /** @param workerFile Script that the thread runs. */
   constructor(private readonly workerFile: string) {}
@@ -40,7 +45,12 @@ export class SpoolThread {
   /** Starts spooling one archive. Call `finish` or `abort` on the result before starting the next one. */
   begin(request: Omit<SpoolRequest, 'memory'>, ringBytes: number, emit: (progress: SpoolProgress) => void): Spool {
     const worker = this.start();
-    return new Spool(worker, { ...request, memory: ByteRing.memory(ringBytes) }, emit, () => this.abandon(worker));
+    const memory = ByteRing.memory(ringBytes, this.unusedMemory);
+    this.unusedMemory = undefined;
+    return new Spool(worker, { ...request, memory }, emit, {
+      abandon: () => this.abandon(worker),
+      releaseMemory: () => (this.unusedMemory = memory),
+    });
   }
 
   /**
@@ -85,6 +95,13 @@ export class SpoolThread {
   }
 }
 
+interface SpoolOwner {
+  /** Terminates the thread, so that it is not used for another archive. */
+  abandon(): void;
+  /** Reports that neither thread uses the ring any longer. */
+  releaseMemory(): void;
+}
+
 /** One archive that is being streamed to disk. */
 export class Spool {
   /** A promise that resolves with the error as soon as the spool thread fails. */
@@ -101,12 +118,11 @@ export class Spool {
   private resolveDone: (archive: SpooledArchive) => void = () => undefined;
   private resolveAborted: () => void = () => undefined;
 
-  /** @param abandon Terminates the thread, so that it is not used for another archive. */
   constructor(
     private readonly worker: Worker,
     private readonly request: SpoolRequest,
     private readonly emit: (progress: SpoolProgress) => void,
-    private readonly abandon: () => void,
+    private readonly owner: SpoolOwner,
   ) {
     this.hash = request.key === undefined ? createHash('sha256') : undefined;
     this.ring = new ByteRing(request.memory);
@@ -150,6 +166,7 @@ export class Spool {
     const archive = await Promise.race([this.done, this.failed]);
     if (archive instanceof BackupError) throw archive;
     this.stopListening();
+    this.owner.releaseMemory();
     return archive;
   }
 
@@ -162,7 +179,7 @@ export class Spool {
     this.post({ type: 'abort' });
     const hasReplied = await settledWithin(this.aborted, abortGraceMs);
     this.stopListening();
-    if (!hasReplied) this.abandon();
+    if (!hasReplied) this.owner.abandon();
   }
 
   private readonly handleMessage = (message: FromSpoolMessage): void => {

@@ -30,8 +30,11 @@ export class ByteRing {
     this.data = Buffer.from(memory, headerBytes);
   }
 
-  static memory(capacity: number): SharedArrayBuffer {
-    return new SharedArrayBuffer(headerBytes + capacity);
+  /** @param unused Memory of a ring that both threads have finished with. It is reused if it has the right size. */
+  static memory(capacity: number, unused?: SharedArrayBuffer): SharedArrayBuffer {
+    if (unused?.byteLength !== headerBytes + capacity) return new SharedArrayBuffer(headerBytes + capacity);
+    new Uint8Array(unused, 0, headerBytes).fill(0);
+    return unused;
   }
 
   get capacity(): number {
