@@ -49,7 +49,8 @@ export async function runCommandLine(args: string[]): Promise<number> {
     if (needsRelaunch()) return await relaunch(signal);
     const { command } = invocation;
     // Let the first worker start while this thread connects or reads the manifest.
-    if (command === 'backup' || command === 'restore' || command === 'verify') prepareThread(workerFile, command);
+    if (command === 'backup' || command === 'restore' || command === 'verify')
+      prepareThread(workerFile, invocation.flags.incremental === true ? 'readStream' : command);
     if (invocation.directoryWarning !== undefined) printLog(invocation, 'warning', invocation.directoryWarning);
     configureStorage(createStorageAccess(invocation));
     // A backup loads its keys itself, so that an unreadable key file is recorded as a failed run.

@@ -39,7 +39,7 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
       case 'prepare':
         if (message.kind === 'backup') spool.start();
         else loadWasm();
-        if (message.kind === 'backup' || message.kind === 'restore') void import('../nats/connection/dial.js');
+        if (['backup', 'readStream', 'restore'].includes(message.kind)) void import('../nats/connection/dial.js');
         return;
       case 'connect':
         return connections.prepare(message.settings);

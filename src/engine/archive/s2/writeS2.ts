@@ -9,6 +9,8 @@ const crcSize = 4;
 
 /** Uncompressed bytes per chunk. Matches the largest chunks that servers write. */
 const sliceSize = 1024 * 1024;
+/** Buffer size that suffices for an archive without messages. A backup can write thousands of them. */
+const initialSliceSize = 4096;
 
 /** Maximum size of a chunk that an {@link S2Writer} produces. */
 export const maxS2WriterChunkBytes = headerSize + crcSize + maxVarintBytes + sliceSize;
@@ -56,7 +58,7 @@ function encodeChunk(type: number, plain: Uint8Array, body: readonly Uint8Array[
 
 /** Splits input slices of any size into S2 chunks. The same bytes always produce the same chunks. */
 export class S2Writer<Chunk = Uint8Array> {
-  private readonly slice = new Uint8Array(sliceSize);
+  private slice = new Uint8Array(initialSliceSize);
   private bufferedBytes = 0;
 
   /** @param toChunk Encodes one slice, which is valid only during the call. */
@@ -72,6 +74,7 @@ export class S2Writer<Chunk = Uint8Array> {
         chunks.push(this.toChunk(part));
         continue;
       }
+      if (this.bufferedBytes + part.length > this.slice.length) this.growSlice();
       this.slice.set(part, this.bufferedBytes);
       this.bufferedBytes += part.length;
       if (this.bufferedBytes === sliceSize) chunks.push(...this.end());
@@ -84,5 +87,11 @@ export class S2Writer<Chunk = Uint8Array> {
     const rest = this.slice.subarray(0, this.bufferedBytes);
     this.bufferedBytes = 0;
     return rest.length === 0 ? [] : [this.toChunk(rest)];
+  }
+
+  private growSlice(): void {
+    const slice = new Uint8Array(sliceSize);
+    slice.set(this.slice);
+    this.slice = slice;
   }
 }

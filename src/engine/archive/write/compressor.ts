@@ -1,9 +1,12 @@
 import { S2Writer, encodeSmallestS2Chunk, maxS2WriterChunkBytes, s2Header } from '../s2/writeS2';
 import type { WriteBytes } from './streamContent';
 
-/** Starts an S2 stream. All chunks share one buffer, which avoids a large allocation for each. */
+/** The buffer for all chunks of this thread, which avoids a large allocation for each. */
+let chunkBuffer: Uint8Array | undefined;
+
+/** Starts an S2 stream. `write` must not compress anything itself, because that would overwrite its bytes. */
 export function createCompressor(write: WriteBytes): S2Writer<void> {
-  const buffer = new Uint8Array(maxS2WriterChunkBytes);
+  const buffer = (chunkBuffer ??= new Uint8Array(maxS2WriterChunkBytes));
   write(s2Header);
   return new S2Writer((bytes) => write(encodeSmallestS2Chunk(bytes, buffer)));
 }

@@ -75,8 +75,9 @@ interface BackupRun extends SelectedStreams {
 async function runBackup(options: BackupRequest, emit: Emit, signal: AbortSignal): Promise<BackupResult> {
   checkStreamNames(options.streams);
   const request = { ...options, encryption: await chooseEncryption(options), catalogReader: new CatalogReader() };
+  const firstTask = request.incremental === true ? 'readStream' : 'backup';
   const result = request.data
-    ? await withWorkers(request.workerFile, 'backup', (pool) => connectAndBackUp(pool, request, emit, signal))
+    ? await withWorkers(request.workerFile, firstTask, (pool) => connectAndBackUp(pool, request, emit, signal))
     : await connectAndBackUp(undefined, request, emit, signal);
   if (request.safety !== undefined || signal.aborted) return result;
   // The set is complete by now, so a cancellation only skips the comparison.
