@@ -88,9 +88,11 @@ export async function openArchiveBytes(
     if (!(await containsGzip(file)))
       return { canSeek: true, read: (begin, end) => file.read({ inPlace: true, range: { begin, end } }) };
   } else if (format !== 'gzip') {
+    // Each read allocates its own buffers, and a rewrite makes several reads for each block.
+    const options = { signal, identity, inPlace: true, chunkSize: 256 * 1024 };
     return {
       canSeek: true,
-      read: (begin, end) => readChunks(path, { signal, identity, inPlace: true, range: { begin, end } }),
+      read: (begin, end) => readChunks(path, { ...options, range: { begin, end } }),
     };
   }
   async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {

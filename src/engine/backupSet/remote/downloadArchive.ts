@@ -3,7 +3,7 @@ import { readFileIdentity, type FileIdentity } from '../../disk/archiveFile';
 import { readFreeDiskBytes } from '../../disk/freeSpace';
 import { createTemporaryFile, type TemporaryEntry } from '../../disk/temporaryFolder';
 import { BackupError, toBackupError } from '../../errors';
-import type { JsonObject } from '../../model';
+import type { ArchiveSummary, JsonObject, StreamConfig } from '../../model';
 import type { FileTransferOptions, TransferredFile } from '../../storage/storage';
 import { storageOf } from '../../storage/storageOf';
 import { throwIfAborted } from '../../util/abort';
@@ -15,8 +15,11 @@ import { assertNotDeleted, listPossibleSets } from './remoteSetState';
 /** A local copy of a remote archive, in a private temporary folder. */
 export interface DownloadedArchive extends TransferredFile, TemporaryEntry {
   identity: FileIdentity;
-  /** Present if the copy is an increment that was merged with its ancestors. `archiveBytes` excludes encryption. */
-  merged?: { state: JsonObject; archiveBytes: number };
+  /**
+   * Present if the copy is an increment that was merged with its ancestors. `summary` is the result of verifying it for a
+   * restore with the configuration `sent`.
+   */
+  merged?: { state: JsonObject; summary: ArchiveSummary; sent: StreamConfig };
 }
 
 /**

@@ -33,6 +33,6 @@ function withCurrentCopy(planned: PlannedStream, downloads: Downloads): PlannedS
   if (upload?.download === undefined || copy === undefined) return planned;
   const { path, sha256, identity, merged } = copy;
   // Merging the same archives again gives the same content, but not the same bytes.
-  const content = merged && { sha256, summary: { ...upload.summary, archiveBytes: merged.archiveBytes } };
+  const content = merged && { sha256, summary: { ...upload.summary, archiveBytes: merged.summary.archiveBytes } };
   return { ...planned, upload: { ...upload, ...content, download: { path, sha256 }, identity } };
 }

@@ -4,6 +4,7 @@ import type { ChainLink, SourceStream } from '../../backupSet/read/source';
 import { decodeStoredSequences } from '../../backupSet/read/storedSequences';
 import { assertDownloadSpace, downloadArchive, type DownloadedArchive } from '../../backupSet/remote/downloadArchive';
 import { isDamageCode, type VerificationLog } from '../../catalog/verificationLog';
+import { withoutNullFields } from '../../config/fields/withoutNullFields';
 import { createTemporaryFile } from '../../disk/temporaryFolder';
 import { BackupError, fromPlainError, toBackupError } from '../../errors';
 import type { SequenceRange } from '../../model';
@@ -33,6 +34,7 @@ type NeededLink = ChainLink & { ranges: SequenceRange[] };
  */
 export async function mergeChain(increment: SourceStream, run: MergeRun): Promise<DownloadedArchive> {
   const { name, config = { name }, state = {}, manifestEntry } = increment;
+  const sent = withoutNullFields(config);
   const links = listNeededLinks(increment);
   const bytes = links.reduce((sum, { archiveBytes }) => sum + archiveBytes, 0);
   const file = await createTemporaryFile('download', `merge the increments of stream ${name}`);
@@ -40,7 +42,7 @@ export async function mergeChain(increment: SourceStream, run: MergeRun): Promis
   try {
     if (isRemote(increment.folder)) await downloadLinks(links, bytes, copies, run);
     const task: MergeTask = {
-      ...{ kind: 'merge', stream: name, config, state, path: file.path },
+      ...{ kind: 'merge', stream: name, config, sent, state, path: file.path },
       links: links.map(({ archivePath, sha256, ranges }, at) => ({
         archivePath: copies[at]?.path ?? archivePath,
         sha256,
@@ -62,7 +64,7 @@ export async function mergeChain(increment: SourceStream, run: MergeRun): Promis
       throw await recordLinkFailure(link, error, run.verifications);
     }
     const { sha256, identity, summary } = result.copy;
-    const merged = { state: result.state, archiveBytes: summary.archiveBytes };
+    const merged = { state: result.state, summary, sent };
     return { ...file, size: identity.size, version: '', sha256, identity, merged };
   } catch (error) {
     await file.remove();

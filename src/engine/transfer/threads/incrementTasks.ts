@@ -64,6 +64,8 @@ export interface MergeTask {
   /** The archives in order, each with the sequences to take from it. The last one provides the consumers. */
   links: { archivePath: string; sha256: string; ranges: SequenceRange[] }[];
   config: StreamConfig;
+  /** The configuration that a restore sends by default. */
+  sent: StreamConfig;
   state: JsonObject;
   created: string | undefined;
   format: ArchiveFormat;

@@ -1,6 +1,8 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { SourceStream } from '../../../backupSet/read/source';
+import type { DownloadedArchive } from '../../../backupSet/remote/downloadArchive';
 import { BackupError, isCancelled, toBackupError } from '../../../errors';
-import type { ArchiveFormat, ArchiveSummary } from '../../../model';
+import type { ArchiveFormat, ArchiveSummary, StreamConfig } from '../../../model';
 import type { RunProgress, TransferProgress } from '../../../progress';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import type { VerifyTaskResult } from '../../../transfer/threads/transferTasks';
@@ -97,7 +99,8 @@ async function verifyLocalCopies(
       // A server's count of a stream's bytes can be off, so a merged archive has its own state.
       const described = copy?.merged === undefined ? source : { ...source, state: copy.merged.state };
       // A rewrite verifies the archive itself.
-      const found = rewriting?.findChanges(source) === undefined ? await verify() : undefined;
+      const isRewritten = rewriting?.findChanges(source) !== undefined;
+      const found = isRewritten ? undefined : (findMergeVerification(copy, sent) ?? (await verify()));
       const changes = rewriting?.findChanges(source, found?.summary.format);
       if (rewriting === undefined || changes === undefined) {
         const verified = found ?? (await verify());
@@ -120,6 +123,12 @@ async function verifyLocalCopies(
       reportProgress(meter.end(source.name));
     }
   });
+}
+
+/** Returns the result of the verification that was part of a merge, if it applies to the configuration to send. */
+function findMergeVerification(copy: DownloadedArchive | undefined, sent: StreamConfig): VerifyTaskResult | undefined {
+  if (copy?.merged === undefined || !isDeepStrictEqual(copy.merged.sent, sent)) return undefined;
+  return { summary: copy.merged.summary, sha256: copy.sha256, identity: copy.identity };
 }
 
 /**
