@@ -126,17 +126,15 @@ export { resolutionsOf, type Resolution } from './jobs/operations/resolutionsOf'
 export { findOperations, type UnfinishedOperation } from './jobs/operations/record/findOperations';
 export { describeOperation } from './jobs/operations/record/operationWarnings';
 export type { ResolutionResult } from './jobs/operations/resolveOperation';
-export { awaitReplicas } from './jobs/peers/awaitReplicas';
 export { listOtherContextsAtRisk, planServerRemoval } from './jobs/peers/planServerRemoval';
 export { planStreamRemoval, type StreamRemoval } from './jobs/peers/planStreamRemoval';
 export { readServerAccounts } from './jobs/peers/readServerAccounts';
-export { removePeer } from './jobs/peers/removePeer';
 export { removeServer } from './jobs/peers/removeServer';
 export { stepDown, type StepDownRequest } from './jobs/peers/stepDown';
 export type { PointInTimePlan, PointInTimeRequest } from './jobs/pointInTime/planPointInTime';
 export { assertCanRollBack } from './jobs/pointInTime/assertCanRollBack';
 export type { RollBackRequest, RollBackResult } from './jobs/pointInTime/rollBackToPoint';
-export { inspectMirror, type MirrorOnServer } from './jobs/promote/inspectMirror';
+export type { MirrorOnServer } from './jobs/promote/inspectMirror';
 export {
   assertPromotionPlanHolds,
   decidePromotion,
@@ -144,7 +142,6 @@ export {
   type MirrorPromotionOptions,
 } from './jobs/promote/promotion';
 export { assessRecovery } from './jobs/recovery/assessRecovery';
-export { cleanUpRestore } from './jobs/recovery/cleanUpRestore';
 export { describeRestoreLeftover } from './jobs/recovery/restoreLeftovers';
 export { buildFailbackSteps, buildPromotionSteps } from './jobs/recovery/promotionSteps';
 export type { RecoveryRequest } from './jobs/recovery/recoveryRequest';
@@ -189,8 +186,6 @@ export {
   sortForDeletion,
   type SetDeletionImpact,
 } from './jobs/sets/assessSetDeletion';
-export { copySet } from './jobs/sets/copy/copySet';
-export { copyStandaloneSet } from './jobs/sets/copy/copyStandaloneSet';
 export { deleteSet } from './jobs/sets/deleteSet';
 export { resolveRenameTarget, findSetNameProblem } from './jobs/sets/findSetNameProblem';
 export { planPruning, type PruneRequest } from './jobs/sets/planPruning';

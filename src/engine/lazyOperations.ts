@@ -15,10 +15,15 @@ function loadOnUse<Name extends keyof Operations>(name: Name): Operations[Name] 
 }
 
 export const applyConfiguration = loadOnUse('applyConfiguration');
+export const awaitReplicas = loadOnUse('awaitReplicas');
+export const cleanUpRestore = loadOnUse('cleanUpRestore');
+export const copySet = loadOnUse('copySet');
+export const copyStandaloneSet = loadOnUse('copyStandaloneSet');
 export const copyStreams = loadOnUse('copyStreams');
 export const drill = loadOnUse('drill');
 export const exportTgz = loadOnUse('exportTgz');
 export const extractToStore = loadOnUse('extractToStore');
+export const inspectMirror = loadOnUse('inspectMirror');
 export const planConfiguration = loadOnUse('planConfiguration');
 export const planPointInTime = loadOnUse('planPointInTime');
 export const planResolution = loadOnUse('planResolution');
@@ -27,6 +32,7 @@ export const planRestoreFromSources = loadOnUse('planRestoreFromSources');
 export const planStreamChange = loadOnUse('planStreamChange');
 export const promoteMirror = loadOnUse('promoteMirror');
 export const removeFromStreams = loadOnUse('removeFromStreams');
+export const removePeer = loadOnUse('removePeer');
 export const resolveOperation = loadOnUse('resolveOperation');
 export const restore = loadOnUse('restore');
 export const rollBackToPoint = loadOnUse('rollBackToPoint');
