@@ -76,25 +76,15 @@ export { registerContextSecrets } from './contexts/registerContextSecrets';
 export { resolveContext } from './contexts/resolveContext';
 export { formatProxyForDisplay } from './contexts/socksProxy';
 export { formatUrlForDisplay } from './contexts/serverAddresses';
-export { backup } from './jobs/backup/backup';
-export { backupAccounts } from './jobs/backup/backupAccounts';
 export type { BackupRequest } from './jobs/backup/common/backupRequest';
 export { describeComparison } from './jobs/backup/describeComparison';
 export { describeLosses } from './jobs/backup/describeLosses';
 export { BucketClient } from './jobs/buckets/bucketClient';
 export type * from './jobs/buckets/bucketRequests';
 export { findBucketByName } from './jobs/buckets/findBucketArchive';
-export { backupConfiguration, type BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
-export {
-  compareBackups,
-  type BackupComparison,
-  type CompareBackupsRequest,
-} from './jobs/configuration/compare/compareBackups';
-export {
-  compareConfiguration,
-  type CompareConfigurationRequest,
-  type LiveComparison,
-} from './jobs/configuration/compare/compareLive';
+export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
+export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';
+export type { CompareConfigurationRequest, LiveComparison } from './jobs/configuration/compare/compareLive';
 export type { NamedConfiguration } from './jobs/configuration/compare/comparison';
 export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
 export type { RestoreOverrides } from './jobs/configuration/plan/overrides';
@@ -126,7 +116,7 @@ export { resolutionsOf, type Resolution } from './jobs/operations/resolutionsOf'
 export { findOperations, type UnfinishedOperation } from './jobs/operations/record/findOperations';
 export { describeOperation } from './jobs/operations/record/operationWarnings';
 export type { ResolutionResult } from './jobs/operations/resolveOperation';
-export { listOtherContextsAtRisk, planServerRemoval } from './jobs/peers/planServerRemoval';
+export { listOtherContextsAtRisk } from './jobs/peers/listOtherContextsAtRisk';
 export { planStreamRemoval, type StreamRemoval } from './jobs/peers/planStreamRemoval';
 export { readServerAccounts } from './jobs/peers/readServerAccounts';
 export { removeServer } from './jobs/peers/removeServer';
@@ -141,7 +131,6 @@ export {
   listPromotedNameChoices,
   type MirrorPromotionOptions,
 } from './jobs/promote/promotion';
-export { assessRecovery } from './jobs/recovery/assessRecovery';
 export { describeRestoreLeftover } from './jobs/recovery/restoreLeftovers';
 export { buildFailbackSteps, buildPromotionSteps } from './jobs/recovery/promotionSteps';
 export type { RecoveryRequest } from './jobs/recovery/recoveryRequest';
@@ -194,8 +183,6 @@ export { removeLeftovers } from './jobs/sets/removeLeftovers';
 export type { BackupStatus } from './jobs/status/backupStatus';
 export { checkStatus } from './jobs/status/checkStatus';
 export { listBackups, type BackupListing, type ListedRestorePoint, type ListedSet } from './jobs/status/listBackups';
-export { runBackupJob } from './jobs/status/runBackupJob';
-export { verifyBackup } from './jobs/verify/verify';
 export { compareNames, JetStreamApi, type FirstStreamPage } from './nats/api/jetstreamApi';
 export {
   mayBeRestoreLeftover,

@@ -79,11 +79,3 @@ function assertMatchesConfirmedPlan(confirmed: ServerRemovalPlan, current: Serve
   const text = `${current.peer} was not removed because ${change} since you confirmed. Start the removal again to review the new plan.`;
   throw new BackupError('changedMeanwhile', text);
 }
-
-/**
- * Returns the other contexts whose streams may lose messages through a server removal. The removal counts as a write to
- * them too.
- */
-export function listOtherContextsAtRisk(context: string, { atStake }: ServerRemovalPlan): string[] {
-  return [...new Set(atStake.map((stream) => stream.context))].filter((name) => name !== context);
-}
