@@ -101,7 +101,8 @@ export class Downloads {
     const copy = this.copyOf(item.archivePath);
     if (copy?.merged === undefined) return copy === undefined ? item : { ...item, archivePath: copy.path };
     const { path: archivePath, size: archiveBytes, sha256, merged } = copy;
-    return { ...item, archivePath, archiveBytes, sha256, state: merged.state, isIncrement: false };
+    const state = 'state' in item && { state: merged.state };
+    return { ...item, archivePath, archiveBytes, sha256, ...state, isIncrement: false };
   }
 
   /** Converts an error about the copies of these archives into one that names the archives. */
