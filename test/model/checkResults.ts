@@ -119,7 +119,9 @@ function checkRecreatedPosition(
   const hasNoDeliveries = original.delivered.consumer_seq === 0;
   const isPositionKnown = hasNoDeliveries || original.ack_floor.stream_seq > 0;
   if (!isPositionKnown || restored.config['retention'] === 'workqueue') return [];
-  const startSeq = original.config['deliver_policy'] === 'all' ? 0 : original.delivered.stream_seq;
+  // A purge can move an unused consumer past messages that it keeps. The restore uses the configured start.
+  const { deliver_policy: policy, opt_start_seq: configuredStart = Infinity } = original.config;
+  const startSeq = policy === 'all' ? 0 : Math.min(original.delivered.stream_seq, Number(configuredStart) - 1);
   const processedSeq = hasNoDeliveries ? startSeq : original.ack_floor.stream_seq;
   const expected = Math.max(processedSeq, restored.firstSeq - 1);
   const actual = Math.max(recreated.delivered.stream_seq, restored.firstSeq - 1);

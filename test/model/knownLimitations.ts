@@ -168,5 +168,9 @@ function isOverLimit(seq: number, { config, messages }: ObservedStream): boolean
 
 /** Returns the name of the known limitation that explains a difference, or undefined if the difference is a bug. */
 export function findKnownLimitation(difference: string, context: DifferenceContext): string | undefined {
-  return limitations.find(({ matches }) => matches(difference, context))?.name;
+  const find = (text: string) => limitations.find(({ matches }) => matches(text, context))?.name;
+  // Each changed field of a consumer can have its own explanation.
+  const [, prefix, fields] = /^(consumer \S+: )(.*; .*)$/.exec(difference) ?? [];
+  const names = fields?.split('; ').map((field) => find(`${prefix}${field}`)) ?? [undefined];
+  return find(difference) ?? (names.includes(undefined) ? undefined : names.join('; '));
 }

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { inspect } from 'node:util';
 import type { BackupRequest } from '../../src/engine';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../support/engine/engineRun';
 import type { NatsServer } from '../support/servers/natsServer';
@@ -219,7 +220,13 @@ function recordFaults(
   context: Parameters<typeof findKnownLimitation>[1],
 ): void {
   const faults = found.filter((difference) => findKnownLimitation(difference, context) === undefined);
-  if (faults.length > 0) report.faults.push({ where, what: faults, history: [...history] });
+  if (faults.length === 0) return;
+  const { backedUp, planned, reported } = context;
+  const results = inspect(
+    { backup: backedUp.result, warnings: planned?.warnings, reported },
+    { depth: 4, breakLength: Infinity },
+  );
+  report.faults.push({ where, what: faults, history: [...history, results] });
 }
 
 /**
