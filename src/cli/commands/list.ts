@@ -50,12 +50,14 @@ function toSetRow(set: ListedSet): string[] {
   const { directory, streams, messages, bytes, condition, selection, safety, isEncrypted, increments } = set;
   const notes = [
     increments && 'incremental',
+    set.isNeeded && 'needed by increments',
+    set.missingAncestor && `needs the missing set ${set.missingAncestor}`,
     isEncrypted && 'encrypted',
     safety && `safety backup (${safety})`,
     selection,
   ]
     .filter(Boolean)
-    .join(' ');
+    .join(', ');
   return [basename(directory), groupDigits(streams), groupDigits(messages), formatBytes(bytes), condition, notes];
 }
 

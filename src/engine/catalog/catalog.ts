@@ -105,7 +105,11 @@ export class Catalog {
 
   /** Returns whether a restore point or one that it needs is missing, has damaged files or has failed a drill. */
   isDamaged(point: RestorePoint): boolean {
-    return !this.isIntact(point) || this.chains.lacksAncestor(point) || this.findDamagedAncestor(point) !== undefined;
+    return (
+      !this.isIntact(point) ||
+      this.chains.findMissingAncestor(point) !== undefined ||
+      this.findDamagedAncestor(point) !== undefined
+    );
   }
 
   /** Returns the newest restore point that an increment needs and that has damaged files or has failed a drill. */

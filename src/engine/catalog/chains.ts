@@ -40,9 +40,9 @@ export class Chains {
     return ancestors;
   }
 
-  /** Returns whether a restore point is an increment whose chain does not reach a full backup. */
-  lacksAncestor(point: RestorePoint): boolean {
-    return (this.listAncestors(point).at(-1) ?? point).parent !== undefined;
+  /** Returns the missing parent if a restore point is an increment whose chain does not reach a full backup. */
+  findMissingAncestor(point: RestorePoint): RestorePoint['parent'] {
+    return (this.listAncestors(point).at(-1) ?? point).parent;
   }
 
   /**

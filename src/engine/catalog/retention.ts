@@ -32,8 +32,7 @@ const explanations: Readonly<Record<KeepReason, (streams: string, rule: Retentio
   newest: (streams) => `The newest verified backup of ${streams}.`,
   newestPartial: (streams) => `The newest partial backup of ${streams}. It lacks messages or consumers.`,
   onlyCopy: (streams) => `A safety backup that is the only copy of ${streams}.`,
-  unverified: (streams) =>
-    `The newest backup of ${streams}. It is damaged or unverified, so it does not replace older backups.`,
+  unverified: (streams) => `Its backup of ${streams} is damaged or unverified, but no newer good backup replaces it.`,
   keepLast: (streams, rule) => `One of the last ${rule.keepLast} backups of ${streams}.`,
   daily: (streams) => `The last backup of ${streams} on its day.`,
   weekly: (streams) => `The last backup of ${streams} in its week.`,

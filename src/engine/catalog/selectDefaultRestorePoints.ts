@@ -1,5 +1,6 @@
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { formatSetFolderName } from '../backupSet/layout/layout';
+import { createMissingParentError } from '../backupSet/read/ancestorFinder';
 import { BackupError } from '../errors';
 import type { VerifiedBackup } from '../results/recoveryResults';
 import { countOf } from '../util/countOf';
@@ -139,6 +140,8 @@ function noRestorePointError(catalog: Catalog, stream: string): BackupError {
   const { points = [] } = catalog.histories.get(stream) ?? {};
   const withData = points.findLast(({ sample }) => sample !== undefined);
   if (withData !== undefined) {
+    const missing = catalog.chains.findMissingAncestor(withData);
+    if (missing !== undefined) return createMissingParentError(stream, missing, dirname(withData.set.directory));
     const text = `Every backup of stream ${stream} ${catalog.input.drillFailures.has(withData) ? 'failed a drill or is damaged' : 'is damaged or incomplete'}. To use what is left, specify the source ${withData.set.directory}`;
     return new BackupError('archiveDamaged', text);
   }

@@ -24,7 +24,7 @@ eachServerTiered('a run with the incremental option', (server, version) => {
 
   it('does not continue a backup that was taken without the option', async () => {
     assert.equal((await backUp({ incremental: false })).stream.fullBecause, undefined);
-    await assertFullBackup(/first backup with the incremental option/);
+    await assertFullBackup(/no earlier backup with the incremental option/);
     await addIncrement();
   });
 
@@ -167,7 +167,7 @@ eachServerTiered('a run with the incremental option', (server, version) => {
     await backUp();
     await addIncrement();
     setKeys([otherTestKey], []);
-    await assertFullBackup(/encryption keys have changed/);
+    await assertFullBackup(/keys have changed/);
   });
 
   it('starts a new chain for all streams after 30 runs @full', async () => {

@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { assertSetDeletable, assessSetDeletion, copySet, copyStandaloneSet } from '../../../src/engine';
+import {
+  assertSetDeletable,
+  assessSetDeletion,
+  copySet,
+  copyStandaloneSet,
+  listBackups,
+  readLocation,
+  selectDefaultRestorePoints,
+} from '../../../src/engine';
 import { createSet } from '../../../src/engine/backupSet/write/writeSet';
 import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { flipBit } from '../../support/disk/flipBit';
@@ -168,6 +176,33 @@ eachServerTiered('a chain of increments', (server, version) => {
     const [{ directory, ancestors }, state] = [await copy(await addIncrement()), await observe()];
     rmSync(folder('sets'), { recursive: true });
     assert.deepEqual([ancestors, await replaceFrom(directory)], [undefined, state]);
+  });
+
+  it('is not copied onto a base that failed its verification, until that copy is removed', async () => {
+    await backUp();
+    const { directory, ancestors: [baseCopy = ''] = [] } = await copy(await addIncrement());
+    flipBit(baseCopy, 'LOG');
+    assert.equal((await verify(directory)).whole, false);
+    const [latest, state] = [await addIncrement(), await observe()];
+    await assert.rejects(copy(latest), { code: 'archiveMismatch', message: /Remove that folder, then copy again/ });
+    rmSync(baseCopy, { recursive: true });
+    assert.deepEqual(await replaceFrom((await copy(latest)).directory), state);
+  });
+
+  it('names its missing base in the listing and in a restore without a source', async () => {
+    const [{ set: base }, increment] = [await backUp(), await addIncrement()];
+    const list = async () => (await listBackups(folder('sets'), 'test', undefined, neverAborted)).sets;
+    assert.deepEqual(
+      (await list()).map(({ isNeeded }) => isNeeded),
+      [true, undefined],
+    );
+    rmSync(base, { recursive: true });
+    assert.deepEqual(
+      (await list()).map(({ directory, missingAncestor }) => [directory, missingAncestor]),
+      [[increment, basename(base)]],
+    );
+    const { unavailable } = await selectDefaultRestorePoints(await readLocation(folder('sets'), 'test', {}), {});
+    assert.match(unavailable.get('LOG')?.message ?? '', new RegExp(`${basename(base)}, is missing.*Put that set back`));
   });
 
   it('has a base that the NATS CLI restores, and increments that it does not', async () => {

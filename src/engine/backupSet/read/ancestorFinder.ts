@@ -76,7 +76,7 @@ export class AncestorFinder {
     const ancestors: ChainLink[] = [];
     for (let parent = increment?.parent; parent !== undefined;) {
       const point = ancestors.length < maxAncestors ? await this.findPoint(name, parent) : undefined;
-      if (point === undefined) throw this.createMissingParentError(name, parent);
+      if (point === undefined) throw createMissingParentError(name, parent, this.contextFolder);
       ancestors.unshift(point.link);
       parent = point.entry.increment?.parent;
     }
@@ -116,12 +116,16 @@ export class AncestorFinder {
     this.points.set(set, points);
     return points;
   }
+}
 
-  private createMissingParentError(stream: string, { started }: ParentReference): BackupError {
-    const text =
-      `The backup of stream ${stream} is an increment, and the backup set that it needs, ` +
-      `${formatSetFolderName(new Date(started))}, is missing from ${this.contextFolder} or has an unreadable manifest. ` +
-      'Put that set back, or use another backup.';
-    return new BackupError('archiveMismatch', text);
-  }
+export function createMissingParentError(
+  stream: string,
+  { started }: ParentReference,
+  contextFolder: string,
+): BackupError {
+  const text =
+    `The backup of stream ${stream} is an increment, and the backup set that it needs, ` +
+    `${formatSetFolderName(new Date(started))}, is missing from ${contextFolder} or has an unreadable manifest. ` +
+    'Put that set back, or use another backup.';
+  return new BackupError('archiveMismatch', text);
 }

@@ -195,7 +195,9 @@ export class BackupScheduler {
     const text =
       `Only the configuration of stream ${name} was saved, because nats-server ${this.run.api.rules.version} cannot ` +
       'snapshot memory streams. That requires version 2.15 or later.' +
-      (readerProblem === undefined ? '' : ` Reading it through a consumer was not possible either. ${readerProblem}`);
+      (readerProblem === undefined
+        ? ' With limits retention, --memory-streams or the option memoryStreams saves its messages too.'
+        : ` Reading it through a consumer was not possible either. ${readerProblem}`);
     this.run.emit({ kind: 'message', level: 'warning', text });
     const errors = mergeIntoErrorField([backup.result.error, { code: 'notSupported', message: text }]);
     return { ...backup, result: { ...createEmptyStreamResult(name), ...errors } };

@@ -74,7 +74,8 @@ export function describeFullBackups(streams: readonly StreamBackupResult[]): str
 function summarizeTotals(streams: readonly StreamBackupResult[]): string {
   const count = countOf(streams.length, 'stream');
   if (streams.every(({ outcome }) => outcome === 'configurationOnly')) return `Saved the configuration of ${count}`;
-  const sumOf = (field: 'messages' | 'bytes') => streams.reduce((sum, stream) => sum + stream[field], 0);
+  const sumOf = (field: 'messages' | 'bytes' | 'archiveBytes') =>
+    streams.reduce((sum, stream) => sum + stream[field], 0);
   const totals = `${countOf(sumOf('messages'), 'message')}, ${formatBytes(sumOf('bytes'))}`;
   const increments = streams.flatMap(({ increment }) => increment ?? []);
   if (increments.length === 0) return `Backed up and verified ${count} (${totals})`;
@@ -82,5 +83,5 @@ function summarizeTotals(streams: readonly StreamBackupResult[]): string {
     increments.reduce((sum, { messages }) => sum + messages, 0),
     'new message',
   );
-  return `Backed up and verified ${count} (${totals}; ${countOf(increments.length, 'increment')} with ${added})`;
+  return `Backed up and verified ${count} (${totals}; ${countOf(increments.length, 'increment')} with ${added}; wrote ${formatBytes(sumOf('archiveBytes'))})`;
 }

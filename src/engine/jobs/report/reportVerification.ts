@@ -11,8 +11,9 @@ export function reportVerification(result: VerifyResult): RunReport {
   const { whole, source, archives, problems, notBackedUp, gaps = [] } = result;
   const allProblems = [...archives.flatMap((archive) => archive.problems), ...problems];
   const faults = allProblems.filter(({ code }) => code !== 'cancelled');
+  // The message about another set of a chain names that set itself.
   const details = [
-    ...faults.map(({ file, message }) => (file === '.' ? message : `${file}: ${message}`)),
+    ...faults.map(({ file, message }) => (file === '.' || file.startsWith('..') ? message : `${file}: ${message}`)),
     ...notBackedUp.map((stream) => `${stream}: this stream was not backed up.`),
     ...gaps,
     ...archives.flatMap(({ notRestorable }) => notRestorable ?? []),

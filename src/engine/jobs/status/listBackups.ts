@@ -1,3 +1,4 @@
+import { formatSetFolderName } from '../../backupSet/layout/layout';
 import { formatScope } from '../../catalog/backupScope';
 import type { Catalog } from '../../catalog/catalog';
 import { readLocation, type UnreadableSet } from '../../catalog/readLocation';
@@ -24,6 +25,10 @@ export interface ListedSet {
   isEncrypted: boolean;
   /** Number of streams that were saved as increments. Absent if there are none. */
   increments?: number;
+  /** Present if an increment in another set needs this one. */
+  isNeeded?: true;
+  /** Original folder name of a set that its increments need, if one is missing. */
+  missingAncestor?: string;
   safety?: SafetyReason;
 }
 
@@ -73,7 +78,12 @@ export async function listBackups(
   const options = { signal, checksAllSets: true };
   const { contextFolder, catalog, unreadableSets } = await readLocation(location, context, options);
   const sets = catalog.input.sets.toSorted((a, b) => a.started - b.started);
-  const listing = { contextFolder, sets: sets.map((set) => toListedSet(catalog, set)), unreadableSets };
+  const needed = catalog.chains.findNeededSets(sets);
+  const listed = sets.map((set): ListedSet => ({
+    ...toListedSet(catalog, set),
+    ...(needed.has(set) && { isNeeded: true }),
+  }));
+  const listing = { contextFolder, sets: listed, unreadableSets };
   if (streams === undefined) return listing;
   const missing = new Set(catalog.listMissingStreams());
   const restorePoints = sets
@@ -88,12 +98,14 @@ export function toListedSet(catalog: Catalog, set: CatalogSet): ListedSet {
   const conditions = new Set(points.map((point) => conditionOf(catalog, point)));
   if (failures.size > 0 || mayLackStreams) conditions.add('incomplete');
   const increments = points.filter(({ parent }) => parent !== undefined).length;
+  const [missing] = points.flatMap((point) => catalog.chains.findMissingAncestor(point) ?? []);
   const worstFirst = ['damaged', 'future', 'unverified', 'incomplete'] as const;
   return {
     ...{ directory, started: new Date(started).toISOString() },
     condition: worstFirst.find((each) => conditions.has(each)) ?? 'good',
     isEncrypted: set.recipientsId !== undefined,
     ...(increments > 0 && { increments }),
+    ...(missing && { missingAncestor: formatSetFolderName(new Date(missing.started)) }),
     streams: points.length,
     messages: points.reduce((sum, { sample }) => sum + (sample?.messages ?? 0), 0),
     ...{ bytes, selection: formatScope(scope), ...(safety && { safety }) },

@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import type { ManifestStream, ParentReference } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { readListedStreams } from '../../../backupSet/read/readSet';
@@ -17,8 +17,6 @@ import { contextFolderOf, type StartedBackupRequest } from '../common/backupRequ
  * chains of different streams could overlap indefinitely, and prune could never remove a set.
  */
 const maxChainDepth = 30;
-
-const damageReason = 'The previous backup, or one that it needs, is damaged or missing.';
 
 /** A stream's latest restore point that was written with the incremental option. */
 export interface Predecessor {
@@ -51,7 +49,7 @@ export async function findPredecessors(
       // Damage to any stream counts, because a set is copied only together with the entire sets that it needs.
       const hasDamage = [set, ...catalog.chains.findNeededSets([set]).keys()].some((each) => damagedSets.has(each));
       for (const point of group) {
-        const obstacle = hasDamage ? damageReason : findObstacle(point, catalog, request);
+        const obstacle = hasDamage ? describeDamage(set) : findObstacle(point, catalog, request);
         if (obstacle !== undefined) found.set(point.stream, obstacle);
       }
       await readPredecessors(
@@ -63,7 +61,7 @@ export async function findPredecessors(
   } catch (error) {
     return () => `The earlier backups could not be read: ${messageOf(error)}`;
   }
-  return (stream) => found.get(stream) ?? 'This is its first backup with the incremental option in this location.';
+  return (stream) => found.get(stream) ?? 'There is no earlier backup with the incremental option to continue.';
 }
 
 async function readLatestChainPoints(
@@ -90,14 +88,18 @@ function findObstacle(
   { encryption, catalogReader }: StartedBackupRequest,
 ): string | undefined {
   const { chainDepth = 0, recipientsId } = point.set;
-  if (!catalog.isGood(point)) return damageReason;
+  if (!catalog.isGood(point)) return describeDamage(point.set);
   if (!point.isComplete) return 'The previous backup is incomplete.';
   if (recipientsId !== (encryption && recipientsIdOf({ format: 'age', recipients: [...encryption.recipients] })))
-    return 'The encryption keys have changed.';
+    return 'Encryption was turned on or off, or its keys have changed.';
   if (chainDepth >= maxChainDepth) return `The chain has reached ${maxChainDepth} increments.`;
   if ([point, ...catalog.chains.listAncestors(point)].some((each) => catalogReader.isModifiedSinceVerification(each)))
     return 'An earlier backup was modified or copied, and has not been verified since.';
   return undefined;
+}
+
+function describeDamage({ directory }: CatalogSet): string {
+  return `The previous backup, ${basename(directory)}, or one that it needs is damaged or missing.`;
 }
 
 async function readPredecessors(

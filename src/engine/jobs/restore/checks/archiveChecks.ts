@@ -31,7 +31,7 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
   }
   if (summary.format === 'v1' && config.storage === 'memory' && summary.lastSeq > 0n) {
     throw createRejection(
-      'restoring this archive to memory storage would produce an empty stream that reuses its sequences. Restore it with storage "file".',
+      'restoring this archive to memory storage would produce an empty stream that reuses its sequences. Restore it with storage "file", by overriding its configuration with {"storage": "file"}.',
     );
   }
   const missingSequences = Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages;

@@ -17,7 +17,7 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
       ? []
       : [
           'Messages that were overwritten, deleted or expired before the backup cannot come back from it, even if ' +
-            'they existed at the chosen point.',
+            'they existed at the chosen point. An earlier backup may have them.',
         ];
   if (rewritten.dropped === 0) return ['The filter drops no message of the backup.', ...limit];
   return [

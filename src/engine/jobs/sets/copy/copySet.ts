@@ -10,6 +10,7 @@ import type { Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { withReadLock } from '../../../backupSet/manifest/readLocks';
 import { assertNotDeleted } from '../../../backupSet/remote/remoteSetState';
+import { VerificationLog } from '../../../catalog/verificationLog';
 import { withFileErrors } from '../../../disk/fileError';
 import { ifExists } from '../../../disk/readJson';
 import { BackupError, toBackupError } from '../../../errors';
@@ -122,10 +123,21 @@ async function copy(
     return { ...buildResult(), wasAlreadyCopied: true };
   }
   await (isRemote(directory) ? copyIntoBucket : copyIntoFolder)(setCopy).catch(explainMissingFile);
+  await clearEarlierFailures(directory);
   emit({ kind: 'progress', progress: meter.end(name) });
   const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
   emit({ kind: 'message', level: 'info', text });
   return buildResult();
+}
+
+/** Clears the failed verifications of a removed set of the same name. A copy keeps file times, so they would still apply. */
+async function clearEarlierFailures(directory: string): Promise<void> {
+  const log = new VerificationLog();
+  const failures = await log.read(directory, 'failures');
+  await log.record(
+    directory,
+    failures.map(({ file }) => ({ file })),
+  );
 }
 
 /** Lists all files of a set, including those added after the backup, with the manifest last. */

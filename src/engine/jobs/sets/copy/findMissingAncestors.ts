@@ -3,6 +3,8 @@ import type { Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { AncestorFinder, listChainPoints } from '../../../backupSet/read/ancestorFinder';
 import { toFileProblem } from '../../../backupSet/layout/storedFiles';
+import { assessSet } from '../../../catalog/setHealth';
+import { VerificationLog } from '../../../catalog/verificationLog';
 import { BackupError } from '../../../errors';
 
 /**
@@ -38,9 +40,11 @@ export async function findMissingAncestors(set: string, manifest: Manifest, targ
   return missing;
 }
 
+/** Reads no archive, so it finds only the damage that shows in the files' sizes and times, or that a verification recorded. */
 async function assertUndamaged(copy: string): Promise<void> {
-  const [damage] = (await detectSetChanges(copy)).problems;
-  if (damage === undefined) return;
-  const text = `The backup was not copied, because its increments need ${copy}, which is damaged. ${damage.problem.message}`;
-  throw new BackupError('archiveMismatch', `${text} Remove that folder, then copy again.`, { cause: damage.problem });
+  const failures = await new VerificationLog().read(copy, 'failures');
+  const [problem] = [...assessSet(copy, await detectSetChanges(copy), failures).damage.values()].flat();
+  if (problem === undefined) return;
+  const text = `The backup was not copied, because its increments need ${copy}, which is damaged. ${problem}`;
+  throw new BackupError('archiveMismatch', `${text} Remove that folder, then copy again.`);
 }
