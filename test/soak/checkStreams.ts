@@ -81,7 +81,10 @@ function compareBucketKeys(
 /** Restores a stream with one replica, and returns the reason if that fails. */
 async function restoreWithEngine(url: string, source: string, name: string): Promise<string | undefined> {
   const request = restoreRequest(plainSettings(url), source, { streams: [name], overrides: { replicas: 1 } });
-  const [stream] = (await runRestore(request).finally(discardDownloads)).result.streams;
+  const { plan, result } = await runRestore(request);
+  // Concurrent scenarios still need their merged archives.
+  await discardDownloads(plan.downloads ?? []);
+  const [stream] = result.streams;
   return stream?.outcome === 'restored' ? undefined : `${stream?.outcome}: ${stream?.error?.message}`;
 }
 

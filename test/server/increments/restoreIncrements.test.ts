@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, DeliverPolicy, headers } from 'nats';
+import { discardDownloads } from '../../../src/engine/backupSet/remote/sharedDownloads';
 import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { useChain } from '../../support/engine/useChain';
 import { eventually } from '../../support/eventually';
@@ -28,6 +29,12 @@ eachServer('an incremental backup', (server, version) => {
       for await (const message of await consumer.fetch({ max_messages: count }))
         if (shouldAck(message.seq)) await message.ackAck();
     });
+
+  it('merges the chain again if the copy of its plan has been removed', async () => {
+    await backUp();
+    const [set, state] = [await addIncrement(), await observe()];
+    assert.deepEqual(await replaceFrom(set, 'LOG', {}, discardDownloads), state);
+  });
 
   it('restores every restore point of a chain with its messages, gaps and configuration', async () => {
     await backUp();

@@ -69,15 +69,18 @@ export function useChain(url: () => string) {
     (await finishRun(planRestore(restoreRequest(plainSettings(url()), source, extra), neverAborted))).result;
 
   /** Deletes a stream, restores it, and returns its new state. */
-  async function replaceFrom(source: string, name = 'LOG', extra: Partial<RestoreRequest> = {}) {
+  async function replaceFrom(
+    source: string,
+    name = 'LOG',
+    extra: Partial<RestoreRequest> = {},
+    afterPlan?: () => Promise<void>,
+  ) {
     await deleteStream(url(), name);
     const options = { streams: [name], ...extra };
     const base = restoreRequest(plainSettings(url()), source, options);
-    const run = restore(
-      { ...base, toolVersion: '0.0.0', safetyFolder: folder('safety') },
-      await plan(source, options),
-      neverAborted,
-    );
+    const planned = await plan(source, options);
+    await afterPlan?.();
+    const run = restore({ ...base, toolVersion: '0.0.0', safetyFolder: folder('safety') }, planned, neverAborted);
     const [result] = (await finishRun(run)).result.streams;
     assert.deepEqual([result?.outcome, result?.differences], ['restored', []], result?.error?.message);
     return await observe(name);
