@@ -108,9 +108,10 @@ function removeOwnFolders(): void {
 }
 
 async function removeAbandonedFolders(): Promise<void> {
-  for (const name of await readdir(tmpdir()).catch(() => [])) {
-    const path = join(tmpdir(), name);
-    if (!purposes.some((purpose) => isInTemporaryFolder(purpose, path)) || ownFolders.has(path)) continue;
+  const [folder, prefixes] = [tmpdir(), purposes.map(pathPrefixOf)];
+  for (const name of await readdir(folder).catch(() => [])) {
+    const path = join(folder, name);
+    if (!prefixes.some((prefix) => path.startsWith(prefix)) || ownFolders.has(path)) continue;
     // The folder can belong to another user.
     if (!(await isAbandoned(path).catch(() => false)) || (await mayOwnerBeSuspended(path).catch(() => true))) continue;
     await endOrphanedProcess(path);
