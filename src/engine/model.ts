@@ -202,6 +202,8 @@ export interface ArchiveSummary {
    * True if a block of a V1 archive skips sequences between records. Servers before 2.9.21 cannot read such a block.
    */
   hasGaps?: true;
+  /** Present if the server may have skipped a block of a V1 archive. */
+  blockGap?: BlockGap;
   /** Distribution of the messages. Present only if requested. */
   spread?: MessageDistribution;
   /** Positions in the sources from which the stream still holds a message. Collected for a restore. */
@@ -233,6 +235,18 @@ export interface ArchiveSummary {
   /** Size of the archive before S2 compression. */
   uncompressedBytes: number;
   archiveBytes: number;
+}
+
+/** Signs that a server skipped a message block while it wrote a V1 archive. */
+export interface BlockGap {
+  /** The last sequence of each block of the archive. */
+  blockEnds: bigint[];
+  /** The messages that `index.db` lists in blocks that the archive lacks. */
+  omitted?: { messages: number; firstSeq: bigint; lastSeq: bigint };
+  /** Number of the block that the server wrote twice. Such an archive does not pass a verification. */
+  repeatedBlock?: number;
+  /** Upper bound of the last block's first sequence. Present if there is no `index.db` to check the blocks against. */
+  lastBlockFirstSeq?: bigint;
 }
 
 /** Selects the messages of an archive that a restore keeps. A message must meet both conditions. */

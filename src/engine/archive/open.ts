@@ -5,7 +5,7 @@ import type { MessageObserver } from './bytes/messageObserver';
 import { SequenceRecorder } from './bytes/sequenceRecorder';
 import { NatsArchiveReader, natsArchiveMagic } from './v2/natsArchive';
 import { S2Decoder } from './s2/s2Stream';
-import { type ContentSummary, TarArchiveReader } from './v1/tarArchive';
+import { type ContentSummary, type TarOptions, TarArchiveReader } from './v1/tarArchive';
 
 /**
  * Verifies an archive as it streams through. All work happens synchronously in `write`, and memory use does not depend
@@ -40,7 +40,7 @@ export interface ArchiveVerifier {
   readonly uncompressedBytes: number;
 }
 
-export interface VerifierOptions {
+export interface VerifierOptions extends Pick<TarOptions, 'reportsRepeatedBlock'> {
   /**
    * Expected stream name, also used in error messages. A V1 archive contains the name, which must match; a V2 archive
    * does not.

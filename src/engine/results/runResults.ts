@@ -338,6 +338,8 @@ export interface VerifiedArchive {
   consumers: number;
   /** Reason why no server can restore the intact archive as is, and the workaround. Absent if it is restorable. */
   notRestorable?: string;
+  /** Sentence about the messages that the server skipped in its snapshot. Absent if none are known. */
+  omitted?: string;
   /**
    * Present if the archive is encrypted and there was no private key, so that only its size and SHA-256 were checked. The
    * statistics then come from the manifest.
@@ -357,7 +359,7 @@ export interface VerifyResult {
   /** Streams that were requested but, according to the manifest, not backed up. They do not count as problems. */
   notBackedUp: string[];
   /**
-   * Sentences that describe other omissions or possible omissions that the backup recorded. Absent if there are none.
+   * Sentences that describe other omissions or possible omissions of the backup. Absent if there are none.
    */
   gaps?: string[];
 }

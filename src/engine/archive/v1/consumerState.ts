@@ -43,13 +43,14 @@ export function readConsumerState(bytes: Uint8Array, entries?: ConsumerEntries):
   if (ackPending > 0) skipNumbers(1);
   const baseSeconds = reader.signed;
   for (let i = 0; i < ackPending; i++) {
-    const seq = ackFloor.stream + readNumber();
+    // The offset wraps if the server has moved the ack floor past the message.
+    const seq = BigInt.asUintN(64, ackFloor.stream + readNumber());
     const consumerSeq = version === 1 ? 0n : BigInt.asUintN(64, ackFloor.consumer + readNumber());
     skipNumbers(1);
     const seconds = version === 1 ? baseSeconds + reader.signed : baseSeconds - reader.signed;
     entries?.pending.push({ seq, consumerSeq, nanoseconds: BigInt.asIntN(64, seconds * second) });
     // The server keys pending messages by sequence, so duplicates would collapse into one.
-    if (seq >= flagBit || !pending.add(Number(seq >> 32n), Number(seq & 0xffff_ffffn))) {
+    if (seq === 0n || seq >= flagBit || !pending.add(Number(seq >> 32n), Number(seq & 0xffff_ffffn))) {
       throw archiveDamagedError(`pending sequence ${seq} is duplicated or out of range`);
     }
   }

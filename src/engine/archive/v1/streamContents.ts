@@ -2,10 +2,11 @@ import type { ArchiveSummary, Integer, StreamConfig } from '../../model';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import type { BlockIndex } from './blockIndex';
 import { countSequencesPerPart, type SequenceRange } from './countSequencesPerPart';
+import { findBlockGap } from './findBlockGap';
 import type { RecordTally, ScannedBlock } from './messageBlock';
 import { limits, requireWithinLimit } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
-import type { StreamIndex } from './streamIndex';
+import { countBlockMessages, type StreamIndex } from './streamIndex';
 import { countOf } from '../../util/countOf';
 import { formatNanosecondTime } from '../../util/serverTime';
 
@@ -22,6 +23,7 @@ export type MessageSummary = Pick<
   | 'exact'
   | 'hasTombstones'
   | 'hasGaps'
+  | 'blockGap'
   | 'firstTime'
   | 'lastTime'
   | 'spread'
@@ -51,6 +53,8 @@ export class StreamContents {
    * {@link summarize}.
    */
   restoredLastSeq = 0n;
+  /** Number of the block whose second copy was ignored. */
+  repeatedBlock: number | undefined;
 
   /** Checks whether block `index` has been added. */
   hasBlock(index: number): boolean {
@@ -96,8 +100,10 @@ export class StreamContents {
    */
   summarize(config: StreamConfig): MessageSummary {
     const { times, expiring, oddMessages, sources, hasGaps } = this.tally;
+    const blockGap = findBlockGap([...this.blocks.values()], this.streamIndex, this.repeatedBlock);
     const contents = {
       ...this.countMessages(config),
+      ...(blockGap === undefined ? {} : { blockGap }),
       ...(expiring === 0 ? {} : { expiring }),
       ...(oddMessages === 0 ? {} : { oddMessages }),
       ...(sources === undefined ? {} : { sources: sources.listPositions() }),
@@ -274,11 +280,6 @@ function checkBlockIndex(index: BlockIndex, block: ScannedBlock): void {
   if (index.bytes > BigInt(block.size)) {
     throw archiveDamagedError(`it has ${block.size} bytes, but its index lists ${index.bytes}`);
   }
-}
-
-function countBlockMessages(block: StreamIndex['blocks'][number]): bigint {
-  const sequenceSpan = block.lastSeq - block.firstSeq + 1n;
-  return sequenceSpan > block.deleted ? sequenceSpan - block.deleted : 0n;
 }
 
 function equalBytes(a: Uint8Array, b: Uint8Array): boolean {

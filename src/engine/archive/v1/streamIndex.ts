@@ -37,6 +37,11 @@ export interface IndexedBlock {
   deleted: bigint;
 }
 
+export function countBlockMessages(block: IndexedBlock): bigint {
+  const sequenceSpan = block.lastSeq - block.firstSeq + 1n;
+  return sequenceSpan > block.deleted ? sequenceSpan - block.deleted : 0n;
+}
+
 /** Parsed contents of `index.db`. */
 export interface StreamIndex {
   version: number;

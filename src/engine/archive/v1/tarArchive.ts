@@ -35,6 +35,9 @@ export type ContentSummary = Omit<ArchiveSummary, 'archiveBytes' | 'uncompressed
 /** Highest valid block number. The server stores block numbers in 32 bits. */
 const maxBlockNumber = 2 ** 32 - 1;
 
+/** Path of a block's file. It has no leading zeros: the server opens block 9 as `9.blk`, even if it found `09.blk`. */
+const blockFilePattern = /^msgs\/([1-9]\d{0,9})\.(blk|idx|fss)$/;
+
 interface ConsumerFiles {
   meta: MetaFile;
   position?: ConsumerPosition;
@@ -48,6 +51,15 @@ export interface CurrentChunk {
   readonly chunkStart: { readonly compressed: number; readonly plain: number };
   /** Offset of the end of the chunk in the archive. */
   readonly compressedBytes: number;
+}
+
+export interface TarOptions {
+  /** Expected stream name. Default: the name in the archive. */
+  stream?: string;
+  sent?: Partial<StreamConfig>;
+  observer?: MessageObserver | undefined;
+  /** Whether to report a block that appears twice in `blockGap` instead of as damage. Default: false. */
+  reportsRepeatedBlock?: boolean;
 }
 
 /** Verifies the tar inside a V1 archive, as written by servers up to 2.14. */
@@ -75,9 +87,8 @@ export class TarArchiveReader {
   private indexedBlock: number | undefined;
   private configurationBytes = 0;
 
-  /** @param options Verifier options. If they have no stream name, the name in the archive is used. */
   constructor(
-    private readonly options: { stream?: string; sent?: Partial<StreamConfig>; observer?: MessageObserver | undefined },
+    private readonly options: TarOptions,
     private readonly chunk: CurrentChunk,
   ) {
     const hashKeyOf = (json: JsonObject) => hashKeys.stream(streamFromMeta(json).config.name);
@@ -134,13 +145,21 @@ export class TarArchiveReader {
     // A server on Windows writes consumer paths with backslashes. Names cannot contain a backslash, so replacing them
     // is safe.
     const path = archivedPath.replaceAll('\\', '/');
-    if (this.paths.has(path)) throw archiveDamagedError(`${path} appears twice`);
+    if (this.paths.has(path)) return this.openRepeatedFile(path, size);
     this.paths.add(path);
     if (path.startsWith('obs/')) this.summarize();
     return withPathInErrors(
       path,
       prefixErrors(path, () => this.createFileSink(path, size)),
     );
+  }
+
+  private openRepeatedFile(path: string, size: number): FileSink {
+    const [, block] = blockFilePattern.exec(path) ?? [];
+    if (block === undefined || this.options.reportsRepeatedBlock !== true)
+      throw archiveDamagedError(`${path} appears twice`);
+    this.contents.repeatedBlock = Number(block);
+    return createDiscardingSink(size, Infinity);
   }
 
   private createFileSink(path: string, size: number): FileSink {
@@ -154,8 +173,7 @@ export class TarArchiveReader {
       case 'errors.txt':
         return createBufferingSink(size, limits.metadata, throwServerError);
     }
-    // Reject leading zeros: the server opens block 9 as `9.blk`, even if it found it as `09.blk`.
-    const [, number, kind] = /^msgs\/([1-9]\d{0,9})\.(blk|idx|fss)$/.exec(path) ?? [];
+    const [, number, kind] = blockFilePattern.exec(path) ?? [];
     if (number !== undefined && Number(number) <= maxBlockNumber)
       return this.openBlockFile(Number(number), kind!, size);
     const [, consumer, file] = /^obs\/([^/]+)\/(meta\.inf|meta\.sum|o\.dat)$/s.exec(path) ?? [];

@@ -1,7 +1,7 @@
 import { BackupError } from '../../errors';
-import type { JsonObject, StreamConfig } from '../../model';
+import type { JsonObject, StreamConfig, SequencePair } from '../../model';
 import { formatNanosecondTime } from '../../util/serverTime';
-import type { ArchivedConsumer, ConsumerState } from '../bytes/consumerState';
+import type { ArchivedConsumer, ConsumerState, PendingMessage } from '../bytes/consumerState';
 import { SequenceSet } from '../bytes/sequenceSet';
 import { SubjectCounts } from '../bytes/subjectCounts';
 import { splitIntoHalves } from '../bytes/uint64';
@@ -83,12 +83,13 @@ export class ContentTally {
   }
 
   private trimState(state: ConsumerState): ConsumerState {
-    const { delivered, ackFloor } = state;
+    const { delivered } = state;
     const isKept = ({ seq }: { seq: bigint }) =>
       this.sequences?.has(...splitIntoHalves(seq)) === true ||
       this.blocks.some(({ firstSeq, lastSeq }) => firstSeq <= seq && seq <= lastSeq);
-    // Server 2.15 rejects a V2 archive with a pending message outside this range.
-    const pending = state.pending.filter(({ seq }) => seq > ackFloor.stream && seq <= delivered.stream).filter(isKept);
+    // Server 2.15 rejects a V2 archive with a pending message outside the range from the ack floor to `delivered`.
+    const pending = state.pending.filter(({ seq }) => seq <= delivered.stream).filter(isKept);
+    const ackFloor = pending.reduce(lowerAckFloor, state.ackFloor);
     const redelivered = state.redelivered.filter(isKept);
     // The server advances the ack floor once no acknowledgments are pending.
     const isFullyAcknowledged = state.pending.length > 0 && pending.length + redelivered.length === 0;
@@ -99,4 +100,11 @@ export class ContentTally {
 /** Formats a timestamp without trailing zeros, as the server does, so that equal times produce equal strings. */
 function formatTime(nanoseconds: bigint): string {
   return formatNanosecondTime(nanoseconds).replace(/\.?0*Z$/, 'Z');
+}
+
+/** Returns an ack floor below a pending message. A purge by subject can make a server move its floor past one. */
+function lowerAckFloor(floor: SequencePair, { seq, consumerSeq }: PendingMessage): SequencePair {
+  if (seq > floor.stream) return floor;
+  const isConsumerSeqPassed = consumerSeq > 0n && consumerSeq <= floor.consumer;
+  return { consumer: isConsumerSeqPassed ? consumerSeq - 1n : floor.consumer, stream: seq - 1n };
 }

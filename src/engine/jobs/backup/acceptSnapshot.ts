@@ -13,7 +13,8 @@ import { compareWithServer } from './compareWithServer';
 import { completeSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
 import { describeLaggingConsumers, explainMissingMessages } from './completeness';
 import { describeComparison } from './describeComparison';
-import { offlineConsumersError, mergeIntoErrorField } from './common/incompleteBackup';
+import { invalidAckFloorError, offlineConsumersError, mergeIntoErrorField } from './common/incompleteBackup';
+import { findSkippedBlockError } from './skippedBlock';
 
 export interface AcceptSnapshotContext extends TailContext {
   set: BackupSetWriter;
@@ -65,7 +66,12 @@ export async function acceptSnapshot(
     ...buildNotRestorableField(name, summary),
     ...(compared.compared !== 'notCompared' && buildNotCheckedField(backup)),
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
-    ...mergeIntoErrorField([offlineConsumersError(name, offlineConsumers), tail.error]),
+    ...mergeIntoErrorField([
+      offlineConsumersError(name, offlineConsumers),
+      invalidAckFloorError(name, [...summary.consumers, ...missingConsumers], summary.firstSeq),
+      findSkippedBlockError(snapshot),
+      tail.error,
+    ]),
   };
   logSnapshotResult(context, result, snapshot.seconds);
   for (const text of describeLaggingConsumers(name, summary, backup.consumers ?? [])) context.log('warning', text);

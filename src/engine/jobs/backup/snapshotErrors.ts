@@ -18,12 +18,14 @@ export function isRetryableSnapshotError({ code, serverCode }: BackupError): boo
   return badArchiveErrorCodes.has(code) || (code === 'serverError' && serverCode === undefined);
 }
 
-/**
- * Returns whether a snapshot failed because a consumer did not respond. From 2.15 on, a clustered server aborts the
- * entire snapshot in that case, with an error that has no code.
- */
-export function isConsumerUnreachable({ message }: BackupError): boolean {
-  return message.includes('failed to get consumer state');
+/** Returns the problem of a single consumer that made a snapshot of server 2.15 or later fail, if that is the cause. */
+export function findConsumerProblem({ message }: BackupError): string | undefined {
+  // A clustered server aborts the entire snapshot, with an error that has no code.
+  if (message.includes('failed to get consumer state')) return 'is not responding';
+  // The server saves a consumer whose ack floor has passed a pending message, but cannot restore it.
+  if (/pending sequence \d+ in consumers\/.* is out of range/s.test(message))
+    return 'has a stored state that the server could not restore';
+  return undefined;
 }
 
 /** Returns whether the server rejected a snapshot because another one of the same stream is in progress. */

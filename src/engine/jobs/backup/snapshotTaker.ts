@@ -10,9 +10,10 @@ import { acceptSnapshot, type AcceptSnapshotContext } from './acceptSnapshot';
 import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
 import type { Snapshot } from './completeSnapshot';
 import type { DataBackupRun } from './common/dataBackupRun';
+import { retakeUntilNoBlockIsSkipped } from './skippedBlock';
 import {
   diagnoseSnapshotError,
-  isConsumerUnreachable,
+  findConsumerProblem,
   isRetryableSnapshotError,
   isSnapshotInProgress,
   mayRejectSnapshot,
@@ -63,7 +64,7 @@ export class SnapshotTaker {
 
   /**
    * Takes a snapshot and retries once after a transient failure, which is common for an active stream. If the retry
-   * fails because a consumer does not respond, takes a snapshot without consumers.
+   * fails because of a single consumer, takes a snapshot without consumers.
    */
   async take(backup: ListedStream): Promise<TakenSnapshot> {
     const name = backup.info.config.name;
@@ -82,10 +83,11 @@ export class SnapshotTaker {
     try {
       return await this.attemptSnapshot(backup, consumers);
     } catch (error) {
-      if (!consumers || !isConsumerUnreachable(toBackupError(error))) throw error;
+      const problem = consumers ? findConsumerProblem(toBackupError(error)) : undefined;
+      if (problem === undefined) throw error;
       this.context.log(
         'warning',
-        `A consumer of stream ${name} is not responding. Taking a snapshot without consumers instead.`,
+        `A consumer of stream ${name} ${problem}. Taking a snapshot without consumers instead.`,
       );
     }
     await this.run.set.discardStream(name);
@@ -102,11 +104,14 @@ export class SnapshotTaker {
     const name = backup.info.config.name;
     const transfer = (attempt: SnapshotAttempt) =>
       this.retryWhileBusy(name, () => this.transferSnapshot(backup.info, consumers, attempt));
-    const snapshot = await this.window.run(backup.info, transfer, async (text) => {
-      this.run.emit({ kind: 'message', level: 'info', text });
-      await this.run.set.discardStream(name);
-      await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
-    });
+    const discard = () => this.run.set.discardStream(name);
+    const takeSnapshot = () =>
+      this.window.run(backup.info, transfer, async (text) => {
+        this.run.emit({ kind: 'message', level: 'info', text });
+        await discard();
+        await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
+      });
+    const snapshot = await retakeUntilNoBlockIsSkipped(takeSnapshot, { ...this.context, discard });
     return { saved: await acceptSnapshot(this.context, backup, snapshot), isFlushed: snapshot.isFlushed };
   }
 

@@ -82,7 +82,9 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
   const notBackedUp = source.kind === 'set' ? findStreamsNotBackedUp(source) : [];
   if (notBackedUp.length > 0)
     emit({ kind: 'message', level: 'warning', text: describeIncompleteBackup(source, notBackedUp) });
-  const gaps = source.kind === 'set' ? describeBackupGaps(source) : [];
+  const recordedGaps = source.kind === 'set' ? describeBackupGaps(source) : [];
+  const omissions = archives.flatMap(({ omitted }) => omitted ?? []);
+  const gaps = [...recordedGaps, ...omissions.filter((text) => !recordedGaps.some((gap) => gap.includes(text)))];
   for (const text of gaps) emit({ kind: 'message', level: 'warning', text });
   const isIntact = allProblems.length === 0;
   const result = {

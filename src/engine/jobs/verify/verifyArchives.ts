@@ -14,6 +14,7 @@ import {
   checkMalformedMessages,
   describeEntireStream,
 } from './compareArchive';
+import { describeOmittedBlock } from '../run/describeOmittedBlock';
 import { buildNotRestorableField } from '../run/notRestorable';
 import { toVerifyProblem } from '../run/toVerifyProblem';
 import { chainBytesOf } from '../run/remoteArchive';
@@ -97,7 +98,14 @@ class ArchivesVerifier {
       const consumers = summary.consumers.length;
       if (problems.length === 0) this.reportIntact(stream, summary);
       const statistics = { format: summary.format, messages, bytes, firstSeq, lastSeq, consumers };
-      return { ...base, ...statistics, ...buildNotRestorableField(stream.name, summary), problems };
+      const omitted = describeOmittedBlock(stream.name, archive);
+      return {
+        ...base,
+        ...statistics,
+        ...buildNotRestorableField(stream.name, summary),
+        ...(omitted && { omitted }),
+        problems,
+      };
     } catch (thrown) {
       const error = isCancelled(thrown) ? verificationCanceledError(stream.name) : toBackupError(thrown);
       if (error.code === 'changedMeanwhile') throw error;

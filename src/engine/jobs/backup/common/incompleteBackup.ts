@@ -1,4 +1,5 @@
 import type { PlainError } from '../../../errors';
+import type { ConsumerSnapshot } from '../../../model';
 import { joinNames } from '../../../util/joinNames';
 
 /**
@@ -11,6 +12,29 @@ export function offlineConsumersError(stream: string, consumers: readonly string
     `The backup of stream ${stream} is missing ${noun} ${joinNames(consumers)}, because ${pronoun} did not respond. ` +
     `Start the offline servers, or delete the ${noun} if those servers are lost, then back up again.`;
   return { code: 'timeout', message };
+}
+
+/**
+ * Returns the error for a backup whose consumers would skip unacknowledged messages, or undefined if none would. A purge
+ * by subject can move an ack floor past such messages (measured on 2.14.9 and 2.15.2).
+ *
+ * @param firstSeq The backup's first sequence. Pending messages below it no longer exist.
+ */
+export function invalidAckFloorError(
+  stream: string,
+  consumers: readonly ConsumerSnapshot[],
+  firstSeq: bigint,
+): PlainError | undefined {
+  const hasPassedPending = ({ position: { delivered, ackFloor, ackPending } }: ConsumerSnapshot) =>
+    ackFloor.stream >= firstSeq &&
+    ackPending >
+      Math.max(0, Number(delivered.stream - ackFloor.stream), Number(delivered.consumer - ackFloor.consumer));
+  const names = consumers.filter(hasPassedPending).map(({ name }) => name);
+  if (names.length === 0) return undefined;
+  const message =
+    `A restore of stream ${stream} would not redeliver all unacknowledged messages to ${joinNames(names)}, because ` +
+    'the server has moved the ack floor past them. Back up again after acknowledging them or deleting the consumer.';
+  return { code: 'serverError', message };
 }
 
 /**

@@ -18,6 +18,7 @@ import { buildNotRestorableField } from '../../run/notRestorable';
 import { createEmptyStreamResult, getDurableConsumerConfigs } from '../common/backupStreams';
 import type { ListedStream, StreamBackup } from '../common/buildBackupManifest';
 import type { DataBackupRun } from '../common/dataBackupRun';
+import { invalidAckFloorError, mergeIntoErrorField } from '../common/incompleteBackup';
 import { unlistedConsumersReason } from './planIncrement';
 import { toArchivedConsumer } from './toArchivedConsumer';
 
@@ -111,11 +112,12 @@ function acceptArchive(
     ...(rolledBack.length > 0 && { rolledBackConsumers: rolledBack.map((consumer) => consumer.name) }),
     ...buildNotRestorableField(name, { ...summary, format }),
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
+    ...mergeIntoErrorField([invalidAckFloorError(name, backup.consumers ?? [], firstSeq)]),
   };
   const content = parent === undefined ? countOf(messages, 'message') : countOf(summary.messages, 'new message');
   const text = `Saved ${content} of stream "${name}" in ${formatBytes(archiveBytes)}; state at ${takenAt}`;
   emit({ kind: 'message', level: 'info', text });
-  for (const warning of [result.notRestorable, describeRolledBackConsumers(result)])
+  for (const warning of [result.notRestorable, describeRolledBackConsumers(result), result.error?.message])
     if (warning !== undefined) emit({ kind: 'message', level: 'warning', text: warning });
   return {
     ...{ ...backup, result, summary: { firstSeq, lastSeq, consumers } },

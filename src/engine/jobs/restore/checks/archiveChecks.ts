@@ -38,7 +38,7 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
   if (config.storage === 'memory' && summary.messages > 0 && missingSequences > maxMissingSequences) {
     throw createRejection(
       `it has gaps totaling ${countOf(missingSequences, 'sequence')} after its first message. With memory storage, the server ` +
-        'tracks each one and would be blocked for hours. Restore it with storage "file".',
+        'tracks each one and would be blocked for ten minutes or more. Restore it with storage "file".',
     );
   }
 }

@@ -9,6 +9,7 @@ import {
 import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
 import { checkMaxAge } from './checkMaxAge';
 import { describeMalformedMessages } from '../../verify/compareArchive';
+import { describeOmittedBlock } from '../../run/describeOmittedBlock';
 import { checkArchive, buildReappearingMessageWarnings } from './archiveChecks';
 import { checkConfiguration } from './checkConfiguration';
 import { checkMessageIds } from './checkMessageIds';
@@ -47,11 +48,13 @@ export async function checkAgainstServer(
   if (summary.messages > 0) checkMaxAge(config, state, server.now);
   const limitedArchive = { summary, sent: config, now: server.now.getTime(), rules: server.rules };
   const limitWarnings = describeLimitRemovals(limitedArchive);
+  const omitted = describeOmittedBlock(summary.stream ?? config.name, summary);
   const warnings = [
     ...configWarnings,
     ...checkPlacement(config, server),
     ...describeDeliveriesToStreams(config, consumers, server),
     ...checkMessageIds(config, summary, server),
+    ...(omitted === undefined ? [] : [omitted]),
     ...buildReappearingMessageWarnings(config, summary, server.rules),
     ...buildStateMismatchWarnings(summary, state, predictLimitRemovals(limitedArchive)),
     ...(summary.oddMessages === undefined ? [] : [`The archive ${describeMalformedMessages(summary.oddMessages)}`]),

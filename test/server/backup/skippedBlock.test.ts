@@ -1,0 +1,128 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import type { JetStreamManager, NatsConnection } from 'nats';
+import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { reportVerification } from '../../../src/engine/jobs/report/reportVerification';
+import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { useTempDir } from '../../support/disk/tempDir';
+import {
+  backupRequest,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+  workerFile,
+} from '../../support/engine/engineRun';
+import { withNatsServer } from '../../support/servers/natsServer';
+import { startRelay } from '../../support/servers/relay';
+import { withClient } from '../../support/streams/sampleStreams';
+
+/** Number of messages of 100 kB that fill one block of 8 MiB. */
+const messagesPerBlock = 83;
+
+describe('a snapshot during which the server removes a block', () => {
+  const folder = useTempDir();
+  const body = randomBytes(100_000);
+
+  async function publishBlock(nc: NatsConnection, block: number) {
+    const js = nc.jetstream();
+    await Promise.all(Array.from({ length: messagesPerBlock }, () => js.publish(`s.${block}`, body)));
+  }
+
+  /**
+   * Backs up a stream of nine blocks, each with its own subject. Calls `disturb` in each snapshot while the server is
+   * sending the first block. Returns the result, and the live and restored message counts by subject.
+   */
+  async function backUp(version: string, disturb: (changes: Changes, snapshot: number) => Promise<void>) {
+    return await withNatsServer({ version }, ({ url }) =>
+      withClient(url, async (nc, jsm) => {
+        await jsm.streams.add({ name: 'S', subjects: ['s.*'] });
+        let [oldest, newest, snapshots] = [0, 0, 0];
+        const changes = {
+          addBlock: () => publishBlock(nc, ++newest),
+          removeBlock: async () => void (await jsm.streams.purge('S', { filter: `s.${++oldest}` })),
+        };
+        while (newest < 9) await changes.addBlock();
+        let isAnnounced = false;
+        const hold = (bytes: Buffer) => {
+          isAnnounced ||= bytes.includes('stream_snapshot_response');
+          if (!isAnnounced || !bytes.includes('S2sTwO')) return undefined;
+          isAnnounced = false;
+          return disturb(changes, ++snapshots);
+        };
+        const relay = await startRelay({ target: new URL(url).host, hold });
+        const request = backupRequest(plainSettings(relay.url), folder(), { windowSize: 1024 * 1024 });
+        const { result } = await runBackup(request).finally(() => relay.cut());
+        const live = await countBySubject(jsm);
+        if (result.directory === undefined || result.streams[0]?.outcome !== 'backedUp') return { result, snapshots };
+        await jsm.streams.delete('S');
+        await runRestore(restoreRequest(plainSettings(url), result.directory));
+        return { result, snapshots, live, restored: await countBySubject(jsm) };
+      }),
+    );
+  }
+
+  for (const version of ['2.9.10', '2.14.9']) {
+    it(`is taken again on ${version} if a new block hides the skipped one`, async () => {
+      const { result, snapshots, live, restored } = await backUp(version, async (changes, snapshot) => {
+        if (snapshot > 1) return;
+        await changes.addBlock();
+        await changes.removeBlock();
+      });
+      assert.deepEqual([reportBackup(result).status, snapshots, restored], ['ok', 2, live]);
+    });
+
+    it(`is taken again on ${version} if the last block appears twice @full`, async () => {
+      const { result, snapshots, live, restored } = await backUp(version, async (changes, snapshot) => {
+        if (snapshot <= 2) await changes.removeBlock();
+      });
+      assert.deepEqual([reportBackup(result).status, snapshots, restored], ['ok', 3, live]);
+    });
+  }
+
+  it('makes the backup incomplete if every attempt lacks a block @full', async () => {
+    const { result, snapshots } = await backUp('2.14.9', async (changes) => {
+      await changes.addBlock();
+      await changes.removeBlock();
+      // This gives the server's list of blocks spare capacity again.
+      await changes.addBlock();
+    });
+    const { status, details } = reportBackup(result);
+    assert.deepEqual([status, snapshots], ['incomplete', 4]);
+    const omission = /missing 83 messages with sequences from \d+ to \d+/;
+    assert.match(details.join(' '), omission);
+
+    // A folder without the manifest is what the NATS CLI would have written.
+    const source = folder('plain');
+    cpSync(join(result.directory ?? '', 'data', 'S'), source, { recursive: true });
+    const verification = verifyBackup({ source, parallel: 1, workerFile }, new AbortController().signal);
+    const report = reportVerification((await finishRun(verification)).result);
+    assert.equal(report.status, 'incomplete');
+    assert.match(report.details.join(' '), omission);
+    const { plan } = await withNatsServer({ version: '2.14.9' }, ({ url }) =>
+      runRestore(restoreRequest(plainSettings(url), source)),
+    );
+    assert.match(plan.streams[0]?.warnings.join(' ') ?? '', omission);
+  });
+
+  it('fails if the last block appears twice in every attempt @full', async () => {
+    const { result } = await backUp('2.14.9', async (changes, snapshot) => {
+      await changes.removeBlock();
+      if (snapshot < 4) await changes.addBlock();
+    });
+    const [stream] = result.streams;
+    assert.deepEqual([stream?.outcome, stream?.error?.code], ['failed', 'changedMeanwhile']);
+  });
+});
+
+interface Changes {
+  addBlock: () => Promise<void>;
+  removeBlock: () => Promise<void>;
+}
+
+async function countBySubject(jsm: JetStreamManager) {
+  return (await jsm.streams.info('S', { subjects_filter: '>' })).state.subjects;
+}
