@@ -34,6 +34,9 @@ export async function writeStreamArchive(
   const last = lastMessageOf(moment.state);
   const ahead = consumers.find(({ state: { delivered } }) => delivered.consumer > 0n && delivered.stream > last.seq);
   if (ahead !== undefined) throw new Declined(`Consumer ${ahead.name} is ahead of the stream.`);
+  // The byte count of server 2.9.10 can wrap below zero after purges. An increment has no other source for it.
+  if (parent !== undefined && !Number.isSafeInteger(moment.state.bytes))
+    throw new Declined('The server reports an invalid size for the stream.');
   const verifier = createArchiveVerifier({ stream, recordsSequences: task.recordsSequences });
   const file = await openArchiveFile(folder, { key: await createKeyForFile(task.encryption), shouldFlush: false });
   try {
