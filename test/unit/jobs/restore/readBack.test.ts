@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { compareConsumerStart } from '../../../../src/engine/jobs/restore/upload/compareConsumers';
-import type { ConsumerInfo } from '../../../../src/engine/model';
+import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import { compareConsumers, compareConsumerStart } from '../../../../src/engine/jobs/restore/upload/compareConsumers';
+import type { ConsumerInfo, StreamInfo } from '../../../../src/engine/model';
 
 describe('compareStart for a recreated consumer with a filter and start sequence 200', () => {
   const consumerAt = (consumer: bigint, stream: bigint) =>
@@ -21,5 +22,30 @@ describe('compareStart for a recreated consumer with a filter and start sequence
 
   it('reports a difference at the configured start if the consumer had acknowledged messages', () => {
     assert.ok(hasDifference(consumerAt(3n, 213n), 199n));
+  });
+});
+
+describe('compareConsumers for a consumer that was saved with an unset ack floor', () => {
+  const consumerWith = (ackFloor: bigint, ackPending: number) =>
+    ({
+      name: 'C',
+      config: { durable_name: 'C', deliver_policy: 'new' },
+      position: { delivered: { consumer: 0n, stream: 13n }, ackFloor: { consumer: 0n, stream: ackFloor }, ackPending },
+    }) as unknown as ConsumerInfo;
+  const countDifferences = (saved: ConsumerInfo, live: ConsumerInfo) =>
+    compareConsumers(
+      { messages: 13, bytes: 0, firstSeq: '1', lastSeq: '13', consumers: 1 },
+      { source: { missingConsumers: [] }, summary: { consumers: [saved], lastSeq: 13n } } as unknown as PlannedUpload,
+      { state: { firstSeq: 1n }, config: {} } as StreamInfo,
+      [live],
+      0,
+    ).differences.length;
+
+  it('accepts an ack floor at its position if no message is pending', () => {
+    assert.equal(countDifferences(consumerWith(0n, 0), consumerWith(13n, 0)), 0);
+  });
+
+  it('reports an ack floor that has passed a pending message', () => {
+    assert.equal(countDifferences(consumerWith(0n, 1), consumerWith(13n, 1)), 1);
   });
 });

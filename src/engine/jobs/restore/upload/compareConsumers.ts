@@ -104,6 +104,10 @@ function explainPositionChange(
   if (isReset && saved.ackFloor.stream < firstSeq - 1n) {
     return 'its ack floor was before the first message, so the server restarted it from that message';
   }
+  // Server 2.15.2 does this when it loads a consumer of 2.9.10 whose ack floor was never set.
+  const isFloorRaised = isSamePair(live.ackFloor, { ...saved.ackFloor, stream: saved.delivered.stream });
+  if (isFloorRaised && isSamePair(live.delivered, saved.delivered) && saved.ackPending + live.ackPending === 0)
+    return 'it has no pending messages, so the server moved its ack floor to its position';
   const isSameDelivered = live.delivered.consumer === saved.delivered.consumer;
   const hasMorePending = live.ackFloor.consumer < saved.ackFloor.consumer || live.ackPending > saved.ackPending;
   if (!isSameDelivered || hasMorePending) return undefined;
@@ -151,6 +155,10 @@ export function compareConsumerStart(
     normalize(resumeAfterSequence(saved)),
     normalize(delivered.stream),
   );
+}
+
+function isSamePair(a: SequencePair, b: SequencePair): boolean {
+  return a.consumer === b.consumer && a.stream === b.stream;
 }
 
 function formatSequencePair(position: SequencePair): string {
