@@ -36,12 +36,23 @@ export function checkModelBackup(backedUp: StreamBackupStates): string[] {
 }
 
 /** Returns the ways in which a restored stream differs from the backed-up one: extra, missing or changed data. */
-export function findRestoreDifferences(backedUp: StreamBackupStates, restored: ObservedStream): string[] {
+export function findRestoreDifferences(backedUp: StreamBackupStates, observed: ObservedStream): string[] {
+  const restored = withoutNewMarkers(observed, backedUp.after.at);
   return [
     ...compareSequences(backedUp, restored),
     ...compareMessages(backedUp, restored),
     ...compareConsumers(backedUp, restored),
   ];
+}
+
+/** Removes the delete markers that the restored stream has added for messages that expired after the backup. */
+function withoutNewMarkers(stream: ObservedStream, backupEnd: number): ObservedStream {
+  const isNewMarker = ({ time, hdrs = '' }: ObservedMessage) =>
+    Date.parse(time) > backupEnd && Buffer.from(hdrs, 'base64').includes('Nats-Marker-Reason: MaxAge');
+  const [first] = [...stream.messages.values()].filter(isNewMarker);
+  if (first === undefined) return stream;
+  const messages = new Map([...stream.messages].filter(([, message]) => !isNewMarker(message)));
+  return { ...stream, messages, lastSeq: first.seq - 1 };
 }
 
 function compareSequences({ before, after }: StreamBackupStates, restored: ObservedStream): string[] {
@@ -81,7 +92,9 @@ function compareConsumers(backedUp: StreamBackupStates, restored: ObservedStream
     if (result.rolledBackConsumers?.includes(name)) return checkRolledBackPosition(original, actual, restored);
     if (wasResetToFirstMessage(original, actual, restored)) return [];
     const [saved, found] = [normalizePositions(original, restored), normalizePositions(actual, restored)];
-    const expected = isFiltered ? allowFilterEffects(saved, found) : saved;
+    const removed = countRemovedDeliveries(original, restored);
+    const hasLostPending = removed > 0 && saved.num_ack_pending - found.num_ack_pending <= removed;
+    const expected = isFiltered || hasLostPending ? allowRemovedMessages(saved, found, isFiltered) : saved;
     // The original server's count can include removed messages, so the true count is always acceptable.
     const undelivered = findMatchingMessages(found, restored).filter(({ seq }) => seq > found.delivered.stream_seq);
     if (found.num_pending === undelivered.length) expected.num_pending = undelivered.length;
@@ -90,19 +103,33 @@ function compareConsumers(backedUp: StreamBackupStates, restored: ObservedStream
   });
 }
 
+/** Returns how many of the messages that a consumer may still list as pending no longer exist. */
+function countRemovedDeliveries(consumer: ObservedConsumer, stream: ObservedStream): number {
+  if (consumer.num_ack_pending === 0) return 0;
+  const [floor, delivered] = [consumer.ack_floor.stream_seq, consumer.delivered.stream_seq];
+  const existing = [...stream.messages.keys()].filter((seq) => seq > floor && seq <= delivered);
+  return delivered - floor - existing.length;
+}
+
 /**
- * Returns the expected state of a consumer after a filtered restore. Dropped messages can lower its counts and raise
- * its ack floor, but the opposite is a fault, and so is any change to the last delivered message.
+ * Returns the expected state of a consumer whose pending messages may have been deleted or filtered out. That can lower
+ * its counts and raise its ack floor, but the opposite is a fault, and so is any change to the last delivered message.
  */
-function allowFilterEffects(saved: ObservedConsumer, actual: ObservedConsumer): ObservedConsumer {
+function allowRemovedMessages(
+  saved: ObservedConsumer,
+  actual: ObservedConsumer,
+  isFiltered: boolean,
+): ObservedConsumer {
   const pickLower = (field: 'num_ack_pending' | 'num_redelivered' | 'num_pending') =>
     Math.min(saved[field], actual[field]);
+  const isFloorRaised = actual.ack_floor.stream_seq > saved.ack_floor.stream_seq;
+  const mayRaiseFloor = isFiltered || actual.num_ack_pending < saved.num_ack_pending;
   return {
     ...saved,
-    ack_floor: actual.ack_floor.stream_seq > saved.ack_floor.stream_seq ? actual.ack_floor : saved.ack_floor,
+    ack_floor: isFloorRaised && mayRaiseFloor ? actual.ack_floor : saved.ack_floor,
     num_ack_pending: pickLower('num_ack_pending'),
     num_redelivered: pickLower('num_redelivered'),
-    num_pending: pickLower('num_pending'),
+    num_pending: isFiltered ? pickLower('num_pending') : saved.num_pending,
   };
 }
 

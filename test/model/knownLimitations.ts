@@ -58,10 +58,26 @@ const limitations: readonly Limitation[] = [
   {
     name: '2.9 ignores filter_subjects, as the plan warns',
     matches: (difference, { target, backedUp, planned }) => {
-      const [, name = ''] = /^consumer (\S+): /.exec(difference) ?? [];
+      const [, name = ''] = /^consumer (\w+)/.exec(difference) ?? [];
       const hadFilters = backedUp.before.consumers.get(name)?.config['filter_subjects'] !== undefined;
-      const isWarned = planned?.warnings.some((text) => text.includes(name) && text.includes('filter_subjects'));
+      const isWarned = planned?.warnings.some((text) => text.includes('filter_subjects'));
       return target?.version === '2.9.10' && hadFilters && isWarned === true;
+    },
+  },
+  {
+    name: 'a V2 archive has no position beyond the last message, and 2.9 does not return to the configured start',
+    matches: (difference, { target, backedUp: { before, result } }) => {
+      const [, name = ''] = /^consumer (\S+): (delivered|ack_floor) is [^;]*$/.exec(difference) ?? [];
+      const startSeq = Number(before.consumers.get(name)?.config['opt_start_seq'] ?? 0);
+      return target?.version === '2.9.10' && result.format === 'v2' && startSeq > before.lastSeq + 1;
+    },
+  },
+  {
+    name: 'a purge by subject can move an ack floor past pending messages, which makes the backup incomplete',
+    matches: (difference, { backedUp: { result } }) => {
+      const [, name = ''] = /^consumer (\w+)/.exec(difference) ?? [];
+      const isReported = new RegExp(`unacknowledged messages to .*\\b${name}\\b`).test(result.error?.message ?? '');
+      return name !== '' && isReported && !difference.includes('config is');
     },
   },
   {
@@ -86,18 +102,42 @@ const limitations: readonly Limitation[] = [
       (reported === undefined || reported.explained.some((each) => each.what === 'lastSeq')),
   },
   {
-    name: '2.9 miscounts deletes after some purges, so removed messages reappear, which is reported',
-    matches: (difference, { origin, backedUp: { result } }) =>
+    name: 'removed messages reappear if 2.9 miscounts its deletes or a V1 index is outdated, which is reported',
+    matches: (difference, { origin, backedUp: { result, inUse } }) =>
       /^(backup is |message \d+ did not exist|consumer \S+: num_pending|restore is reported as equal)/.test(
         difference,
       ) &&
-      isServer29(origin) &&
+      (isServer29(origin) || (inUse && result.format === 'v1')) &&
       result.differsBecause?.endsWith('the server did not record which') === true,
   },
   {
+    name: '2.9 can report another message count than it has, which fails the backup',
+    matches: (difference, { origin, backedUp: { before, after } }) =>
+      /^backup failed: .* does not match the state that the server reported/.test(difference) &&
+      isServer29(origin) &&
+      (before.isMiscounted === true || after.isMiscounted === true),
+  },
+  {
+    name: 'a 2.9 snapshot has the stored acknowledgments of a consumer, which can differ from the reported ones',
+    matches: (difference, { origin, backedUp: { result } }) =>
+      /^consumer \S+: (ack_floor|num_ack_pending|num_redelivered) is [^;]*$/.test(difference) &&
+      isServer29(origin) &&
+      result.chunks > 0,
+  },
+  {
+    name: 'messages that reappear from a 2.9 snapshot can push others over a limit, as the plan warns',
+    matches: (difference, { origin, backedUp: { result }, planned }) =>
+      /^message \d+ is missing/.test(difference) &&
+      isServer29(origin) &&
+      result.differsBecause?.endsWith('the server did not record which') === true &&
+      planned?.trimmed === true,
+  },
+  {
     name: 'a limit that was added later can remove more messages during a restore, as the plan warns',
-    matches: (difference, { backedUp: { before }, planned, restored }) => {
-      const overLimit = [...before.messages.keys()].filter((seq) => isOverLimit(seq, before));
+    matches: (difference, { backedUp: { before, after }, planned, restored }) => {
+      const overLimit = [...before.messages.keys()].filter(
+        (seq) => isOverLimit(seq, before) || isOverLimit(seq, after),
+      );
       const wasTrimmed = overLimit.some((seq) => restored?.messages.has(seq) === false);
       // Trimming also reduces the pending and ack-pending counts of consumers.
       const isConsumer = /^consumer \S+: /.test(difference) && !difference.includes('config is') && wasTrimmed;
