@@ -82,7 +82,7 @@ export const flags = {
   existing: text('mode', 'For an existing stream: fail (default), skip, update or replace'),
   'assume-lost': list('stream', 'Replace this unresponsive stream without a safety backup'),
   'from-mirror': text('mirror', "Replace this mirror's lost origin with a copy of the mirror"),
-  resolve: text('action', 'Instead of restoring, finish or roll-back the interrupted replaces'),
+  resolve: text('action', 'Instead of restoring, finish or roll-back interrupted replaces and deletions'),
   'rename-to': text('name', 'Restore one stream under this name'),
   until: text('point', 'Restore messages up to this sequence or time, inclusive'),
   subject: list('subject', 'Restore only messages on this subject; * and > are wildcards'),

@@ -144,7 +144,7 @@ export { exitCodes, reportError, type RunReport, type RunStatus } from './jobs/r
 export { reportBackup } from './jobs/report/reportBackup';
 export { describePlannedChanges, reportApply, reportExport } from './jobs/report/reportConfiguration';
 export { reportDrift } from './jobs/report/reportDrift';
-export { reportEntryError } from './jobs/report/reportEntry';
+export { reportReadError } from './jobs/report/reportReadError';
 export {
   describePruneExtent,
   describePrunePlan,

@@ -1,5 +1,13 @@
 import { dirname } from 'node:path';
-import { contextFolderName, copySet, copyStandaloneSet, forwardRunEvents } from '../../engine';
+import {
+  contextFolderName,
+  copySet,
+  copyStandaloneSet,
+  forwardRunEvents,
+  reportReadError,
+  toPlainError,
+  type CopyBackupResult,
+} from '../../engine';
 import { countOf, formatBytes, joinPath } from '../../engine/helpers';
 import { workerFile } from '../installation';
 import { loadKeys } from '../loadKeys';
@@ -16,7 +24,14 @@ export async function runCopy(invocation: Invocation, signal: AbortSignal): Prom
     throw usageError('The copy command uses --identity only with --full.');
   if (flags.full === true) await loadKeys(invocation);
   const run = flags.full === true ? copyStandaloneSet(request, signal) : copySet(request, signal);
-  const result = await forwardRunEvents(run, createEventLogger(invocation));
+  try {
+    return reportCopy(await forwardRunEvents(run, createEventLogger(invocation)));
+  } catch (error) {
+    return { ...reportReadError(error), error: toPlainError(error) };
+  }
+}
+
+function reportCopy(result: CopyBackupResult): Outcome {
   const action = result.wasAlreadyCopied ? 'The copy already exists. Verified' : 'Copied and verified';
   const summary = `${action} ${countOf(result.files, 'file')} (${formatBytes(result.bytes)}): ${result.directory}`;
   return {

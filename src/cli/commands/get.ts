@@ -3,7 +3,7 @@ import {
   BucketClient,
   findBucketByName,
   forwardRunEvents,
-  reportEntryError,
+  reportReadError,
   toBackupError,
   toPlainError,
   type BackedUpBucket,
@@ -46,7 +46,7 @@ export async function runGet(invocation: Invocation, signal: AbortSignal): Promi
     await (process.stdout.isTTY && flags.output === undefined ? printText(lookup) : pipeValue(lookup));
     return { status: 'ok', details: [], summary: '', result: {}, isPrinted: true };
   } catch (error) {
-    return { ...reportEntryError(error), error: toPlainError(error) };
+    return { ...reportReadError(error), error: toPlainError(error) };
   } finally {
     await client.dispose();
   }

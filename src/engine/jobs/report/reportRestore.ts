@@ -1,4 +1,5 @@
-import type { ErrorCode, PlainError } from '../../errors';
+import { isDamageCode } from '../../catalog/verificationLog';
+import type { PlainError } from '../../errors';
 import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
@@ -8,8 +9,6 @@ import { describeLeftBehind } from '../restore/upload/cleanUpFailedRestore';
 import { describeKnownServer } from '../run/knownServer';
 import type { RunReport, RunStatus } from './report';
 import { describePlannedChanges } from './reportConfiguration';
-
-const damageCodes: readonly ErrorCode[] = ['archiveDamaged', 'archiveTruncated', 'archiveMismatch'];
 
 /** Returns the lines of a restore plan: one for each stream, followed by its warnings. */
 export function describeRestorePlan({ context, server, streams, caution, configuration }: RestorePlan): string[] {
@@ -55,7 +54,7 @@ export function statusOfRestorePlan({ streams }: RestorePlan): RunStatus {
 }
 
 function statusOfErrors(errors: readonly PlainError[], hasOtherStreams: boolean): RunStatus {
-  if (errors.some(({ code }) => damageCodes.includes(code))) return 'damaged';
+  if (errors.some(({ code }) => isDamageCode(code))) return 'damaged';
   return !hasOtherStreams ? 'failed' : errors.length > 0 ? 'incomplete' : 'ok';
 }
 
