@@ -204,6 +204,8 @@ export interface ArchiveSummary {
   hasGaps?: true;
   /** Present if the server may have skipped a block of a V1 archive. */
   blockGap?: BlockGap;
+  /** Consumers of a V1 archive whose ack floor has passed a pending message that exists. Absent if there are none. */
+  consumersPastPending?: string[];
   /** Distribution of the messages. Present only if requested. */
   spread?: MessageDistribution;
   /** Positions in the sources from which the stream still holds a message. Collected for a restore. */

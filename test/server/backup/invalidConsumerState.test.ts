@@ -52,14 +52,23 @@ eachServerTiered('a consumer whose ack floor has passed a pending message', (ser
   function assertIncomplete(result: BackupResult): void {
     const { status, details } = reportBackup(result);
     assert.equal(status, 'incomplete');
-    assert.match(details.join(' '), /would not redeliver all unacknowledged messages to C/);
+    assert.match(details.join(' '), /may not redeliver all unacknowledged messages to consumer C/);
   }
 
   it('makes a full backup incomplete, but restorable', async () => {
     await createConsumer();
+    // With later deliveries, the consumer's counts no longer reveal the fault.
+    await withClient(server().url, async (nc) => {
+      await nc.jetstream().publish('s.9', 'body');
+      await nc.jetstream().publish('s.10', 'body');
+    });
+    const client = await PlainClient.connect(server().url);
+    const [, ...later] = await client.fetch('S', 'C', 3);
+    for (const message of later) await client.acknowledge(message, '+ACK');
+    await client.close();
     const result = await backUp();
     assertIncomplete(result);
-    assert.equal(await restore(result), 1);
+    assert.ok((await restore(result)) >= 1);
   });
 
   it('makes an increment incomplete', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import type { JetStreamManager, NatsConnection } from 'nats';
+import { RetentionPolicy, type JetStreamManager, type NatsConnection } from 'nats';
 import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
 import { reportVerification } from '../../../src/engine/jobs/report/reportVerification';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
@@ -102,10 +102,12 @@ describe('a snapshot during which the server removes a block', () => {
     const report = reportVerification((await finishRun(verification)).result);
     assert.equal(report.status, 'incomplete');
     assert.match(report.details.join(' '), omission);
-    const { plan } = await withNatsServer({ version: '2.14.9' }, ({ url }) =>
-      runRestore(restoreRequest(plainSettings(url), source)),
-    );
-    assert.match(plan.streams[0]?.warnings.join(' ') ?? '', omission);
+    for (const options of [{}, { filter: { subjects: ['s.9'] } }]) {
+      const { plan } = await withNatsServer({ version: '2.14.9' }, ({ url }) =>
+        runRestore(restoreRequest(plainSettings(url), source, options)),
+      );
+      assert.match(plan.streams[0]?.warnings.join(' ') ?? '', omission);
+    }
   });
 
   it('fails if the last block appears twice in every attempt @full', async () => {
@@ -115,6 +117,20 @@ describe('a snapshot during which the server removes a block', () => {
     });
     const [stream] = result.streams;
     assert.deepEqual([stream?.outcome, stream?.error?.code], ['failed', 'changedMeanwhile']);
+  });
+
+  it('is not suspected on 2.9.10 for a work queue whose last block is empty', async () => {
+    await withNatsServer({ version: '2.9.10' }, async ({ url }) => {
+      await withClient(url, async (nc, jsm) => {
+        await jsm.streams.add({ name: 'S', subjects: ['s.*'], retention: RetentionPolicy.Workqueue });
+        await nc.jetstream().publish('s.stuck', 'body');
+        for (let block = 1; block <= 3; block += 1) await publishBlock(nc, block);
+        for (let seq = 2; seq <= 1 + 3 * messagesPerBlock; seq += 1) await jsm.streams.deleteMessage('S', seq, false);
+      });
+      const { result, messages } = await runBackup(backupRequest(plainSettings(url), folder()));
+      assert.equal(reportBackup(result).status, 'ok');
+      assert.doesNotMatch(messages.join('\n'), /Retrying/);
+    });
   });
 });
 

@@ -13,9 +13,14 @@ const second = 1_000_000_000n;
  * every number can be parsed and that there are no trailing bytes.
  *
  * @param entries Receives the pending and redelivered messages, which are otherwise only counted.
+ * @param onPassedPending Called for each pending message that is not above the ack floor.
  * @throws BackupError `archiveDamaged`
  */
-export function readConsumerState(bytes: Uint8Array, entries?: ConsumerEntries): ConsumerPosition {
+export function readConsumerState(
+  bytes: Uint8Array,
+  entries?: ConsumerEntries,
+  onPassedPending?: (seq: bigint) => void,
+): ConsumerPosition {
   const version = bytes[1];
   if (bytes[0] !== magic || (version !== 1 && version !== 2))
     throw archiveDamagedError('it does not start with a consumer state header');
@@ -53,6 +58,7 @@ export function readConsumerState(bytes: Uint8Array, entries?: ConsumerEntries):
     if (seq === 0n || seq >= flagBit || !pending.add(Number(seq >> 32n), Number(seq & 0xffff_ffffn))) {
       throw archiveDamagedError(`pending sequence ${seq} is duplicated or out of range`);
     }
+    if (seq <= ackFloor.stream) onPassedPending?.(seq);
   }
   const redelivered = toEntryCount(readNumber(), bytes.length);
   for (let i = 0; i < redelivered; i++) {

@@ -22,6 +22,7 @@ import type { MessageObserver } from '../bytes/messageObserver';
 import { checkConsumerName, consumerFromMeta, MetaFile, streamFromMeta } from '../bytes/metaFile';
 import { SourceTally } from '../bytes/sourceTally';
 import { SpreadTally } from '../bytes/spreadTally';
+import { splitIntoHalves } from '../bytes/uint64';
 import { StreamContents, type MessageSummary } from './streamContents';
 import { StreamIndexReader, type StreamIndex } from './streamIndex';
 import { type FileSink, TarReader } from './tarReader';
@@ -80,6 +81,7 @@ export class TarArchiveReader {
   private messageSummary: MessageSummary | undefined;
   private readonly consumerStateReplacements: ReplacedFile[] = [];
   private replacementStateBytes = 0;
+  private readonly consumersPastPending = new Set<string>();
   /**
    * Number of the block whose `N.idx` was just read, so that its `N.blk` must come next. `N.fss` files in between are
    * ignored.
@@ -125,6 +127,7 @@ export class TarArchiveReader {
       ...contents,
       ...(indexPlace === undefined ? {} : { index: { ...indexPlace, hides: this.contents.removedOnlyByIndexCount } }),
       ...(ahead.length === 0 ? {} : { ahead }),
+      ...(this.consumersPastPending.size === 0 ? {} : { consumersPastPending: [...this.consumersPastPending] }),
       consumers,
     };
   }
@@ -289,7 +292,9 @@ export class TarArchiveReader {
     if (file === 'meta.sum') return createBufferingSink(size, limits.metadata, (bytes) => files.meta.setSum(bytes));
     let truncatedState: Uint8Array | undefined;
     const state = createBufferingSink(size, limits.consumer, (bytes) => {
-      files.position = readConsumerState(bytes);
+      files.position = readConsumerState(bytes, undefined, (seq) => {
+        if (this.contents.tally.live.has(...splitIntoHalves(seq))) this.consumersPastPending.add(name);
+      });
       const last = this.maxDeliveredSeq(files.meta.json);
       if (files.position.delivered.stream > last)
         ({ bytes: truncatedState, position: files.position } = truncateConsumerState(bytes, files.position, last));

@@ -13,7 +13,12 @@ import { compareWithServer } from './compareWithServer';
 import { completeSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
 import { describeLaggingConsumers, explainMissingMessages } from './completeness';
 import { describeComparison } from './describeComparison';
-import { invalidAckFloorError, offlineConsumersError, mergeIntoErrorField } from './common/incompleteBackup';
+import {
+  findConsumersPastPending,
+  invalidAckFloorError,
+  offlineConsumersError,
+  mergeIntoErrorField,
+} from './common/incompleteBackup';
 import { findSkippedBlockError } from './skippedBlock';
 
 export interface AcceptSnapshotContext extends TailContext {
@@ -26,12 +31,14 @@ export interface AcceptSnapshotContext extends TailContext {
  * Checks a verified snapshot against the server, adds the messages and consumers that the snapshot omitted, and
  * registers its files with the set. If some cannot be added, the snapshot is kept and the result has an `error`.
  *
+ * @param knownPastPending Consumers whose ack floor had passed a pending message in an earlier attempt.
  * @throws BackupError if the snapshot must be discarded
  */
 export async function acceptSnapshot(
   context: AcceptSnapshotContext,
   backup: ListedStream,
   snapshot: Snapshot,
+  knownPastPending: readonly string[],
 ): Promise<StreamBackup> {
   const { set, server, api, withConsumers } = context;
   const { name } = backup.info.config;
@@ -51,6 +58,11 @@ export async function acceptSnapshot(
     );
   }
   for (const file of files) set.addDataFile(name, file);
+  const pastPending = new Set([
+    ...knownPastPending,
+    ...(summary.consumersPastPending ?? []),
+    ...findConsumersPastPending(api, missingConsumers, summary.firstSeq),
+  ]);
   const result: StreamBackupResult = {
     ...createEmptyStreamResult(name),
     outcome: 'backedUp',
@@ -68,7 +80,7 @@ export async function acceptSnapshot(
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
     ...mergeIntoErrorField([
       offlineConsumersError(name, offlineConsumers),
-      invalidAckFloorError(name, [...summary.consumers, ...missingConsumers], summary.firstSeq),
+      invalidAckFloorError(name, [...pastPending]),
       findSkippedBlockError(snapshot),
       tail.error,
     ]),

@@ -38,7 +38,7 @@ export async function retakeUntilNoBlockIsSkipped(
     const { name } = snapshot.config;
     if (attempts === maxAttempts) {
       if (snapshot.summary.blockGap?.repeatedBlock === undefined) return snapshot;
-      const text = `Stream ${name} was not backed up, because the server skipped messages in ${attempts} snapshots.`;
+      const text = `Stream ${name} was not backed up, because the server may have skipped messages in each of ${attempts} snapshots.`;
       throw new BackupError('changedMeanwhile', `${text} ${advice}`);
     }
     context.log('warning', `Retrying the backup of stream ${name}, because the server may have skipped messages.`);
@@ -55,11 +55,14 @@ export function findSkippedBlockError(snapshot: Snapshot): PlainError | undefine
   return { code: 'changedMeanwhile', message: `${text} ${advice}` };
 }
 
-function mayHaveSkippedBlock({ summary: { blockGap }, state }: Snapshot): boolean {
-  const { omitted, repeatedBlock, lastBlockFirstSeq = 0n } = blockGap ?? {};
+function mayHaveSkippedBlock({ summary, state }: Snapshot): boolean {
+  const { omitted, repeatedBlock, lastBlockFirstSeq = 0n } = summary.blockGap ?? {};
   if (omitted !== undefined || repeatedBlock !== undefined) return true;
-  // Without an index, the only sign is a block that was created after the snapshot began.
-  return lastBlockFirstSeq > toStreamState(state).lastSeq;
+  // Server 2.9 has no index, but removes messages during a snapshot only in a purge. The signs are therefore missing
+  // messages, and a block that was created after the snapshot began.
+  const announced = toStreamState(state);
+  const lacksMessages = summary.messages < announced.messages + Number(summary.lastSeq - announced.lastSeq);
+  return lacksMessages && lastBlockFirstSeq > announced.lastSeq;
 }
 
 /**

@@ -18,14 +18,20 @@ export function isRetryableSnapshotError({ code, serverCode }: BackupError): boo
   return badArchiveErrorCodes.has(code) || (code === 'serverError' && serverCode === undefined);
 }
 
-/** Returns the problem of a single consumer that made a snapshot of server 2.15 or later fail, if that is the cause. */
-export function findConsumerProblem({ message }: BackupError): string | undefined {
-  // A clustered server aborts the entire snapshot, with an error that has no code.
-  if (message.includes('failed to get consumer state')) return 'is not responding';
-  // The server saves a consumer whose ack floor has passed a pending message, but cannot restore it.
-  if (/pending sequence \d+ in consumers\/.* is out of range/s.test(message))
-    return 'has a stored state that the server could not restore';
-  return undefined;
+/**
+ * Returns whether a snapshot failed because a consumer did not respond. From 2.15 on, a clustered server aborts the
+ * entire snapshot in that case, with an error that has no code.
+ */
+export function isConsumerUnreachable({ message }: BackupError): boolean {
+  return message.includes('failed to get consumer state');
+}
+
+/**
+ * Returns the consumer whose ack floor has passed a pending message, if that made a V2 snapshot fail its verification.
+ * The server saves such a consumer, but cannot restore it.
+ */
+export function findConsumerPastPending({ message }: BackupError): string | undefined {
+  return /pending sequence \d+ in consumers\/(\S+) is out of range/.exec(message)?.[1];
 }
 
 /** Returns whether the server rejected a snapshot because another one of the same stream is in progress. */

@@ -13,7 +13,8 @@ import type { DataBackupRun } from './common/dataBackupRun';
 import { retakeUntilNoBlockIsSkipped } from './skippedBlock';
 import {
   diagnoseSnapshotError,
-  findConsumerProblem,
+  findConsumerPastPending,
+  isConsumerUnreachable,
   isRetryableSnapshotError,
   isSnapshotInProgress,
   mayRejectSnapshot,
@@ -82,16 +83,18 @@ export class SnapshotTaker {
     await this.run.set.discardStream(name);
     try {
       return await this.attemptSnapshot(backup, consumers);
-    } catch (error) {
-      const problem = consumers ? findConsumerProblem(toBackupError(error)) : undefined;
-      if (problem === undefined) throw error;
+    } catch (thrown) {
+      const error = toBackupError(thrown);
+      const pastPending = findConsumerPastPending(error);
+      if (!consumers || (pastPending === undefined && !isConsumerUnreachable(error))) throw thrown;
+      const problem = pastPending === undefined ? 'is not responding' : 'has a state that the server cannot restore';
       this.context.log(
         'warning',
         `A consumer of stream ${name} ${problem}. Taking a snapshot without consumers instead.`,
       );
+      await this.run.set.discardStream(name);
+      return await this.attemptSnapshot(backup, false, pastPending === undefined ? [] : [pastPending]);
     }
-    await this.run.set.discardStream(name);
-    return await this.attemptSnapshot(backup, false);
   }
 
   /**
@@ -100,7 +103,11 @@ export class SnapshotTaker {
    * @param consumers Whether the snapshot includes consumers. If they were requested but are excluded, they are stored
    * in the manifest.
    */
-  private async attemptSnapshot(backup: ListedStream, consumers: boolean): Promise<TakenSnapshot> {
+  private async attemptSnapshot(
+    backup: ListedStream,
+    consumers: boolean,
+    pastPending: readonly string[] = [],
+  ): Promise<TakenSnapshot> {
     const name = backup.info.config.name;
     const transfer = (attempt: SnapshotAttempt) =>
       this.retryWhileBusy(name, () => this.transferSnapshot(backup.info, consumers, attempt));
@@ -112,7 +119,7 @@ export class SnapshotTaker {
         await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
       });
     const snapshot = await retakeUntilNoBlockIsSkipped(takeSnapshot, { ...this.context, discard });
-    return { saved: await acceptSnapshot(this.context, backup, snapshot), isFlushed: snapshot.isFlushed };
+    return { saved: await acceptSnapshot(this.context, backup, snapshot, pastPending), isFlushed: snapshot.isFlushed };
   }
 
   /**

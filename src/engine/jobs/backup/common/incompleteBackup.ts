@@ -1,5 +1,6 @@
 import type { PlainError } from '../../../errors';
 import type { ConsumerSnapshot } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { joinNames } from '../../../util/joinNames';
 
 /**
@@ -15,26 +16,34 @@ export function offlineConsumersError(stream: string, consumers: readonly string
 }
 
 /**
- * Returns the error for a backup whose consumers would skip unacknowledged messages, or undefined if none would. A purge
- * by subject can move an ack floor past such messages (measured on 2.14.9 and 2.15.2).
+ * Returns the error for consumers whose ack floor has passed unacknowledged messages, or undefined if the list is empty.
+ * A purge by subject can cause this (measured on 2.14.9 and 2.15.2).
+ */
+export function invalidAckFloorError(stream: string, consumers: readonly string[]): PlainError | undefined {
+  if (consumers.length === 0) return undefined;
+  const noun = consumers.length === 1 ? 'consumer' : 'consumers';
+  const message =
+    `A restore of stream ${stream} may not redeliver all unacknowledged messages to ${noun} ${joinNames(consumers)}, ` +
+    `because the server has moved the ack floor past them. Acknowledge these messages or delete the ${noun}, then back up again.`;
+  return { code: 'serverError', message };
+}
+
+/**
+ * Returns the listed consumers that have more unacknowledged messages than deliveries above their ack floor. Returns
+ * none for a cluster, whose leaders count a pending message before its delivery is committed.
  *
  * @param firstSeq The backup's first sequence. Pending messages below it no longer exist.
  */
-export function invalidAckFloorError(
-  stream: string,
+export function findConsumersPastPending(
+  { clustered }: Pick<JetStreamApi, 'clustered'>,
   consumers: readonly ConsumerSnapshot[],
   firstSeq: bigint,
-): PlainError | undefined {
+): string[] {
   const hasPassedPending = ({ position: { delivered, ackFloor, ackPending } }: ConsumerSnapshot) =>
     ackFloor.stream >= firstSeq &&
     ackPending >
       Math.max(0, Number(delivered.stream - ackFloor.stream), Number(delivered.consumer - ackFloor.consumer));
-  const names = consumers.filter(hasPassedPending).map(({ name }) => name);
-  if (names.length === 0) return undefined;
-  const message =
-    `A restore of stream ${stream} would not redeliver all unacknowledged messages to ${joinNames(names)}, because ` +
-    'the server has moved the ack floor past them. Back up again after acknowledging them or deleting the consumer.';
-  return { code: 'serverError', message };
+  return clustered ? [] : consumers.filter(hasPassedPending).map(({ name }) => name);
 }
 
 /**

@@ -18,7 +18,7 @@ import { buildNotRestorableField } from '../../run/notRestorable';
 import { createEmptyStreamResult, getDurableConsumerConfigs } from '../common/backupStreams';
 import type { ListedStream, StreamBackup } from '../common/buildBackupManifest';
 import type { DataBackupRun } from '../common/dataBackupRun';
-import { invalidAckFloorError, mergeIntoErrorField } from '../common/incompleteBackup';
+import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../common/incompleteBackup';
 import { unlistedConsumersReason } from './planIncrement';
 import { toArchivedConsumer } from './toArchivedConsumer';
 
@@ -97,7 +97,7 @@ function acceptArchive(
   { backup, format, parent, previousSample }: StreamRead,
   { summary, config, state, takenAt, files }: StreamArchiveWritten,
   missingConsumers: ConsumerInfo[],
-  { set, emit }: DataBackupRun,
+  { api, set, emit }: DataBackupRun,
 ): StreamBackup {
   const { name } = config;
   for (const file of files) set.addDataFile(name, file);
@@ -112,7 +112,9 @@ function acceptArchive(
     ...(rolledBack.length > 0 && { rolledBackConsumers: rolledBack.map((consumer) => consumer.name) }),
     ...buildNotRestorableField(name, { ...summary, format }),
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
-    ...mergeIntoErrorField([invalidAckFloorError(name, backup.consumers ?? [], firstSeq)]),
+    ...mergeIntoErrorField([
+      invalidAckFloorError(name, findConsumersPastPending(api, backup.consumers ?? [], firstSeq)),
+    ]),
   };
   const content = parent === undefined ? countOf(messages, 'message') : countOf(summary.messages, 'new message');
   const text = `Saved ${content} of stream "${name}" in ${formatBytes(archiveBytes)}; state at ${takenAt}`;

@@ -3,6 +3,7 @@ import type { BackupError } from '../../../errors';
 import { toStreamState } from '../../../nats/api/replies';
 import { describeRolledBackConsumers } from '../../run/describeRolledBackConsumers';
 import { buildRestoreConfig } from '../checks/buildRestoreConfig';
+import { describeOmittedBlock } from '../../run/describeOmittedBlock';
 import { buildStateMismatchWarnings } from '../checks/buildStateMismatchWarnings';
 import type { TargetServer } from '../checks/targetServer';
 import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
@@ -88,7 +89,11 @@ function withBucketName(upload: PlannedUpload, rename: BucketRename): PlannedUpl
 
 /** Returns the warnings about the backup's own archive, which the checks of its copy cannot detect. */
 function describeOriginalArchive({ original, originalState, copy }: RewrittenUpload): string[] {
-  return buildStateMismatchWarnings({ ...original, lastSeq: copy.summary.lastSeq }, toStreamState(originalState), []);
+  const omitted = describeOmittedBlock(original.stream ?? '', original);
+  return [
+    ...(omitted === undefined ? [] : [omitted]),
+    ...buildStateMismatchWarnings({ ...original, lastSeq: copy.summary.lastSeq }, toStreamState(originalState), []),
+  ];
 }
 
 /** Warns about memory consumers in a conversion to V1, which holds only consumers with file storage. */
