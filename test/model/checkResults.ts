@@ -95,6 +95,9 @@ function compareConsumers(backedUp: StreamBackupStates, restored: ObservedStream
     const removed = countRemovedDeliveries(original, restored);
     const hasLostPending = removed > 0 && saved.num_ack_pending - found.num_ack_pending <= removed;
     const expected = isFiltered || hasLostPending ? allowRemovedMessages(saved, found, isFiltered) : saved;
+    // Without pending messages, the last delivered message is the true ack floor.
+    const isSettled = saved.num_ack_pending + saved.num_redelivered === 0;
+    if (isSettled && found.ack_floor.stream_seq === saved.delivered.stream_seq) expected.ack_floor = found.ack_floor;
     // The original server's count can include removed messages, so the true count is always acceptable.
     const undelivered = findMatchingMessages(found, restored).filter(({ seq }) => seq > found.delivered.stream_seq);
     if (found.num_pending === undelivered.length) expected.num_pending = undelivered.length;
@@ -150,7 +153,8 @@ function checkRecreatedPosition(
   const { deliver_policy: policy, opt_start_seq: configuredStart = Infinity } = original.config;
   const startSeq = policy === 'all' ? 0 : Math.min(original.delivered.stream_seq, Number(configuredStart) - 1);
   const processedSeq = hasNoDeliveries ? startSeq : original.ack_floor.stream_seq;
-  const expected = Math.max(processedSeq, restored.firstSeq - 1);
+  // A position beyond the backup's last message would skip messages that are published after the restore.
+  const expected = Math.max(Math.min(processedSeq, restored.lastSeq), restored.firstSeq - 1);
   const actual = Math.max(recreated.delivered.stream_seq, restored.firstSeq - 1);
   return expected === actual
     ? []

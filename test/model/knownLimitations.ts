@@ -3,7 +3,7 @@ import type { PlannedStream } from '../../src/engine/jobs/restore/plan/restorePl
 import type { StreamRestoreResult } from '../../src/engine/results/runResults';
 import type { NatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2 } from '../support/servers/tools';
-import { mayHaveExpired, type StreamBackupStates } from './checkResults';
+import { mayHaveExpired, wasIdleDuringBackup, type StreamBackupStates } from './checkResults';
 import type { ObservedConsumer, ObservedMessage, ObservedStream } from './observedStream';
 
 /** Servers, results and stream states that determine whether a known server limitation explains a difference. */
@@ -103,12 +103,12 @@ const limitations: readonly Limitation[] = [
   },
   {
     name: 'removed messages reappear if 2.9 miscounts its deletes or a V1 index is outdated, which is reported',
-    matches: (difference, { origin, backedUp: { result, inUse } }) =>
+    matches: (difference, { origin, backedUp }) =>
       /^(backup is |message \d+ did not exist|consumer \S+: num_pending|restore is reported as equal)/.test(
         difference,
       ) &&
-      (isServer29(origin) || (inUse && result.format === 'v1')) &&
-      result.differsBecause?.endsWith('the server did not record which') === true,
+      (isServer29(origin) || (!wasIdleDuringBackup(backedUp) && backedUp.result.format === 'v1')) &&
+      backedUp.result.differsBecause?.endsWith('the server did not record which') === true,
   },
   {
     name: '2.9 can report another message count than it has, which fails the backup',

@@ -67,7 +67,6 @@ describe('the command-line tool with increments in a bucket @full', () => {
     const standalone = await succeed<CopyBackupResult>(location, ['copy', increment, `${target}-full`, '--full']);
     assert.deepEqual(readdirSync(`${standalone.directory}/data/KV_settings`), ['backup.json', 'stream.arc.s2']);
     await succeed(location, ['verify', standalone.directory]);
-    assert.match((await run(location, ['copy', increment, `${target}-full`])).out, /exists, as a standalone copy/);
   });
 
   it('prunes a chain only after a full backup, and not during an upload', async () => {

@@ -152,6 +152,13 @@ eachServerTiered('a chain of increments', (server, version) => {
     assert.deepEqual([again.directory, again.wasAlreadyCopied], [directory, true]);
   });
 
+  it('is not copied onto its standalone copy', async () => {
+    const { set } = await backUp();
+    await copy(set, copyStandaloneSet);
+    const plainCopy = copy(set, (request, signal) => copySet({ ...request, acceptsExistingCopy: true }, signal));
+    await assert.rejects(plainCopy, /already exists, as a standalone copy/);
+  });
+
   it('rejects the deletion of an ancestor without its dependents', async () => {
     const [base, increment] = [(await backUp()).set, await addIncrement()];
     const reason = { message: new RegExp(`cannot be deleted. The increments in ${basename(increment)} need it`) };
