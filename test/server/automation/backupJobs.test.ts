@@ -127,7 +127,7 @@ describe('backup jobs of the command-line tool', () => {
     rmSync(join(streamFolder, readdirSync(streamFolder).find((name) => name.endsWith('.s2')) ?? ''));
     assert.match((await run(4, 'verify')).out, /^data\/EU_USERS\/stream.*\n.*damaged \(1 problem\)/);
     assert.match((await run(4, 'status')).out, /^EU_USERS: Its backup in .* is damaged/);
-    await run(4, 'copy', directory, 'offsite');
+    await run(1, 'copy', directory, 'offsite');
     rmSync(join(directory, 'manifest.json'));
     assert.match((await run(4, 'verify')).out, /manifest\.json is missing/);
     assert.equal((await runForResult<BackupStatus>(4, 'status')).unreadableSets.length, 1);
