@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { AckPolicy, DeliverPolicy, RetentionPolicy } from 'nats';
+import { AckPolicy, DeliverPolicy, RetentionPolicy, StorageType } from 'nats';
 import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backUpAll } from '../../../support/engine/drillRun';
-import { plainSettings, restoreRequest, runRestore } from '../../../support/engine/engineRun';
+import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
@@ -49,6 +49,29 @@ describe('an interest stream with a consumer that starts after its last message 
     await withNatsServer({ version: newestVersion }, async ({ url }) => {
       const [restored] = (await runRestore(restoreRequest(plainSettings(url), source))).result.streams;
       assert.deepEqual([await countMessages(url), restored?.outcome, restored?.differences], [8, 'restored', []]);
+    });
+  });
+});
+
+describe('an unused consumer that nats-server 2.9.10 positioned before its configured start', () => {
+  const folder = useTempDir();
+
+  it('is restored at that start without a reported difference', async () => {
+    const source = await withNatsServer({ version: '2.9.10' }, async ({ url }) => {
+      await withClient(url, async (nc, jsm) => {
+        const start = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 5 };
+        await jsm.streams.add({ name: 'ODD', storage: StorageType.Memory });
+        await nc.jetstream().publish('ODD', 'body');
+        await jsm.consumers.add('ODD', { durable_name: 'LATE', ack_policy: AckPolicy.Explicit, ...start });
+        for (let count = 0; count < 7; count++) await nc.jetstream().publish('ODD', 'body');
+      });
+      const { result } = await runBackup(backupRequest(plainSettings(url), folder(), { memoryStreams: true }));
+      return result.directory ?? '';
+    });
+    await withNatsServer({ version: newestVersion }, async ({ url }) => {
+      const [restored] = (await runRestore(restoreRequest(plainSettings(url), source))).result.streams;
+      const { delivered } = await withClient(url, (_, jsm) => jsm.consumers.info('ODD', 'LATE'));
+      assert.deepEqual([delivered.stream_seq, restored?.compared, restored?.differences], [4, 'equal', []]);
     });
   });
 });

@@ -99,6 +99,9 @@ function explainPositionChange(
   const isUnused = saved.delivered.consumer === 0n && live.delivered.consumer === 0n;
   const isAtStart = live.delivered.stream === configuredStartSequence(config) - 1n;
   if (isUnused && isAtStart && live.delivered.stream > lastSeq) return 'its configured start is after the last message';
+  // Server 2.9.10 positions a consumer at the end of the stream if the configured start is beyond it.
+  if (isUnused && isAtStart && live.delivered.stream > saved.delivered.stream)
+    return 'it was unused, so the server moved it forward to its configured start';
   // Measured on 2.15.2: the messages above the ack floor are redelivered.
   const isReset = live.delivered.consumer === 0n && live.delivered.stream < firstSeq;
   if (isReset && saved.ackFloor.stream < firstSeq - 1n) {
