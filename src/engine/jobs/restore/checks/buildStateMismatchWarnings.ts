@@ -26,7 +26,7 @@ export function buildStateMismatchWarnings(
     ...(hasLostLastSequence(summary, announced)
       ? [
           `The stream was at sequence ${announced.lastSeq} but will continue after ${summary.lastSeq}, because the original ` +
-            `server did not save the sequences of messages that had no consumer interest.`,
+            `server did not save the sequences of its removed messages.`,
         ]
       : []),
   ];
