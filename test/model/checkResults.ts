@@ -204,13 +204,12 @@ function findMatchingMessages({ config }: ObservedConsumer, { messages }: Observ
  * Returns whether the server reset the consumer. On startup, a server moves a consumer whose ack floor precedes the
  * first message up to that message, and restarts its delivery count.
  */
-function wasResetToFirstMessage(
-  original: ObservedConsumer,
-  { delivered, ack_floor }: ObservedConsumer,
-  { firstSeq }: ObservedStream,
-): boolean {
-  const first = { consumer_seq: 0, stream_seq: firstSeq - 1 };
-  return original.ack_floor.stream_seq < firstSeq && isDeepStrictEqual([delivered, ack_floor], [first, first]);
+function wasResetToFirstMessage(original: ObservedConsumer, actual: ObservedConsumer, stream: ObservedStream): boolean {
+  const first = { consumer_seq: 0, stream_seq: stream.firstSeq - 1 };
+  const reset = normalizePositions({ ...actual, delivered: first, ack_floor: first }, stream);
+  return (
+    original.ack_floor.stream_seq < stream.firstSeq && isDeepStrictEqual(normalizePositions(actual, stream), reset)
+  );
 }
 
 function describeConsumerChanges(

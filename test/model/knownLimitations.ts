@@ -11,6 +11,8 @@ export interface DifferenceContext {
   origin: NatsServer;
   target?: NatsServer;
   backedUp: StreamBackupStates;
+  /** All operations on the stream, with the server's errors. */
+  history: readonly string[];
   planned?: PlannedStream;
   reported?: StreamRestoreResult;
   restored?: ObservedStream;
@@ -46,13 +48,14 @@ const limitations: readonly Limitation[] = [
   },
   {
     name: '2.9 counts the missing sequences between two blocks as pending for a consumer without a filter',
-    matches: (difference, context) => {
+    matches: (difference, { target, restored }) => {
       const [, name = '', actual, expected] =
         /^consumer (\S+): num_pending is (\d+), was (\d+)$/.exec(difference) ?? [];
-      const { target, backedUp, restored } = context;
-      const isRewritten = backedUp.isFiltered === true || isConvertedToV1(context);
-      const hasFilter = restored?.consumers.get(name)?.config['filter_subject'] !== undefined;
-      return target?.version === '2.9.10' && isRewritten && !hasFilter && Number(actual) > Number(expected);
+      const consumer = restored?.consumers.get(name);
+      if (target?.version !== '2.9.10' || restored === undefined || consumer === undefined) return false;
+      const laterSequences = restored.lastSeq - consumer.delivered.stream_seq;
+      const hasFilter = consumer.config['filter_subject'] !== undefined;
+      return !hasFilter && Number(actual) > Number(expected) && Number(actual) <= laterSequences;
     },
   },
   {
@@ -93,11 +96,10 @@ const limitations: readonly Limitation[] = [
         [...before.messages.values()].every((message) => mayHaveExpired(message, { ...before, at: Date.now() }))),
   },
   {
-    name: '2.9 does not save sequences of messages without consumer interest, which is reported',
-    matches: (difference, { origin, backedUp: { before, result }, reported }) =>
+    name: '2.9 can lose the last sequence of an empty stream, which is reported',
+    matches: (difference, { origin, backedUp: { result }, reported }) =>
       /^(last sequence |backup is |consumer \S+: delivered|restore is reported as equal)/.test(difference) &&
       isServer29(origin) &&
-      before.messages.size === 0 &&
       /^the server saved \d+ as the last sequence/.test(result.differsBecause ?? '') &&
       (reported === undefined || reported.explained.some((each) => each.what === 'lastSeq')),
   },
@@ -112,10 +114,19 @@ const limitations: readonly Limitation[] = [
   },
   {
     name: '2.9 can report another message count than it has, which fails the backup',
-    matches: (difference, { origin, backedUp: { before, after } }) =>
+    matches: (difference, { origin, backedUp: { before, after }, history }) =>
       /^backup failed: .* does not match the state that the server reported/.test(difference) &&
       isServer29(origin) &&
-      (before.isMiscounted === true || after.isMiscounted === true),
+      ((before.miscount ?? after.miscount) !== undefined ||
+        history.some((step) => step.includes('sequence numbers for cache load did not match'))),
+  },
+  {
+    name: '2.9 can fail to return messages that it counts and that its snapshot contains',
+    matches: (difference, { origin, backedUp: { before, result } }) =>
+      /^(backup is |message \d+ did not exist|consumer \S+: num_pending)/.test(difference) &&
+      isServer29(origin) &&
+      result.messages > before.messages.size &&
+      result.messages === before.miscount,
   },
   {
     name: 'a 2.9 snapshot has the stored acknowledgments of a consumer, which can differ from the reported ones',

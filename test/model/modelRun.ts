@@ -13,7 +13,7 @@ import {
   checkModelRestore,
   type StreamBackupStates,
 } from './checkResults';
-import { findKnownLimitation } from './knownLimitations';
+import { findKnownLimitation, type DifferenceContext } from './knownLimitations';
 import { applyRandomOperation, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
 import { Random } from './random';
@@ -146,8 +146,9 @@ export async function backUp(
     report.backups += 1;
     if (!wasIdleDuringBackup(observation)) report.live += 1;
     const faults = checkModelBackup(observation);
-    recordFaults(report, `${stream.stream} on ${origin.version}`, faults, stream.history, {
+    recordFaults(report, `${stream.stream} on ${origin.version}`, faults, {
       origin,
+      history: stream.history,
       backedUp: observation,
     });
     if (reported.outcome === 'backedUp') backedUp.set(stream.stream, observation);
@@ -191,20 +192,21 @@ export async function restoreAndCompare(
         origin,
         target,
         backedUp: observation,
+        history,
         planned,
         reported,
         ...(restored === undefined ? {} : { restored }),
       };
       if (planned.action === 'refused') {
         report.refused += 1;
-        recordFaults(report, where, [`refused: ${planned.error?.message}`], history, context);
+        recordFaults(report, where, [`refused: ${planned.error?.message}`], context);
         continue;
       }
       report.restores += 1;
       const all =
         restored === undefined ? ['the stream does not exist'] : findRestoreDifferences(observation, restored);
       const unknown = all.filter((difference) => findKnownLimitation(difference, context) === undefined);
-      recordFaults(report, where, [...unknown, ...checkModelRestore(reported, { all, unknown })], history, context);
+      recordFaults(report, where, [...unknown, ...checkModelRestore(reported, { all, unknown })], context);
       await client.sendRequest(`STREAM.DELETE.${reported.name}`);
     }
   } finally {
@@ -212,16 +214,10 @@ export async function restoreAndCompare(
   }
 }
 
-function recordFaults(
-  report: ModelReport,
-  where: string,
-  found: readonly string[],
-  history: readonly string[],
-  context: Parameters<typeof findKnownLimitation>[1],
-): void {
+function recordFaults(report: ModelReport, where: string, found: readonly string[], context: DifferenceContext): void {
   const faults = found.filter((difference) => findKnownLimitation(difference, context) === undefined);
   if (faults.length === 0) return;
-  const { backedUp, planned, reported } = context;
+  const { backedUp, history, planned, reported } = context;
   const results = inspect(
     { backup: backedUp.result, warnings: planned?.warnings, reported },
     { depth: 4, breakLength: Infinity },

@@ -32,8 +32,8 @@ export interface ObservedStream {
   lastSeq: number;
   messages: ReadonlyMap<number, ObservedMessage>;
   consumers: ReadonlyMap<string, ObservedConsumer>;
-  /** Present if the server's message count differs from the number of messages that it returns. */
-  isMiscounted?: true;
+  /** The server's message count. Present only if it differs from the number of messages that the server returns. */
+  miscount?: number;
   /** Time at which the state was read, in Unix milliseconds. */
   at: number;
 }
@@ -59,7 +59,7 @@ export async function readObservedStream(client: PlainClient, stream: string): P
     lastSeq: state.last_seq,
     messages: new Map(messages.map((message) => [message.seq, message])),
     consumers: new Map((consumers ?? []).map((each) => [each.name, toObservedConsumer(each)])),
-    ...(messages.length !== state.messages && { isMiscounted: true }),
+    ...(messages.length !== state.messages && { miscount: state.messages }),
     at: Date.now(),
   };
 }
