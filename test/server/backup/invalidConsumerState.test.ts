@@ -68,7 +68,8 @@ eachServerTiered('a consumer whose ack floor has passed a pending message', (ser
     await client.close();
     const result = await backUp();
     assertIncomplete(result);
-    assert.ok((await restore(result)) >= 1);
+    // Message 8 is still pending. A consumer that is recreated at its ack floor also receives 9 and 10 again.
+    assert.equal(await restore(result), hasArchiveV2(version) ? 3 : 1);
   });
 
   it('makes an increment incomplete', async () => {
