@@ -5,8 +5,8 @@ import { removeRecord } from './record/recordedOperation';
 import { withApi } from '../delete/withApi';
 
 /**
- * Removes the record of an interrupted operation without changing the server. Succeeds even if the server is
- * unreachable, because the server may no longer exist.
+ * Removes the record of an interrupted operation without changing the server. Succeeds even if the stream cannot be
+ * queried, because the server or the user's access to it may no longer exist.
  *
  * @param settings Undefined if the operation's context no longer exists.
  * @throws BackupError if the operation is still running, or if the stream still has the placeholder subject that blocks
