@@ -245,8 +245,8 @@ export interface BlockGap {
   blockEnds: bigint[];
   /** The messages that `index.db` lists in blocks that the archive lacks. */
   omitted?: { messages: number; firstSeq: bigint; lastSeq: bigint };
-  /** Number of the block that the server wrote twice. Such an archive does not pass a verification. */
-  repeatedBlock?: number;
+  /** Present if the server wrote a block twice. Such an archive does not pass a verification. */
+  hasRepeatedBlock?: true;
   /** Upper bound of the last block's first sequence. Present if there is no `index.db` to check the blocks against. */
   lastBlockFirstSeq?: bigint;
 }

@@ -1,11 +1,11 @@
 import { BackupError, isProcessFailure, toBackupError } from '../errors';
-import type { ArchiveFormat, ArchiveSummary, StreamConfig } from '../model';
+import type { ArchiveFormat, ArchiveSummary } from '../model';
 import { archiveTruncatedError } from './bytes/archiveErrors';
-import type { MessageObserver } from './bytes/messageObserver';
 import { SequenceRecorder } from './bytes/sequenceRecorder';
+import type { VerifierOptions } from './bytes/verifierOptions';
 import { NatsArchiveReader, natsArchiveMagic } from './v2/natsArchive';
 import { S2Decoder } from './s2/s2Stream';
-import { type ContentSummary, type TarOptions, TarArchiveReader } from './v1/tarArchive';
+import { type ContentSummary, TarArchiveReader } from './v1/tarArchive';
 
 /**
  * Verifies an archive as it streams through. All work happens synchronously in `write`, and memory use does not depend
@@ -38,22 +38,6 @@ export interface ArchiveVerifier {
   readonly archiveBytes: number;
   /** Number of uncompressed bytes produced so far. */
   readonly uncompressedBytes: number;
-}
-
-export interface VerifierOptions extends Pick<TarOptions, 'reportsRepeatedBlock'> {
-  /**
-   * Expected stream name, also used in error messages. A V1 archive contains the name, which must match; a V2 archive
-   * does not.
-   */
-  stream?: string;
-  /**
-   * Known fields of the stream configuration that a restore will send. For V1, missing fields come from the archive. If
-   * set, the summary includes the distribution of the messages in `spread`.
-   */
-  sent?: Partial<StreamConfig>;
-  observer?: MessageObserver | undefined;
-  /** Whether the summary includes `sequences`. Replaces `observer`. Default: false. */
-  recordsSequences?: boolean | undefined;
 }
 
 export function createArchiveVerifier(options: VerifierOptions = {}): ArchiveVerifier {

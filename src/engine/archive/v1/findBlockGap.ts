@@ -14,19 +14,19 @@ import { countBlockMessages, type StreamIndex } from './streamIndex';
 export function findBlockGap(
   blocks: readonly ScannedBlock[],
   index: StreamIndex | undefined,
-  repeatedBlock: number | undefined,
+  hasRepeatedBlock: boolean,
 ): BlockGap | undefined {
   const [first, last] = [blocks[0], blocks.at(-1)];
   if (first === undefined || last === undefined) return undefined;
   const omitted = index && findOmittedMessages(blocks, index, last.index);
   const hasUncheckedGap = index === undefined && last.index - first.index >= blocks.length;
-  if (omitted === undefined && repeatedBlock === undefined && !hasUncheckedGap) return undefined;
+  if (omitted === undefined && !hasRepeatedBlock && !hasUncheckedGap) return undefined;
   const blockEnds = blocks.map(({ lastSeq }) => lastSeq);
   const lastSeq = blockEnds.reduce((highest, end) => (end > highest ? end : highest));
   return {
     blockEnds,
     ...(omitted && { omitted }),
-    ...(repeatedBlock !== undefined && { repeatedBlock }),
+    ...(hasRepeatedBlock && { hasRepeatedBlock }),
     ...(hasUncheckedGap && { lastBlockFirstSeq: lastSeq - BigInt(last.messages) + 1n }),
   };
 }

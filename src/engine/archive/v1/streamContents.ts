@@ -53,8 +53,8 @@ export class StreamContents {
    * {@link summarize}.
    */
   restoredLastSeq = 0n;
-  /** Number of the block whose second copy was ignored. */
-  repeatedBlock: number | undefined;
+  /** Whether the second copy of a block was ignored. */
+  hasRepeatedBlock = false;
 
   /** Checks whether block `index` has been added. */
   hasBlock(index: number): boolean {
@@ -100,7 +100,7 @@ export class StreamContents {
    */
   summarize(config: StreamConfig): MessageSummary {
     const { times, expiring, oddMessages, sources, hasGaps } = this.tally;
-    const blockGap = findBlockGap([...this.blocks.values()], this.streamIndex, this.repeatedBlock);
+    const blockGap = findBlockGap([...this.blocks.values()], this.streamIndex, this.hasRepeatedBlock);
     const contents = {
       ...this.countMessages(config),
       ...(blockGap === undefined ? {} : { blockGap }),

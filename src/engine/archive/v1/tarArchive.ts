@@ -1,28 +1,16 @@
 import { BackupError } from '../../errors';
-import type {
-  ArchiveSummary,
-  ConsumerPosition,
-  ConsumerSnapshot,
-  ArchiveFileLocation,
-  ArchiveIndexLocation,
-  JsonObject,
-  ReplacedFile,
-  StreamConfig,
-} from '../../model';
-import { describeInvalidName } from '../../util/existingName';
+import type { ArchiveSummary, ArchiveFileLocation, ArchiveIndexLocation, JsonObject, StreamConfig } from '../../model';
 import { readBlockIndex } from './blockIndex';
-import { decodeConsumerState, readConsumerState } from './consumerState';
-import { truncateConsumerState } from './truncateConsumerState';
+import { ConsumerFileReader } from './consumerFileReader';
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
 import { createBufferingSink, createDiscardingSink } from './fileSinks';
 import { hashKeys } from '../bytes/highwayHash';
-import { limits, requireWithinLimit } from '../bytes/limits';
+import { limits } from '../bytes/limits';
 import { MessageBlockScanner } from './messageBlock';
-import type { MessageObserver } from '../bytes/messageObserver';
-import { checkConsumerName, consumerFromMeta, MetaFile, streamFromMeta } from '../bytes/metaFile';
+import { MetaFile, streamFromMeta } from '../bytes/metaFile';
 import { SourceTally } from '../bytes/sourceTally';
 import { SpreadTally } from '../bytes/spreadTally';
-import { splitIntoHalves } from '../bytes/uint64';
+import type { VerifierOptions } from '../bytes/verifierOptions';
 import { StreamContents, type MessageSummary } from './streamContents';
 import { StreamIndexReader, type StreamIndex } from './streamIndex';
 import { type FileSink, TarReader } from './tarReader';
@@ -39,13 +27,6 @@ const maxBlockNumber = 2 ** 32 - 1;
 /** Path of a block's file. It has no leading zeros: the server opens block 9 as `9.blk`, even if it found `09.blk`. */
 const blockFilePattern = /^msgs\/([1-9]\d{0,9})\.(blk|idx|fss)$/;
 
-interface ConsumerFiles {
-  meta: MetaFile;
-  position?: ConsumerPosition;
-  /** Contents of `o.dat`. Kept only for an observer of consumers. */
-  state?: Uint8Array;
-}
-
 /** The compressed chunk whose content is being read. */
 export interface CurrentChunk {
   /** Start of the chunk, as an offset in the archive and in the uncompressed content. */
@@ -54,21 +35,12 @@ export interface CurrentChunk {
   readonly compressedBytes: number;
 }
 
-export interface TarOptions {
-  /** Expected stream name. Default: the name in the archive. */
-  stream?: string;
-  sent?: Partial<StreamConfig>;
-  observer?: MessageObserver | undefined;
-  /** Whether to report a block that appears twice in `blockGap` instead of as damage. Default: false. */
-  reportsRepeatedBlock?: boolean;
-}
-
 /** Verifies the tar inside a V1 archive, as written by servers up to 2.14. */
 export class TarArchiveReader {
   private readonly tar = new TarReader((path, size) => this.openFile(path, size));
   private readonly paths = new Set<string>();
   private readonly meta: MetaFile;
-  private readonly consumers = new Map<string, ConsumerFiles>();
+  private readonly consumers: ConsumerFileReader;
   private readonly contents = new StreamContents();
   private stream: { config: StreamConfig; created: string | undefined } | undefined;
   private indexLocation: Omit<ArchiveIndexLocation, 'hides'> | undefined;
@@ -79,23 +51,20 @@ export class TarArchiveReader {
    * all messages, or else at the end of the archive.
    */
   private messageSummary: MessageSummary | undefined;
-  private readonly consumerStateReplacements: ReplacedFile[] = [];
-  private replacementStateBytes = 0;
-  private readonly consumersPastPending = new Set<string>();
   /**
    * Number of the block whose `N.idx` was just read, so that its `N.blk` must come next. `N.fss` files in between are
    * ignored.
    */
   private indexedBlock: number | undefined;
-  private configurationBytes = 0;
 
   constructor(
-    private readonly options: TarOptions,
+    private readonly options: VerifierOptions,
     private readonly chunk: CurrentChunk,
   ) {
     const hashKeyOf = (json: JsonObject) => hashKeys.stream(streamFromMeta(json).config.name);
     this.meta = new MetaFile('', hashKeyOf);
     this.contents.tally.observer = options.observer;
+    this.consumers = new ConsumerFileReader(this.contents, (...args) => this.trackLocation(...args));
   }
 
   /**
@@ -117,8 +86,7 @@ export class TarArchiveReader {
     const { config, created } = this.requireStreamMeta();
     this.meta.requireVerifiedJson();
     const contents = this.summarize();
-    const consumers = [...this.consumers].map(([name, files]) => this.finishConsumer(name, files));
-    const { indexLocation: indexPlace, consumerStateReplacements: ahead } = this;
+    const { indexLocation: indexPlace } = this;
     return {
       format: 'v1',
       stream: config.name,
@@ -126,22 +94,8 @@ export class TarArchiveReader {
       ...(created === undefined ? {} : { created }),
       ...contents,
       ...(indexPlace === undefined ? {} : { index: { ...indexPlace, hides: this.contents.removedOnlyByIndexCount } }),
-      ...(ahead.length === 0 ? {} : { ahead }),
-      ...(this.consumersPastPending.size === 0 ? {} : { consumersPastPending: [...this.consumersPastPending] }),
-      consumers,
+      ...this.consumers.summarize(),
     };
-  }
-
-  private finishConsumer(name: string, { meta, position, state }: ConsumerFiles): ConsumerSnapshot {
-    const json = meta.requireVerifiedJson();
-    const config = consumerFromMeta(json);
-    checkConsumerName(name, config);
-    if (position === undefined) throw archiveDamagedError(`obs/${name}/o.dat is missing`);
-    if (state !== undefined) {
-      const created = typeof json.Created === 'string' ? { created: json.Created } : {};
-      this.options.observer?.consumer?.({ name, config, ...created, state: decodeConsumerState(state) });
-    }
-    return { name, config, position };
   }
 
   private openFile(archivedPath: string, size: number): FileSink {
@@ -158,10 +112,9 @@ export class TarArchiveReader {
   }
 
   private openRepeatedFile(path: string, size: number): FileSink {
-    const [, block] = blockFilePattern.exec(path) ?? [];
-    if (block === undefined || this.options.reportsRepeatedBlock !== true)
+    if (!blockFilePattern.test(path) || this.options.reportsRepeatedBlock !== true)
       throw archiveDamagedError(`${path} appears twice`);
-    this.contents.repeatedBlock = Number(block);
+    this.contents.hasRepeatedBlock = true;
     return createDiscardingSink(size, Infinity);
   }
 
@@ -180,7 +133,8 @@ export class TarArchiveReader {
     if (number !== undefined && Number(number) <= maxBlockNumber)
       return this.openBlockFile(Number(number), kind!, size);
     const [, consumer, file] = /^obs\/([^/]+)\/(meta\.inf|meta\.sum|o\.dat)$/s.exec(path) ?? [];
-    if (consumer !== undefined) return this.openConsumerFile(consumer, file!, size);
+    if (consumer !== undefined)
+      return this.consumers.openFile(this.requireStreamMeta().config.name, consumer, file!, size);
     throw archiveDamagedError('NATS servers do not write a file with this name');
   }
 
@@ -276,61 +230,6 @@ export class TarArchiveReader {
       scanner.write(bytes);
     };
     return { write, end: () => this.contents.addBlock(scanner.end()) };
-  }
-
-  private openConsumerFile(name: string, file: string, size: number): FileSink {
-    const files = this.consumers.get(name) ?? this.addConsumer(name);
-    if (file === 'meta.inf') {
-      this.configurationBytes += size;
-      requireWithinLimit(
-        this.configurationBytes,
-        limits.configurations,
-        'the total size of the consumer configurations',
-      );
-      return createBufferingSink(size, limits.metadata, (bytes) => files.meta.setMeta(bytes));
-    }
-    if (file === 'meta.sum') return createBufferingSink(size, limits.metadata, (bytes) => files.meta.setSum(bytes));
-    let truncatedState: Uint8Array | undefined;
-    const state = createBufferingSink(size, limits.consumer, (bytes) => {
-      files.position = readConsumerState(bytes, undefined, (seq) => {
-        if (this.contents.tally.live.has(...splitIntoHalves(seq))) this.consumersPastPending.add(name);
-      });
-      const last = this.maxDeliveredSeq(files.meta.json);
-      if (files.position.delivered.stream > last)
-        ({ bytes: truncatedState, position: files.position } = truncateConsumerState(bytes, files.position, last));
-      if (this.options.observer?.consumer !== undefined) files.state = truncatedState ?? bytes;
-    });
-    return this.trackLocation(size, state, (place) => {
-      if (truncatedState === undefined) return;
-      this.replacementStateBytes = requireWithinLimit(
-        this.replacementStateBytes + truncatedState.length,
-        limits.consumer,
-        'the total state size of the consumers that are ahead of the stream',
-      );
-      this.consumerStateReplacements.push({ ...place, bytes: truncatedState });
-    });
-  }
-
-  /**
-   * Returns the highest stream sequence that a consumer may have delivered: the stream's last sequence, unless the
-   * consumer is configured to start later.
-   */
-  private maxDeliveredSeq(consumer: JsonObject = {}): bigint {
-    const { restoredLastSeq } = this.contents;
-    const { deliver_policy: policy, opt_start_seq: start } = consumer;
-    const isInteger = typeof start === 'bigint' || (typeof start === 'number' && Number.isInteger(start));
-    const seqBeforeStart = policy === 'by_start_sequence' && isInteger ? BigInt(start) - 1n : 0n;
-    return seqBeforeStart > restoredLastSeq ? seqBeforeStart : restoredLastSeq;
-  }
-
-  private addConsumer(name: string): ConsumerFiles {
-    const nameProblem = describeInvalidName('consumer', name);
-    if (nameProblem !== undefined) throw archiveDamagedError(`its folder ${nameProblem}`);
-    const key = hashKeys.consumer(this.requireStreamMeta().config.name, name);
-    const files = { meta: new MetaFile(`obs/${name}/`, () => key, ['Name']) };
-    this.consumers.set(name, files);
-    requireWithinLimit(this.consumers.size, limits.consumers, 'the number of consumers');
-    return files;
   }
 }
 

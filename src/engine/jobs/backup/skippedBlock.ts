@@ -37,7 +37,7 @@ export async function retakeUntilNoBlockIsSkipped(
     if (!mayHaveSkippedBlock(snapshot)) return snapshot;
     const { name } = snapshot.config;
     if (attempts === maxAttempts) {
-      if (snapshot.summary.blockGap?.repeatedBlock === undefined) return snapshot;
+      if (snapshot.summary.blockGap?.hasRepeatedBlock !== true) return snapshot;
       const text = `Stream ${name} was not backed up, because the server may have skipped messages in each of ${attempts} snapshots.`;
       throw new BackupError('changedMeanwhile', `${text} ${advice}`);
     }
@@ -51,13 +51,13 @@ export async function retakeUntilNoBlockIsSkipped(
 export function findSkippedBlockError(snapshot: Snapshot): PlainError | undefined {
   if (!mayHaveSkippedBlock(snapshot)) return undefined;
   const { name } = snapshot.config;
-  const text = describeOmittedBlock(name, snapshot.summary) ?? `The backup of stream ${name} may be missing messages.`;
+  const [text = `The backup of stream ${name} may be missing messages.`] = describeOmittedBlock(snapshot.summary);
   return { code: 'changedMeanwhile', message: `${text} ${advice}` };
 }
 
 function mayHaveSkippedBlock({ summary, state }: Snapshot): boolean {
-  const { omitted, repeatedBlock, lastBlockFirstSeq = 0n } = summary.blockGap ?? {};
-  if (omitted !== undefined || repeatedBlock !== undefined) return true;
+  const { omitted, hasRepeatedBlock = false, lastBlockFirstSeq = 0n } = summary.blockGap ?? {};
+  if (omitted !== undefined || hasRepeatedBlock) return true;
   // Server 2.9 has no index, but removes messages during a snapshot only in a purge. The signs are therefore missing
   // messages, and a block that was created after the snapshot began.
   const announced = toStreamState(state);

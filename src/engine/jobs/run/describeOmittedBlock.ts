@@ -1,15 +1,12 @@
 import type { ArchiveSummary } from '../../model';
 import { countOf } from '../../util/countOf';
 
-/** Returns a sentence about the messages that the server skipped in a snapshot, or undefined if none are known. */
-export function describeOmittedBlock(
-  stream: string,
-  { blockGap }: Pick<ArchiveSummary, 'blockGap'>,
-): string | undefined {
-  if (blockGap?.omitted === undefined) return undefined;
+/** Returns a warning about the messages that the server skipped in a V1 snapshot, if any are known. */
+export function describeOmittedBlock({ stream, blockGap }: ArchiveSummary): string[] {
+  if (blockGap?.omitted === undefined) return [];
   const { messages, firstSeq, lastSeq } = blockGap.omitted;
-  return (
+  return [
     `The backup of stream ${stream} is missing ${countOf(messages, 'message')} with sequences from ${firstSeq} to ` +
-    `${lastSeq}, which the server skipped in its snapshot.`
-  );
+      `${lastSeq}, which the server skipped in its snapshot.`,
+  ];
 }

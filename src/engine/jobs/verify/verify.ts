@@ -84,6 +84,7 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
     emit({ kind: 'message', level: 'warning', text: describeIncompleteBackup(source, notBackedUp) });
   const recordedGaps = source.kind === 'set' ? describeBackupGaps(source) : [];
   const omissions = archives.flatMap(({ omitted }) => omitted ?? []);
+  // If the backup itself noticed the omission, the manifest has the same sentence inside a longer error.
   const gaps = [...recordedGaps, ...omissions.filter((text) => !recordedGaps.some((gap) => gap.includes(text)))];
   for (const text of gaps) emit({ kind: 'message', level: 'warning', text });
   const isIntact = allProblems.length === 0;

@@ -98,7 +98,7 @@ class ArchivesVerifier {
       const consumers = summary.consumers.length;
       if (problems.length === 0) this.reportIntact(stream, summary);
       const statistics = { format: summary.format, messages, bytes, firstSeq, lastSeq, consumers };
-      const omitted = describeOmittedBlock(stream.name, archive);
+      const [omitted] = describeOmittedBlock(archive);
       return {
         ...base,
         ...statistics,

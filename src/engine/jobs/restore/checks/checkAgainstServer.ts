@@ -48,13 +48,12 @@ export async function checkAgainstServer(
   if (summary.messages > 0) checkMaxAge(config, state, server.now);
   const limitedArchive = { summary, sent: config, now: server.now.getTime(), rules: server.rules };
   const limitWarnings = describeLimitRemovals(limitedArchive);
-  const omitted = describeOmittedBlock(summary.stream ?? config.name, summary);
   const warnings = [
     ...configWarnings,
     ...checkPlacement(config, server),
     ...describeDeliveriesToStreams(config, consumers, server),
     ...checkMessageIds(config, summary, server),
-    ...(omitted === undefined ? [] : [omitted]),
+    ...describeOmittedBlock(summary),
     ...buildReappearingMessageWarnings(config, summary, server.rules),
     ...buildStateMismatchWarnings(summary, state, predictLimitRemovals(limitedArchive)),
     ...(summary.oddMessages === undefined ? [] : [`The archive ${describeMalformedMessages(summary.oddMessages)}`]),

@@ -89,9 +89,8 @@ function withBucketName(upload: PlannedUpload, rename: BucketRename): PlannedUpl
 
 /** Returns the warnings about the backup's own archive, which the checks of its copy cannot detect. */
 function describeOriginalArchive({ original, originalState, copy }: RewrittenUpload): string[] {
-  const omitted = describeOmittedBlock(original.stream ?? '', original);
   return [
-    ...(omitted === undefined ? [] : [omitted]),
+    ...describeOmittedBlock(original),
     ...buildStateMismatchWarnings({ ...original, lastSeq: copy.summary.lastSeq }, toStreamState(originalState), []),
   ];
 }
