@@ -120,6 +120,11 @@ export function isCancelled(error: unknown): boolean {
   return isBackupError(error) && error.code === 'cancelled';
 }
 
+/** Returns whether an error code means that a file is damaged, rather than that this process could not read it. */
+export function isDamageCode(code: ErrorCode): boolean {
+  return code === 'archiveDamaged' || code === 'archiveTruncated' || code === 'archiveMismatch';
+}
+
 /** Returns whether an error code means that this process failed. Such an error reveals nothing about a backup. */
 export function isProcessFailure(code: ErrorCode): boolean {
   return code === 'outOfResources' || code === 'internal';

@@ -5,7 +5,6 @@ import {
   copyStandaloneSet,
   forwardRunEvents,
   reportReadError,
-  toPlainError,
   type CopyBackupResult,
 } from '../../engine';
 import { countOf, formatBytes, joinPath } from '../../engine/helpers';
@@ -27,7 +26,7 @@ export async function runCopy(invocation: Invocation, signal: AbortSignal): Prom
   try {
     return reportCopy(await forwardRunEvents(run, createEventLogger(invocation)));
   } catch (error) {
-    return { ...reportReadError(error), error: toPlainError(error) };
+    return reportReadError(error);
   }
 }
 

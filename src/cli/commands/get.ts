@@ -5,7 +5,6 @@ import {
   forwardRunEvents,
   reportReadError,
   toBackupError,
-  toPlainError,
   type BackedUpBucket,
   type EntrySelector,
 } from '../../engine';
@@ -46,7 +45,7 @@ export async function runGet(invocation: Invocation, signal: AbortSignal): Promi
     await (process.stdout.isTTY && flags.output === undefined ? printText(lookup) : pipeValue(lookup));
     return { status: 'ok', details: [], summary: '', result: {}, isPrinted: true };
   } catch (error) {
-    return { ...reportReadError(error), error: toPlainError(error) };
+    return reportReadError(error);
   } finally {
     await client.dispose();
   }

@@ -1,6 +1,5 @@
 import { rename } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import type { ErrorCode } from '../errors';
 import type { JsonObject } from '../model';
 import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import { isRemote, joinPath } from '../storage/address';
@@ -36,11 +35,6 @@ type StoredVerification = Omit<Verification, 'isOutdated'>;
 const folderName = 'verifications';
 const maxFileBytes = 64 * 1024 * 1024;
 const maxConcurrentStats = 16;
-
-/** Whether an error means that a file is damaged, rather than that this process could not read it. */
-export function isDamageCode(code: ErrorCode): boolean {
-  return code === 'archiveDamaged' || code === 'archiveTruncated' || code === 'archiveMismatch';
-}
 
 /**
  * Stores verification results next to the sets. Results for a read-only location are kept in memory for the lifetime of

@@ -1,13 +1,7 @@
-import { BackupError, isBackupError, type ErrorCode } from '../../errors';
+import { BackupError, isBackupError, isDamageCode } from '../../errors';
 import type { StreamInfo } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-
-/** Error codes for an archive that is truncated, damaged or different from what the server announced. */
-const badArchiveErrorCodes = new Set<ErrorCode>(['archiveTruncated', 'archiveDamaged', 'archiveMismatch']);
-
-/** Error codes that a snapshot can fail with if its stream is deleted. */
-const deletedStreamErrorCodes = new Set<ErrorCode>([...badArchiveErrorCodes, 'stalled', 'serverError']);
 
 /**
  * Returns whether a failed snapshot is likely to succeed if retried. Servers up to 2.14 abort a snapshot if the stream
@@ -15,7 +9,7 @@ const deletedStreamErrorCodes = new Set<ErrorCode>([...badArchiveErrorCodes, 'st
  * disk errors, and rejections by the server would only recur.
  */
 export function isRetryableSnapshotError({ code, serverCode }: BackupError): boolean {
-  return badArchiveErrorCodes.has(code) || (code === 'serverError' && serverCode === undefined);
+  return isDamageCode(code) || (code === 'serverError' && serverCode === undefined);
 }
 
 /**
@@ -60,7 +54,7 @@ export async function diagnoseSnapshotError(
   info: StreamInfo,
   error: BackupError,
 ): Promise<BackupError> {
-  if (!deletedStreamErrorCodes.has(error.code)) return error;
+  if (!isDamageCode(error.code) && error.code !== 'stalled' && error.code !== 'serverError') return error;
   const name = info.config.name;
   const after = await api.findStream(name).catch(() => info);
   if (after?.created === info.created) return error;

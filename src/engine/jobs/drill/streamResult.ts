@@ -1,5 +1,4 @@
-import { isDamageCode } from '../../catalog/verificationLog';
-import { toPlainError, type BackupError, type ErrorCode } from '../../errors';
+import { isDamageCode, toPlainError, type BackupError, type ErrorCode } from '../../errors';
 import type { StreamDrillResult } from '../../results/drillResults';
 import { machineFailurePattern } from './server/drillServer';
 

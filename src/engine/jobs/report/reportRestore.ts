@@ -1,5 +1,4 @@
-import { isDamageCode } from '../../catalog/verificationLog';
-import type { PlainError } from '../../errors';
+import { isDamageCode, type PlainError } from '../../errors';
 import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';

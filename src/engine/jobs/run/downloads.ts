@@ -8,9 +8,9 @@ import {
   holdDownload,
   makeDownloadSpace,
 } from '../../backupSet/remote/sharedDownloads';
-import { isDamageCode, VerificationLog } from '../../catalog/verificationLog';
+import { VerificationLog } from '../../catalog/verificationLog';
 import { getKeyring } from '../../encryption/keyring';
-import { BackupError, toBackupError } from '../../errors';
+import { BackupError, isDamageCode, toBackupError } from '../../errors';
 import type { Phase, RunProgress } from '../../progress';
 import { isRemote } from '../../storage/address';
 import { WorkerPool } from '../../transfer/threads/workerPool';

@@ -6,9 +6,8 @@ import type { Manifest, ManifestStream } from '../../backupSet/manifest/manifest
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { AncestorFinder } from '../../backupSet/read/ancestorFinder';
 import { isBeingUploaded } from '../../backupSet/remote/readUploadState';
-import { isDamageCode } from '../../catalog/verificationLog';
 import { isAbandoned } from '../../disk/owner';
-import { BackupError } from '../../errors';
+import { BackupError, isDamageCode } from '../../errors';
 import { isRemote, joinPath } from '../../storage/address';
 import { groupBy } from '../../util/groupBy';
 import { inParallel } from '../../util/inParallel';

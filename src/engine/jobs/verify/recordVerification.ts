@@ -1,7 +1,7 @@
 import { dirname, posix, relative, sep } from 'node:path';
 import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
-import { isDamageCode, type FileVerificationResult, type VerificationLog } from '../../catalog/verificationLog';
-import type { BackupError } from '../../errors';
+import type { FileVerificationResult, VerificationLog } from '../../catalog/verificationLog';
+import { isDamageCode, type BackupError } from '../../errors';
 import type { VerifyProblem, VerifyResult } from '../../results/runResults';
 import { recordDecryption } from '../../catalog/decryptionLog';
 import { encryptedSuffix } from '../../backupSet/layout/layout';

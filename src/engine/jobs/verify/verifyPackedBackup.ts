@@ -1,13 +1,12 @@
 import { posix, relative, sep } from 'node:path';
 import { findUnpackedBackup } from '../../backupSet/read/packedBackup';
-import { isDamageCode } from '../../catalog/verificationLog';
 import {
   createUnpackedCopy,
   toPackedFileError,
   toPackedFilePaths,
   type UnpackedCopy,
 } from '../../disk/packed/unpackedCopy';
-import { toBackupError } from '../../errors';
+import { isDamageCode, toBackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { VerifyProblem, VerifyResult } from '../../results/runResults';
 import { toVerifyProblem } from '../run/toVerifyProblem';

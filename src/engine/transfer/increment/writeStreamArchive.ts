@@ -34,7 +34,7 @@ export async function writeStreamArchive(
   const last = lastMessageOf(moment.state);
   const ahead = consumers.find(({ state: { delivered } }) => delivered.consumer > 0n && delivered.stream > last.seq);
   if (ahead !== undefined) throw new Declined(`Consumer ${ahead.name} is ahead of the stream.`);
-  // The byte count of server 2.9.10 can wrap below zero after purges. An increment has no other source for it.
+  // An increment has no other source for the byte count. Server 2.9.10 seems to let it wrap below zero after purges.
   if (parent !== undefined && !Number.isSafeInteger(moment.state.bytes))
     throw new Declined('The server reports an invalid size for the stream.');
   const verifier = createArchiveVerifier({ stream, recordsSequences: task.recordsSequences });

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { SourceStream } from '../../../backupSet/read/source';
 import type { DownloadedArchive } from '../../../backupSet/remote/downloadArchive';
-import { BackupError, isCancelled, toBackupError } from '../../../errors';
+import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../errors';
 import type { ArchiveFormat, ArchiveSummary, StreamConfig } from '../../../model';
 import type { RunProgress, TransferProgress } from '../../../progress';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
@@ -22,7 +22,7 @@ import {
   type RewrittenUpload,
 } from './restorePlan';
 import type { RewrittenArchive, RewrittenArchives } from '../rewrite/rewrittenArchives';
-import { isDamageCode, VerificationLog } from '../../../catalog/verificationLog';
+import { VerificationLog } from '../../../catalog/verificationLog';
 import { recordDamage, recordDecryptedStreams } from '../../verify/recordVerification';
 import { withDownloads, type Downloads } from '../../run/downloads';
 
