@@ -19,7 +19,7 @@ export function countRemovedMessages(
 /**
  * Returns whether the archive of an empty stream has lost the last sequence. Server 2.9.10 does not persist the
  * sequences of messages that no consumer was interested in, and reuses them after a restore, as it does after a
- * restart. It can also lose the sequence if the stream is emptied during the snapshot.
+ * restart. It can also lose the sequence after a purge that empties the stream.
  */
 export function hasLostLastSequence({ messages, lastSeq }: ArchiveCounts, announced: StreamState): boolean {
   return messages === 0 && announced.messages === 0 && lastSeq < announced.lastSeq;
