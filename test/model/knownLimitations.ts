@@ -4,6 +4,7 @@ import type { StreamRestoreResult } from '../../src/engine/results/runResults';
 import type { NatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2 } from '../support/servers/tools';
 import { mayHaveExpired, wasIdleDuringBackup, type StreamBackupStates } from './checkResults';
+import { hasReportedBlockDamage, isBlockDamagedOnDisk } from './serverDamage';
 import type { ObservedConsumer, ObservedMessage, ObservedStream } from './observedStream';
 
 /** Servers, results and stream states that determine whether a known server limitation explains a difference. */
@@ -117,8 +118,15 @@ const limitations: readonly Limitation[] = [
     matches: (difference, { origin, backedUp: { before, after }, history }) =>
       /^backup failed: .* does not match the state that the server reported/.test(difference) &&
       isServer29(origin) &&
-      ((before.miscount ?? after.miscount) !== undefined ||
-        history.some((step) => step.includes('sequence numbers for cache load did not match'))),
+      ((before.miscount ?? after.miscount) !== undefined || hasReportedBlockDamage(history)),
+  },
+  {
+    name: '2.9 can damage its own block, which fails the backup',
+    matches: (difference, { origin, backedUp: { result }, history }) => {
+      const [, block] = /^backup failed: .* is damaged: (msgs\/\d+\.blk)/.exec(difference) ?? [];
+      if (block === undefined || !isServer29(origin)) return false;
+      return hasReportedBlockDamage(history) || isBlockDamagedOnDisk(origin, result.name, block);
+    },
   },
   {
     name: '2.9 can fail to return messages that it counts and that its snapshot contains',

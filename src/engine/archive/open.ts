@@ -136,7 +136,13 @@ class Verifier implements ArchiveVerifier {
       limitExceeded: 'exceeds a limit',
     }[error.code as string];
     const location = `chunk ${this.s2.chunkCount}, byte ${this.s2.compressedBytes} of the archive`;
-    const text = `${archiveLabel} ${problemText ?? 'is damaged'}: ${error.message} (${location}). Use another backup, or create a new one.`;
+    const text = `${archiveLabel} ${problemText ?? 'is damaged'}: ${error.message} (${location}). ${this.describeRemedy(error)}`;
     return new BackupError(error.code, text, { cause: error });
+  }
+
+  private describeRemedy({ code }: BackupError): string {
+    if (this.options.isNewSnapshot !== true) return 'Use another backup, or create a new one.';
+    if (code !== 'archiveDamaged') return 'Back up the stream again.';
+    return "If this happens again, the stream's files on the server may be damaged. Check the server's log, and keep the earlier backups.";
   }
 }

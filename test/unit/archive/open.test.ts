@@ -150,4 +150,10 @@ describe('archive verifier', () => {
         '(chunk 2, byte 300 of the archive). Use another backup, or create a new one.',
     });
   });
+
+  it("points to the server's files if a new snapshot is damaged", async () => {
+    await assert.rejects(verify(encodeS2(Buffer.alloc(4096, 'text')), { isNewSnapshot: true }), {
+      message: /^The archive is damaged: .* the stream's files on the server may be damaged\./,
+    });
+  });
 });

@@ -1,10 +1,11 @@
+import type { VerifierOptions } from '../../../src/engine/archive/bytes/verifierOptions';
 import { createArchiveVerifier } from '../../../src/engine/archive/open';
-import type { ArchiveSummary, StreamConfig } from '../../../src/engine/model';
+import type { ArchiveSummary } from '../../../src/engine/model';
 
 /** Feeds a whole archive to a verifier, in slices of `slice` bytes. */
 export function verify(
   archive: Uint8Array,
-  options: { stream?: string; sent?: Partial<StreamConfig>; slice?: number } = {},
+  options: VerifierOptions & { slice?: number } = {},
 ): Promise<ArchiveSummary> {
   const { slice = Math.max(1, archive.length), ...verifierOptions } = options;
   return new Promise((resolve) => {

@@ -15,6 +15,9 @@ export interface VerifierOptions {
   observer?: MessageObserver | undefined;
   /** Whether the summary includes `sequences`. Replaces `observer`. Default: false. */
   recordsSequences?: boolean | undefined;
-  /** Whether to report a V1 block that appears twice in `blockGap` instead of as damage. Default: false. */
-  reportsRepeatedBlock?: boolean;
+  /**
+   * Whether the archive is arriving from a server. A V1 block that appears twice is then reported in `blockGap` instead
+   * of as damage. Default: false.
+   */
+  isNewSnapshot?: boolean;
 }

@@ -112,7 +112,7 @@ export class TarArchiveReader {
   }
 
   private openRepeatedFile(path: string, size: number): FileSink {
-    if (!blockFilePattern.test(path) || this.options.reportsRepeatedBlock !== true)
+    if (!blockFilePattern.test(path) || this.options.isNewSnapshot !== true)
       throw archiveDamagedError(`${path} appears twice`);
     this.contents.hasRepeatedBlock = true;
     return createDiscardingSink(size, Infinity);

@@ -66,7 +66,7 @@ async function writeBufferedArchive(
   { stream, folder, bytes, announced: announcement, key, recordsSequences }: BufferedArchive,
 ): Promise<FromSpoolMessage> {
   try {
-    const verifier = createArchiveVerifier({ stream, recordsSequences, reportsRepeatedBlock: true });
+    const verifier = createArchiveVerifier({ stream, recordsSequences, isNewSnapshot: true });
     verifier.write(bytes);
     const summary = verifier.end();
     const files = [
@@ -110,7 +110,7 @@ class ArchiveSpool {
   private async receive(ring: ByteRing): Promise<ArchiveSummary> {
     const { stream, folder, expectedBytes, key, shouldFlush, recordsSequences } = this.request;
     const limiter = new RateLimiter(this.emit, progressIntervalMs);
-    const verifier = createArchiveVerifier({ stream, recordsSequences, reportsRepeatedBlock: true });
+    const verifier = createArchiveVerifier({ stream, recordsSequences, isNewSnapshot: true });
     try {
       // The transfer thread computes the hash of an unencrypted archive only, because it has no ciphertext.
       const file = await openArchiveFile(folder, { key, shouldHash: key !== undefined, shouldFlush });
