@@ -2,16 +2,24 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { generateKey } from '../../src/engine';
 import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
 import { workerFile } from '../support/engine/engineRun';
 import { useTool } from '../support/engine/useTool';
 import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
 import { startRelay } from '../support/servers/relay';
 import { natsServerVersions } from '../support/servers/tools';
+import { startFaultyProxy } from '../support/storage/faultyProxy';
 import { useS3Server } from '../support/storage/s3Server';
 import { createSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { writeContextFiles } from '../support/vscode/contextFiles';
 import { openWithContexts } from '../support/vscode/openWithContexts';
+import type { VscodePage } from '../support/vscode/vscodePage';
+
+async function answer(vscode: VscodePage, prompt: RegExp, text: string): Promise<void> {
+  await vscode.waitForInputPrompt(prompt);
+  await vscode.typeInput(text);
+}
 
 describe('an encrypted backup in a bucket @full', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
@@ -35,27 +43,23 @@ describe('an encrypted backup in a bucket @full', () => {
 
     const vscode = await openWithContexts(tool.folder('new-computer'), { shop: { url: replacement.url } });
     cleanUp(vscode, (each) => each.close());
-    const answer = async (prompt: RegExp, text: string) => {
-      await vscode.waitForInputPrompt(prompt);
-      await vscode.typeInput(text);
-    };
     await vscode.openContainer('JetStream');
     await vscode.widenSideBar(520);
     await vscode.clickTitleButton('Backups', 'Add Backup Location…');
-    await answer(/Address of the bucket/, url);
-    await answer(/URL of the S3-compatible service/, `${s3.endpoint}/mistyped`);
+    await answer(vscode, /Address of the bucket/, url);
+    await answer(vscode, /URL of the S3-compatible service/, `${s3.endpoint}/mistyped`);
     await vscode.quickPickRow('Access keys').waitFor();
     await vscode.clickQuickInputButton('Back');
-    await answer(/URL of the S3-compatible service/, `http://${new URL(relay.url).host}`);
+    await answer(vscode, /URL of the S3-compatible service/, `http://${new URL(relay.url).host}`);
     await vscode.quickPickRow('Access keys').waitFor();
     await vscode.screenshot('location-credentials');
     await vscode.pickQuickPick('Access keys');
-    await answer(/Access key ID/, s3.credentials.accessKeyId);
-    await answer(/Secret access key/, 'mistyped-secret-key');
+    await answer(vscode, /Access key ID/, s3.credentials.accessKeyId);
+    await answer(vscode, /Secret access key/, 'mistyped-secret-key');
     await vscode.answerDialog('Change Credentials…');
     await vscode.pickQuickPick('Access keys');
-    await answer(/Access key ID/, s3.credentials.accessKeyId);
-    await answer(/Secret access key/, s3.credentials.secretAccessKey);
+    await answer(vscode, /Access key ID/, s3.credentials.accessKeyId);
+    await answer(vscode, /Secret access key/, s3.credentials.secretAccessKey);
     await vscode.waitForNotification(/Connected to s3:/);
 
     await vscode.runContextMenuEntry('Backups', / streams · (?!.*encrypted)/, 'Delete Backup…');
@@ -75,7 +79,7 @@ describe('an encrypted backup in a bucket @full', () => {
     await vscode.quickPickRow('In a key file').waitFor();
     await vscode.screenshot('location-private-key');
     await vscode.pickQuickPick('In a key file');
-    await answer(/Path of the key file/, tool.folder('key.txt'));
+    await answer(vscode, /Path of the key file/, tool.folder('key.txt'));
     await vscode.review.button('Restore').waitFor();
     await vscode.screenshot('location-review');
     await vscode.review.press('Restore');
@@ -87,5 +91,38 @@ describe('an encrypted backup in a bucket @full', () => {
     await vscode.clickTitleButton('Backups', 'Refresh');
     assert.deepEqual(await vscode.readMenuEntries('Backups', /^Backup location unreachable/), ['Retry']);
     await vscode.screenshot('location-unreachable');
+  });
+});
+
+describe('a new location with a slow listing @full', () => {
+  const cleanUp = useCleanUp();
+  const s3 = useS3Server();
+  const temp = useTempDir();
+
+  it('does not close the Command Palette when its row is selected', async () => {
+    const proxy = cleanUp(await startFaultyProxy(s3.endpoint), (each) => each.stop());
+    let finishListing = () => {};
+    const listing = new Promise<undefined>((resolve) => (finishListing = () => resolve(undefined)));
+    // The connection test ends with a deletion.
+    const isTested = () => proxy.requests.some(({ method }) => method === 'DELETE');
+    proxy.inject(({ key }) => (key === '' && isTested() ? listing : undefined));
+    const vscode = cleanUp(await openWithContexts(temp(), {}), (each) => each.close());
+    await vscode.runCommand('JetStream: Add Backup Location…');
+    await answer(vscode, /Address of the bucket/, await s3.newLocation());
+    await answer(vscode, /URL of the S3-compatible service/, proxy.endpoint);
+    await vscode.pickQuickPick('Access keys');
+    await answer(vscode, /Access key ID/, s3.credentials.accessKeyId);
+    await answer(vscode, /Secret access key/, s3.credentials.secretAccessKey);
+    await vscode.waitForNotification(/Connected to s3:/);
+    await vscode.view('Backups').waitFor();
+
+    await vscode.page.keyboard.press('F1');
+    await vscode.quickInput.waitFor();
+    finishListing();
+    await vscode.view('Backups').locator('.monaco-list-row.selected').waitFor();
+    await vscode.treeRow('Backups', /No backups in this location/);
+    await vscode.page.keyboard.type('Schedule Backups');
+    await vscode.screenshot('location-selected');
+    assert.equal(await vscode.page.locator('.quick-input-box input').inputValue(), '>Schedule Backups');
   });
 });

@@ -1,4 +1,5 @@
 import { commands, workspace, type Disposable, type TreeView, type ViewBadge } from 'vscode';
+import { isRemote } from '../../../engine/helpers';
 import { viewIds } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
@@ -65,7 +66,9 @@ async function revealPath(view: TreeView<Row>, tree: RowTree, sets: BackupSets, 
   await tree.reload();
   const row = await findRow(await loadRootRows(sets), path);
   if (row === undefined) return;
-  await Promise.resolve(view.reveal(row, { select: true, focus: true, expand: true })).catch(() => undefined);
+  // Listing a bucket can take seconds. Taking the focus afterward would interrupt whatever the user has started since.
+  const focus = !isRemote(path);
+  await Promise.resolve(view.reveal(row, { select: true, focus, expand: true })).catch(() => undefined);
 }
 
 async function findRow(rows: readonly Row[], path: string): Promise<Row | undefined> {
