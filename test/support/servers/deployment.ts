@@ -186,10 +186,13 @@ export class Deployment {
   /** Waits until the meta leader places streams on a server. */
   async waitUntilPlaceable(name: string): Promise<void> {
     const probe = { name: `PROBE-${name}`, placement: { cluster: this.clusterOf(name), tags: [name] } };
-    await this.withClient(async (_, jsm) => {
-      await eventually(() => jsm.streams.add(probe));
-      await jsm.streams.delete(probe.name);
-    });
+    // A new cluster can confirm the probe and then reject its deletion with "stream not found" (seen on 2.9.10).
+    await this.withClient((_, jsm) =>
+      eventually(async () => {
+        await jsm.streams.add(probe);
+        await jsm.streams.delete(probe.name);
+      }),
+    );
   }
 
   private async startLeaf(): Promise<void> {
