@@ -85,6 +85,13 @@ const limitations: readonly Limitation[] = [
     },
   },
   {
+    name: 'newer servers hide the redelivery count of a consumer with max_deliver 1, but 2.9 reports it',
+    matches: (difference, { target, backedUp: { before } }) => {
+      const [, name = ''] = /^consumer (\S+): num_redelivered is \d+, was 0$/.exec(difference) ?? [];
+      return target?.version === '2.9.10' && before.consumers.get(name)?.config['max_deliver'] === 1;
+    },
+  },
+  {
     name: 'reading tombstones requires 2.10',
     matches: (difference, { target }) =>
       /^refused: .* contains deletion markers/.test(difference) && target?.version === '2.9.10',
