@@ -1,5 +1,6 @@
 import { constants } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
+import { getSystemErrorMap } from 'node:util';
 import { BroadcastChannel, isMainThread } from 'node:worker_threads';
 import { matchFault } from './plan';
 
@@ -52,9 +53,11 @@ function applyEffectSync(call: string, { effect, state }: NonNullable<ReturnType
 /** Creates the error that Node would throw for a system error code such as `ENOSPC`. */
 export function createSystemError(code: string, call: string): NodeJS.ErrnoException {
   const errnoByCode: Record<string, number> = constants.errno;
+  // Node reports libuv's numbers, which differ from the system's on Windows. libuv does not define every code.
+  const libuvErrno = [...getSystemErrorMap()].find(([, [name]]) => name === code)?.[0];
   return Object.assign(new Error(`${code}: by a test, ${call}`), {
     code,
-    errno: -(errnoByCode[code] ?? 0),
+    errno: libuvErrno ?? -(errnoByCode[code] ?? 0),
     syscall: call,
   });
 }

@@ -9,6 +9,7 @@ import type * as Download from '../../../scripts/tools/download.mjs';
 import type * as Releases from '../../../scripts/tools/natsReleases.mjs';
 import type * as Unzip from '../../../scripts/tools/unzip.mjs';
 import { scriptModule } from '../../support/scriptModule';
+import { skipUnderWine } from '../../support/skipUnderWine';
 
 const program = Buffer.from('#!/bin/sh\necho nats-server: v1.2.3\n'.repeat(20));
 
@@ -43,7 +44,8 @@ describe('downloadProgram', () => {
     origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   });
   after(() => server.close());
-  beforeEach(() => {
+  beforeEach(function () {
+    skipUnderWine(this, 'TCP keep-alive, which fetch enables');
     files = {};
     for (const [folder, name, fileName] of archives) {
       const directory = name.replace(/\.(zip|tar\.gz)$/, '');

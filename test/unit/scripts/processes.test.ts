@@ -7,9 +7,11 @@ import type * as ProcessTree from '../../../scripts/tools/processTree.mjs';
 import { eventually } from '../../support/eventually';
 import { scriptModule } from '../../support/scriptModule';
 import { useTempDir } from '../../support/disk/tempDir';
+import { skipUnderWine } from '../../support/skipUnderWine';
 
 describe('killTree', () => {
-  it('kills a process and its descendants, including one in a separate process group', async () => {
+  it('kills a process and its descendants, including one in a separate process group', async function () {
+    skipUnderWine(this, 'taskkill /T');
     const { killTree } = await scriptModule<typeof ProcessTree>('tools/processTree.mjs');
     const keepAliveCode = 'setInterval(() => {}, 1000)';
     const script = `

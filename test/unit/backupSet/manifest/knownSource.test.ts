@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { identifySource } from '../../../../src/engine/backupSet/manifest/identifySource';
 import { describeSource } from '../../../../src/extension/ui/describeSource';
 import { useTempDir } from '../../../support/disk/tempDir';
@@ -9,7 +9,7 @@ import { buildManifestContent, startSampleSet, writeStreamData } from '../sample
 describe('the display name of a source', () => {
   const temp = useTempDir();
   const readDisplayName = async (path: string) =>
-    describeSource(await identifySource(path), (each) => each.replace(`${temp()}/`, ''));
+    describeSource(await identifySource(path), (each) => each.replace(temp() + sep, ''));
 
   it('consists of the context, time and subpath for a set, even a renamed one', async () => {
     const set = await startSampleSet(temp('backups'), ['A']);

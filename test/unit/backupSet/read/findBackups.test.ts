@@ -7,6 +7,7 @@ import {
   type FoundBackup,
 } from '../../../../src/engine/backupSet/read/findBackups';
 import { useTempDir } from '../../../support/disk/tempDir';
+import { skipUnderWine } from '../../../support/skipUnderWine';
 import { archiveBytes, buildManifestContent, startSampleSet, writeStreamData } from '../sampleSet';
 
 describe('findBackups', () => {
@@ -117,7 +118,8 @@ describe('findBackups', () => {
     assert.deepEqual(kindsAndPaths(await find()), ['streamFolder ORDERS', `accountFolder ${join('prod', 'x')}`]);
   });
 
-  it('respects the depth limit and skips .git, node_modules and link loops', async () => {
+  it('respects the depth limit and skips .git, node_modules and link loops', async function () {
+    skipUnderWine(this, 'symbolic links and junctions');
     createStreamFolder('1', '2', '3', 'ORDERS');
     createStreamFolder('.git', 'ORDERS');
     createStreamFolder('node_modules', 'x', 'ORDERS');

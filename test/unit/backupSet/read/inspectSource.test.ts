@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { inspectSource } from '../../../../src/engine/backupSet/read/inspectSource';
 import type { SourceStream } from '../../../../src/engine/backupSet/read/source';
 import { useTempDir } from '../../../support/disk/tempDir';
+import { skipUnderWine } from '../../../support/skipUnderWine';
 import { archiveBytes, buildManifestContent, startSampleSet, writeStreamData } from '../sampleSet';
 
 describe('inspectSource', () => {
@@ -164,7 +165,8 @@ describe('inspectSource', () => {
     });
   }
 
-  it('does not follow a symlink out of a folder whose manifest is missing or damaged', async () => {
+  it('does not follow a symlink out of a folder whose manifest is missing or damaged', async function () {
+    skipUnderWine(this, 'symbolic links and junctions');
     const set = await createTestSet('FILE');
     createStreamFolder(temp('elsewhere'), 'FOLDER');
     createStreamFolder(temp('account', 'FILE'), 'FILE');

@@ -10,11 +10,16 @@ import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
 import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
 import { backdateSet } from '../../../support/disk/backupSetFixtures';
 import { useTempDir } from '../../../support/disk/tempDir';
+import { skipUnderWine } from '../../../support/skipUnderWine';
 import { buildManifestContent, writeStreamData } from '../sampleSet';
 
 describe('symbolic links in a backup location', () => {
   const temp = useTempDir();
   const setName = '2020-01-01T00-00-00Z';
+
+  before(function () {
+    skipUnderWine(this, 'symbolic links and junctions');
+  });
 
   function createLink(target: string, ...path: string[]): string {
     const from = temp('location', ...path);

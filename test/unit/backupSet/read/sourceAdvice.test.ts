@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { inspectSource } from '../../../../src/engine/backupSet/read/inspectSource';
 import { findNewestSet } from '../../../../src/engine/backupSet/read/listContextSets';
@@ -25,12 +25,19 @@ describe('the advice for a source that is not a backup', () => {
     await assert.rejects(findNewestSet(temp('backups'), 'prod'), /It has sets for local\. .*--context/);
   });
 
-  it('names a manifest that is missing or has a name in the wrong case', async () => {
+  it('names a manifest whose name has the wrong case', async function () {
     const set = await createSampleSet(temp('backups'), ['A']);
     mkdirSync(join(set, 'config'), { recursive: true });
     renameSync(join(set, 'manifest.json'), join(set, 'Manifest.json'));
+    // A case-insensitive volume opens the manifest under either name.
+    if (existsSync(join(set, 'manifest.json'))) this.skip();
     await assert.rejects(inspectSource(set), /Manifest\.json must be named manifest\.json/);
-    rmSync(join(set, 'Manifest.json'));
+  });
+
+  it('names a manifest that is missing', async () => {
+    const set = await createSampleSet(temp('backups'), ['A']);
+    mkdirSync(join(set, 'config'), { recursive: true });
+    rmSync(join(set, 'manifest.json'));
     await assert.rejects(inspectSource(set), /manifest\.json is missing\. Choose its data folder/);
   });
 

@@ -23,7 +23,9 @@ describe('openArchiveFile', () => {
     assert.deepEqual(readdirSync(temp()), ['stream.arc.s2']);
   });
 
-  it('finishes an archive while an earlier attempt still has its partial file open', async () => {
+  it('finishes an archive while an earlier attempt still has its partial file open', async function () {
+    // Windows lists a deleted file until its last handle is closed.
+    if (process.platform === 'win32') this.skip();
     const earlierAttempt = await openArchiveFile(temp());
     earlierAttempt.write(Buffer.from('late'));
     const archive = await openArchiveFile(temp());

@@ -1,0 +1,13 @@
+import type { Context } from 'mocha';
+
+/** A feature of Windows that Wine 8 lacks. */
+type MissingFeature = 'symbolic links and junctions' | 'TCP keep-alive, which fetch enables' | 'taskkill /T';
+
+/**
+ * Skips the test under Wine, or the whole suite if it is called in a `before` hook. The test still runs on Windows
+ * itself.
+ */
+export function skipUnderWine(context: Context, _missingFeature: MissingFeature): void {
+  // Wine sets this variable in every Windows process.
+  if (process.platform === 'win32' && process.env['WINECONFIGDIR'] !== undefined) context.skip();
+}
