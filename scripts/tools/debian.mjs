@@ -12,17 +12,12 @@ import { runProgram, runProgramOrThrow } from './runProgram.mjs';
  * @param {string} [requiredVersion] Default: any version.
  */
 export async function extractDebianProgram(name, program, folder, requiredVersion) {
-  if (!(await readCandidateVersion(name)) && process.getuid?.() === 0)
-    await alone('apt-get', async () => void (await runProgram('apt-get', ['update'])));
-  const version = await readCandidateVersion(name);
-  if (version === undefined) throw new Error('the package is not available');
-  if (requiredVersion !== undefined && !version.startsWith(`${requiredVersion}-`))
-    throw new Error(`the package has version ${version}`);
   const temporary = mkdtempSync(join(tmpdir(), 'debian-'));
   try {
     // apt downloads as an unprivileged user, who needs write access here.
     chmodSync(temporary, 0o777);
-    await runProgramOrThrow('apt-get', ['download', name], { cwd: temporary });
+    // The download fails if another installation is updating the package lists.
+    await alone('apt-get', () => downloadPackage(name, requiredVersion, temporary));
     const file = readdirSync(temporary).find((each) => each.endsWith('.deb')) ?? '';
     await runProgramOrThrow('dpkg', ['-x', join(temporary, file), join(temporary, 'files')]);
     const candidatePaths = ['usr/bin', 'usr/sbin'].map((each) => join(temporary, 'files', each, program));
@@ -32,6 +27,20 @@ export async function extractDebianProgram(name, program, folder, requiredVersio
   } finally {
     rmSync(temporary, { recursive: true, force: true });
   }
+}
+
+/**
+ * @param {string} name
+ * @param {string | undefined} requiredVersion
+ * @param {string} folder
+ */
+async function downloadPackage(name, requiredVersion, folder) {
+  if (!(await readCandidateVersion(name)) && process.getuid?.() === 0) await runProgram('apt-get', ['update']);
+  const version = await readCandidateVersion(name);
+  if (version === undefined) throw new Error('the package is not available');
+  if (requiredVersion !== undefined && !version.startsWith(`${requiredVersion}-`))
+    throw new Error(`the package has version ${version}`);
+  await runProgramOrThrow('apt-get', ['download', name], { cwd: folder });
 }
 
 /** @param {string} name */
