@@ -6,7 +6,7 @@ import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'nats';
 import { root } from '../launch.mjs';
-import { getAgePrograms } from '../tools/debianPrograms.mjs';
+import { getAgePrograms } from '../tools/age.mjs';
 import { getNatsCli, getNatsServer } from '../tools/nats.mjs';
 import { getRclone } from '../tools/rclone.mjs';
 import { runProgramOrThrow } from '../tools/runProgram.mjs';

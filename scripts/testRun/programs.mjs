@@ -1,6 +1,6 @@
 import { delimiter, dirname } from 'node:path';
 import versions from '../versions.json' with { type: 'json' };
-import { getAgePrograms, getMicrosocks } from '../tools/debianPrograms.mjs';
+import { getAgePrograms } from '../tools/age.mjs';
 import { getNatsCli, getNatsServer, getOldNatsCli, natsServerVariable } from '../tools/nats.mjs';
 import { messageOf } from '../tools/say.mjs';
 import { getSeaweedFs } from '../tools/seaweedfs.mjs';
@@ -31,10 +31,6 @@ export async function getTestPrograms(tally) {
     (path) => (env['NATS_CLI_OLD'] = path),
     (error) => tally.recordNotRun(`tests that use nats ${versions.natsCliOld}, which will fail`, messageOf(error)),
   );
-  const proxy = getMicrosocks().then(
-    (path) => (env['MICROSOCKS'] = path),
-    (error) => tally.recordNotRun('tests that use microsocks, which will fail', messageOf(error)),
-  );
   const s3Server = getSeaweedFs().then(
     (path) => (env['WEED'] = path),
     (error) => tally.recordNotRun('tests that use SeaweedFS, which will fail', messageOf(error)),
@@ -43,6 +39,6 @@ export async function getTestPrograms(tally) {
     (paths) => (env['PATH'] = [process.env['PATH'], ...paths.map((path) => dirname(path))].join(delimiter)),
     (error) => tally.recordNotRun('tests that use age, which will fail', messageOf(error)),
   );
-  await Promise.all([...servers, cli, oldCli, proxy, s3Server, age]);
+  await Promise.all([...servers, cli, oldCli, s3Server, age]);
   return { ...env, JETSTREAM_TEST_MISSING_SERVERS: missingVersions.join(',') };
 }

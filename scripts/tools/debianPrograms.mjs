@@ -1,4 +1,4 @@
-// Test programs whose version does not matter. Debian packages are only unpacked, so no service starts.
+// Programs for the full tier, whose version does not matter. Debian packages are only unpacked, so no service starts.
 import { getAnyVersion } from './anyVersion.mjs';
 import { extractDebianProgram } from './debian.mjs';
 
@@ -7,10 +7,6 @@ export const getMicrosocks = () => getDebianProgram('microsocks', 'microsocks', 
 
 /** Returns the path of Prometheus's checking tool, which newer distributions package separately. Throws `UnavailableError`. */
 export const getPromtool = () => getDebianProgram('promtool', 'prometheus', ['promtool', 'prometheus']);
-
-/** Returns the paths of `age` and `age-keygen`. Throws `UnavailableError`. */
-export const getAgePrograms = () =>
-  Promise.all([getDebianProgram('age', 'age', ['age']), getDebianProgram('age-keygen', 'age', ['age'])]);
 
 /**
  * @param {string} name Name of the program. In uppercase, it is the variable that can override the path.
@@ -22,6 +18,5 @@ function getDebianProgram(name, formula, packages) {
     label: `the Debian package ${each}`,
     install: (/** @type {string} */ folder) => extractDebianProgram(each, name, folder),
   }));
-  const variable = name.toUpperCase().replaceAll('-', '_');
-  return getAnyVersion({ name, variable, cacheName: 'debian', formula, sources });
+  return getAnyVersion({ name, variable: name.toUpperCase(), cacheName: 'debian', formula, sources });
 }

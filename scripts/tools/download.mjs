@@ -43,7 +43,17 @@ export async function download(url) {
  * @returns {Promise<Buffer>}
  */
 export async function downloadProgram({ url, sums }, fileName) {
-  const archive = await downloadAndVerify(url, sums);
+  return await readProgramFromArchive(url, await downloadAndVerify(url, sums), fileName);
+}
+
+/**
+ * Returns the content of the file with the given name, in any folder of an archive.
+ * @param {string} url URL of the archive, which ends with `.zip` or `.tar.gz`.
+ * @param {Buffer} archive
+ * @param {string} fileName
+ * @returns {Promise<Buffer>}
+ */
+export async function readProgramFromArchive(url, archive, fileName) {
   const readFile = url.endsWith('.zip') ? fileInZip : readFileFromTar;
   return await readFile(archive, (name) => posix.basename(name) === fileName);
 }

@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { join, posix } from 'node:path';
+import { join } from 'node:path';
 import versions from '../versions.json' with { type: 'json' };
 import { executableName, getAnyVersion } from './anyVersion.mjs';
 import { condaForgeSources } from './condaForge.mjs';
-import { download } from './download.mjs';
-import { readFileFromTar } from './untar.mjs';
-import { fileInZip } from './unzip.mjs';
+import { download, readProgramFromArchive } from './download.mjs';
 
 /**
  * Returns the path of `weed`, the S3 server for the tests. Sources, in order: the WEED variable, PATH, the cache,
@@ -42,6 +40,5 @@ export async function installRelease(url, folder) {
   const actual = createHash('md5').update(archive).digest('hex');
   if (actual !== expected) throw new Error(`the MD5 of ${url} is ${actual}, but the release lists ${expected}`);
   const file = executableName('weed');
-  const readFile = url.endsWith('.zip') ? fileInZip : readFileFromTar;
-  writeFileSync(join(folder, file), await readFile(archive, (name) => posix.basename(name) === file), { mode: 0o755 });
+  writeFileSync(join(folder, file), await readProgramFromArchive(url, archive, file), { mode: 0o755 });
 }

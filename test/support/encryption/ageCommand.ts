@@ -9,7 +9,7 @@ export function useAgeCommand() {
   const folder = useSuiteTempDir();
   let [age, keygen] = ['', ''];
   before(async () => {
-    const tools = await scriptModule<{ getAgePrograms: () => Promise<[string, string]> }>('tools/debianPrograms.mjs');
+    const tools = await scriptModule<{ getAgePrograms: () => Promise<[string, string]> }>('tools/age.mjs');
     [age, keygen] = await tools.getAgePrograms();
   });
   const run = (program: string, args: string[], input: Uint8Array | string = '') =>
