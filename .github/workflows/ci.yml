@@ -67,6 +67,4 @@ jobs:
           key: tools-${{ runner.os }}-${{ hashFiles('scripts/versions.json') }}
       - run: npm ci --no-audit --no-fund
       - run: npm run package
-      - run: >-
-          xvfb-run --auto-servernum npm test -- --host --vsix jetstream-backup.vsix
-          --grep '^(the extension is installed|the backup and restore commands)'
+      - run: xvfb-run --auto-servernum npm test -- host/activation host/backupRestore --vsix jetstream-backup.vsix

@@ -10,6 +10,10 @@ permissions:
 
 jobs:
   full:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
@@ -25,9 +29,11 @@ jobs:
       - run: npm ci --no-audit --no-fund
       - run: npm run package
       # Provide a display, so that the host tests run in desktop VS Code.
-      - run: xvfb-run --auto-servernum npm run test:full -- --vsix jetstream-backup.vsix --screenshots
+      - run: >-
+          xvfb-run --auto-servernum npm run test:full -- --shard ${{ matrix.shard }}/4
+          --vsix jetstream-backup.vsix --screenshots
       - uses: actions/upload-artifact@v4
         if: always()
         with:
-          name: results
+          name: results-${{ matrix.shard }}
           path: test-results

@@ -3,10 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'nats';
-import { root } from '../launch.mjs';
 import { getNatsCli, getNatsServer } from '../tools/nats.mjs';
-import { runProgramOrThrow } from '../tools/runProgram.mjs';
 import { messageOf, runTimed } from '../tools/say.mjs';
+import { build } from '../testRun/build.mjs';
 import { compareFullBackups, compareIncrements } from './comparisons.mjs';
 import { benchEncryptedUpload } from './encryptedUpload.mjs';
 import { createNatsCliImplementation, createToolImplementation } from './implementations.mjs';
@@ -22,12 +21,7 @@ import { startBenchServers } from './target.mjs';
 const measurements = [];
 try {
   const options = parseBenchOptions(process.argv.slice(2));
-  await runTimed('build', 'the test support code and the production bundle', async () => {
-    await runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], {
-      cwd: root,
-    });
-    await runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
-  });
+  await build();
   for (const workload of options.workloads) {
     for (const version of options.servers) {
       if (workload.uploads) measurements.push(...(await benchEncryptedUpload(workload, version, options.runs)));

@@ -1,6 +1,5 @@
 /**
  * @typedef {object} Failure
- * @property {string} file
  * @property {string} title
  * @property {string} error Error message and stack trace.
  * @property {string} evidence State of the resources that the test used.
@@ -13,10 +12,11 @@ const maxEvidenceLines = 80;
 
 /**
  * Formats each failure with the details needed to diagnose it, truncated to limit the output size.
- * @param {Failure[]} failures
+ * @param {{ name: string, failures: Failure[] }[]} results Results of test files.
  * @returns {string[]}
  */
-export function describeFailures(failures) {
+export function describeFailures(results) {
+  const failures = results.flatMap(({ name, failures }) => failures.map((failure) => ({ ...failure, file: name })));
   return failures.map(({ file, title, error, evidence }, index) => {
     const name = `${title} (${file})`;
     if (index >= maxDetailedFailures) return `${name}: ${takeFirstLines(error, 1)}`;

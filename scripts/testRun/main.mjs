@@ -1,25 +1,32 @@
-import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { root } from '../launch.mjs';
-import { getChromium } from '../tools/chromium.mjs';
-import { runProgramOrThrow } from '../tools/runProgram.mjs';
-import { messageOf, runTimed } from '../tools/say.mjs';
-import { getDesktopVscode } from '../tools/vscodeDesktop.mjs';
-import { getVscodeServer } from '../tools/vscodeServer.mjs';
+import { logStatus, messageOf } from '../tools/say.mjs';
+import { build } from './build.mjs';
+import { Environments } from './environments.mjs';
 import { Lanes } from './lanes.mjs';
-import { runMocha } from './mochaRun.mjs';
+import { levels } from './levels.mjs';
 import { parseTestOptions } from './options.mjs';
-import { getTestPrograms } from './programs.mjs';
+import { planJobs } from './planJobs.mjs';
+import { ResultStore } from './resultStore.mjs';
+import { runJobs } from './runJobs.mjs';
 import { useScratchFolder } from './scratchFolder.mjs';
 import { Tally } from './tally.mjs';
-import { runTestProcess } from './testProcess.mjs';
+import { readTimings, recordTimings } from './timings.mjs';
 
-/** Estimated duration of the extension host tests while sharing two cores with other tests, as in `seconds.json`. */
-const estimatedHostTestSeconds = 500;
+/**
+ * @typedef {import('./options.mjs').TestOptions} TestOptions
+ * @typedef {import('./planJobs.mjs').Job} Job
+ */
+
+/** Time within which the quick tier must finish on two quiet cores, with the tools cached. */
+const quickBudgetSeconds = 360;
 
 useScratchFolder();
+// Hundreds of processes load the same modules, so let them share the compiled code.
+process.env['NODE_COMPILE_CACHE'] = join(tmpdir(), 'compile-cache');
 const tally = new Tally();
-const scheduler = new Lanes();
 try {
   await runTests(parseTestOptions(process.argv.slice(2)));
 } catch (error) {
@@ -29,76 +36,89 @@ const exitCode = tally.printSummary();
 // Exit explicitly, so that downloads still in progress after a failure print nothing after the summary line.
 process.stdout.write('', () => process.exit(exitCode));
 
-/** @param {import('./options.mjs').TestOptions} options */
+/** @param {TestOptions} options */
 async function runTests(options) {
-  // Download the binaries while TypeScript compiles. The unit tests need none of them.
-  const programs = options.server || options.host ? getTestPrograms(tally) : Promise.resolve({});
-  const vscode = options.host ? ensureServedVscode() : Promise.resolve(false);
-  programs.catch(() => {});
-  await runTimed('build', 'tsc -b and the bundle', build);
-  const { grep } = options;
-  const runNodeSuite = (/** @type {string} */ name, env = {}) =>
-    tally.add(`${name.replace(/s$/, '')} tests`, (tallyEnv) =>
-      runMocha(name, { scheduler, grep, env: { ...env, ...tallyEnv } }),
-    );
-  const unit = options.unit ? runNodeSuite('unit') : undefined;
-  const [programEnv, served] = await Promise.all([programs, vscode]);
-  const clickEnv = { JETSTREAM_TEST_VSIX: options.vsix, JETSTREAM_TEST_SCREENSHOTS: String(options.screenshots) };
-  await Promise.all([
-    unit,
-    options.server ? runNodeSuite('server', programEnv) : undefined,
-    options.host ? runInVscode(options, programEnv, served) : undefined,
-    options.host && served ? runNodeSuite('clicks', { ...programEnv, ...clickEnv }) : undefined,
-  ]);
-}
-
-async function build() {
-  removeStaleTests();
-  await runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], {
-    cwd: root,
+  const { tier } = options;
+  const planned = planJobs(options, readTimings()[tier]);
+  const store = await openStore(options);
+  const jobs = store !== undefined && options.resume ? takeStoredPasses(planned, store) : planned;
+  await runLevels(jobs, options, (result) => {
+    tally.results.push(result);
+    // A file can pass with fewer tests if a program is missing, so such a result says nothing about the commit.
+    if (tally.notRun.length === 0) store?.add(result);
   });
-  await runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
-}
 
-/**
- * Deletes compiled tests whose source no longer exists. The compiler leaves them behind, and Mocha would keep running
- * them.
- */
-function removeStaleTests() {
-  const compiled = join(root, 'out', 'test');
-  if (!existsSync(compiled)) return;
-  for (const file of readdirSync(compiled, { recursive: true, encoding: 'utf8' })) {
-    const source = join(root, 'test', file.replace(/\.js$/, '.ts'));
-    if (file.endsWith('.test.js') && !existsSync(source)) rmSync(join(compiled, file));
+  for (const { name } of tally.results.filter((result) => store?.isFlaky(result.name)))
+    tally.warnings.push(`${name} failed and then passed on this commit. See ${store?.pathOf(name)}.`);
+  const seconds = Math.round(process.uptime());
+  logStatus(`${tier} tier`, `${seconds} s`);
+  if (tier === 'quick' && seconds > quickBudgetSeconds)
+    tally.warnings.push(
+      `The run took ${seconds} s, and the budget of the quick tier is ${quickBudgetSeconds} s. Unless the machine ` +
+        'was busy or tools were being installed, make the slowest files faster or move tests to the full tier.',
+    );
+  if (options.recordTimings) {
+    const isWholeTier = options.areas.length === 0 && options.shard === undefined;
+    recordTimings(tier, tally.results, isWholeTier);
   }
 }
 
 /**
- * @param {import('./options.mjs').TestOptions} options
- * @param {NodeJS.ProcessEnv} programs
- * @param {boolean} served Whether VS Code Server is available.
+ * Returns the store for the results, if the run gives the results of whole files on a commit.
+ * @param {TestOptions} options
  */
-async function runInVscode({ vsix, grep }, programs, served) {
-  if (!served && (await getDesktopVscode()).path === undefined) {
-    tally.recordNotRun('tests in VS Code', 'neither desktop VS Code nor VS Code Server is available, see above');
-    return;
-  }
-  const args = [join(root, 'scripts', 'testRun', 'hostTests.mjs'), ...(vsix === undefined ? [] : [vsix])];
-  const grepEnv = grep === undefined ? {} : { JETSTREAM_TEST_GREP: grep };
-  await tally.add('host tests', (env) =>
-    scheduler.run(estimatedHostTestSeconds, () =>
-      runTestProcess({ title: 'host', args, env: { ...programs, ...grepEnv, ...env } }),
-    ),
+async function openStore({ tier, grep, resume }) {
+  if (tier !== 'full' || grep !== undefined) return undefined;
+  const store = await ResultStore.ofCheckout(root);
+  if (store === undefined && resume)
+    throw new Error('--resume needs a git checkout without uncommitted changes, because results belong to a commit');
+  logStatus('results', store ? relative(root, store.folder) : 'not stored, because the files differ from the commit');
+  return store;
+}
+
+/**
+ * Counts the files that have already passed, and returns the jobs for the other files.
+ * @param {Job[]} jobs
+ * @param {ResultStore} store
+ * @returns {Job[]}
+ */
+function takeStoredPasses(jobs, store) {
+  const passes = jobs.flatMap(({ files }) => files.flatMap((name) => store.findPass(name) ?? []));
+  tally.results.push(...passes);
+  logStatus('resume', `${passes.length} files have already passed`);
+  const passedFiles = new Set(passes.map(({ name }) => name));
+  return jobs
+    .map((job) => ({ ...job, files: job.files.filter((name) => !passedFiles.has(name)) }))
+    .filter(({ files }) => files.length > 0);
+}
+
+/**
+ * @param {Job[]} jobs
+ * @param {TestOptions} options
+ * @param {import('./runJobs.mjs').JobRun['onResult']} onResult
+ */
+async function runLevels(jobs, options, onResult) {
+  if (jobs.length === 0) return;
+  const environments = new Environments(options, tally);
+  // The programs download while TypeScript compiles.
+  const runs = levels
+    .filter((level) => jobs.some((job) => job.level === level))
+    .map((level) => ({ level, environment: environments.prepare(level.name) }));
+  await build();
+  const s3Env = runs.some(({ level }) => level.name !== 'unit') ? await shareS3Server() : {};
+  const scheduler = new Lanes();
+  await Promise.all(
+    runs.map(async ({ level, environment }) => {
+      const env = await environment;
+      const jobsOfLevel = jobs.filter((job) => job.level === level);
+      if (env !== undefined) await runJobs(level, jobsOfLevel, { scheduler, env: { ...env, ...s3Env }, onResult });
+    }),
   );
 }
 
-/** @returns {Promise<boolean>} Whether both VS Code Server and the browser are available. */
-async function ensureServedVscode() {
-  try {
-    await Promise.all([getVscodeServer(), getChromium()]);
-    return true;
-  } catch (error) {
-    tally.recordNotRun('click tests', messageOf(error));
-    return false;
-  }
+/** @returns {Promise<NodeJS.ProcessEnv>} */
+async function shareS3Server() {
+  const module = join(root, 'out', 'test', 'support', 'storage', 'sharedSeaweedFs.js');
+  const { shareSeaweedFs } = await import(pathToFileURL(module).href);
+  return shareSeaweedFs();
 }

@@ -1,9 +1,9 @@
-import { join } from 'node:path';
 import { root } from '../launch.mjs';
 import { getNatsServer, natsServerVariable } from '../tools/nats.mjs';
-import { runProgram, runProgramOrThrow } from '../tools/runProgram.mjs';
-import { messageOf, runTimed } from '../tools/say.mjs';
+import { runProgram } from '../tools/runProgram.mjs';
+import { messageOf } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
+import { build } from './build.mjs';
 
 /**
  * Runs a compiled program with more server versions than CI uses: the pinned test versions, the ones between them, and
@@ -16,11 +16,7 @@ export async function runOnManyServers(program) {
       async (version) => [natsServerVariable(version), await getNatsServer(version)],
     );
     const env = Object.fromEntries(await Promise.all(servers));
-    await runTimed('build', 'tsc -b', () =>
-      runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], {
-        cwd: root,
-      }),
-    );
+    await build();
     const { code } = await runProgram(process.execPath, program, { cwd: root, env, show: true });
     process.exitCode = code;
   } catch (error) {

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { root } from '../launch.mjs';
 import { getNatsServer, natsServerVariable } from '../tools/nats.mjs';
-import { runProgramOrThrow } from '../tools/runProgram.mjs';
-import { messageOf, runTimed } from '../tools/say.mjs';
+import { messageOf } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
+import { build } from './build.mjs';
 
 /**
  * @typedef {{ archives: number, whole: number, longest: number, faults: string[] }} CampaignResult
@@ -23,9 +23,7 @@ const { values } = parseArgs({
 
 try {
   for (const version of values.server) process.env[natsServerVariable(version)] = await getNatsServer(version);
-  await runTimed('build', 'tsc -b', () =>
-    runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], { cwd: root }),
-  );
+  await build();
   const campaign = join(root, 'out', 'test', 'support', 'mutation', 'campaign.js');
   const { runCampaign } = /** @type {Campaign} */ (createRequire(import.meta.url)(campaign));
   for (const version of values.server) {

@@ -2,21 +2,16 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { root } from '../launch.mjs';
 import { getNatsServer, natsServerVariable } from '../tools/nats.mjs';
-import { runProgramOrThrow } from '../tools/runProgram.mjs';
 import { messageOf, runTimed } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
+import { build } from './build.mjs';
 import { startBrowser } from '../vscode/browser.mjs';
 
 const folder = join(root, 'docs', 'pictures');
 
 try {
   process.env[natsServerVariable(versions.demoServer)] = await getNatsServer(versions.demoServer);
-  await runTimed('build', 'tsc -b and the bundle', async () => {
-    await runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], {
-      cwd: root,
-    });
-    await runProgramOrThrow(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
-  });
+  await build();
   await runTimed('icon', 'media/icon.png', renderIcon);
   const { takePictures } = await import(pathToFileURL(join(root, 'out', 'test', 'pictures', 'takePictures.js')).href);
   await runTimed('pictures', folder, () => takePictures(versions.demoServer, folder));

@@ -2,16 +2,14 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { root } from '../launch.mjs';
 import { getNatsCli, getNatsServer, natsServerVariable } from '../tools/nats.mjs';
-import { runProgramOrThrow } from '../tools/runProgram.mjs';
-import { messageOf, runTimed } from '../tools/say.mjs';
+import { messageOf } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
+import { build } from './build.mjs';
 
 try {
   for (const version of versions.natsServer) process.env[natsServerVariable(version)] = await getNatsServer(version);
   process.env['NATS_CLI'] = await getNatsCli();
-  await runTimed('build', 'tsc -b', () =>
-    runProgramOrThrow(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b'], { cwd: root }),
-  );
+  await build();
   const { soak } = await import(pathToFileURL(join(root, 'out', 'test', 'soak', 'soak.js')).href);
   process.exitCode = (await soak(process.argv.slice(2))) ? 0 : 1;
 } catch (error) {

@@ -1,44 +1,79 @@
-import { mkdirSync, readdirSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
 import { runProgram } from '../tools/runProgram.mjs';
-import { logStatus } from '../tools/say.mjs';
+import { testFileNameOf } from './testFiles.mjs';
+
+/** Timeout in milliseconds after which a test process and its descendants are killed. */
+const hangTimeoutMs = 45 * 60_000;
 
 /**
- * Timeout in milliseconds after which a test process and its descendants are killed. The slowest takes two minutes on
- * two idle cores.
- */
-const hangTimeoutMs = 30 * 60_000;
-
-/**
- * @typedef {object} TestProcess
- * @property {string} title
- * @property {string[]} args Arguments for Node.
- * @property {NodeJS.ProcessEnv} env Environment, including JETSTREAM_TEST_TALLY, the folder in which the tests write
- * their results.
+ * @typedef {object} FileResult
+ * @property {string} name Name of the test file.
+ * @property {number} passed
+ * @property {string[]} skipped Full titles.
+ * @property {import('./failures.mjs').Failure[]} failures
+ * @property {number} seconds
  */
 
 /**
- * Runs tests in a separate process, so that a hang or crash is isolated and can be attributed. The output is printed in
- * one block, because other processes run concurrently.
- * @param {TestProcess} run
- * @returns {Promise<string[]>} Problems other than failed tests.
+ * @typedef {object} ProcessResult
+ * @property {FileResult[]} results One result for each file. If the process itself failed, every file has failed.
+ * @property {string} output
  */
-export async function runTestProcess({ title, args, env }) {
-  const tallyFolder = join(env['JETSTREAM_TEST_TALLY'] ?? '', title.replaceAll('/', '-'));
-  mkdirSync(tallyFolder);
+
+/**
+ * What test/support/tallyReporter.ts writes.
+ * @typedef {object} Report
+ * @property {boolean} finished
+ * @property {Record<string, Omit<FileResult, 'name'>>} files Results by the absolute path of the compiled file.
+ */
+
+/**
+ * Runs tests in a separate process, so that a hang or crash is isolated and can be attributed.
+ * @param {string[]} files Names of the test files.
+ * @param {string[]} args Arguments for Node.
+ * @param {NodeJS.ProcessEnv} env
+ * @returns {Promise<ProcessResult>}
+ */
+export async function runTestProcess(files, args, env) {
+  const folder = mkdtempSync(join(tmpdir(), 'tally-'));
+  const reportFile = join(folder, 'report.json');
   const start = performance.now();
-  const options = { cwd: root, env: { ...env, JETSTREAM_TEST_TALLY: tallyFolder }, timeout: hangTimeoutMs };
+  const options = { cwd: root, env: { ...env, JETSTREAM_TEST_REPORT: reportFile }, timeout: hangTimeoutMs };
   const { code, output } = await runProgram(process.execPath, args, options);
   const elapsedMs = performance.now() - start;
-  if (/\b[1-9]\d* (passing|failing)/.test(output)) {
-    console.log(output.trimEnd());
-    logStatus(title, `${(elapsedMs / 1000).toFixed(1)} s`);
-  }
-  if (readdirSync(tallyFolder).some((file) => file.endsWith('.json'))) return [];
-  const failureReason =
+  const report = readReport(reportFile);
+  rmSync(folder, { recursive: true, force: true });
+
+  const reported = new Map(Object.entries(report.files).map(([path, result]) => [testFileNameOf(path), result]));
+  const results = files.map((name) => ({
+    name,
+    passed: 0,
+    skipped: [],
+    failures: [],
+    seconds: 0,
+    ...reported.get(name),
+  }));
+  // A process of its own also spends time on loading the file.
+  if (results.length === 1) for (const result of results) result.seconds = elapsedMs / 1000;
+  if (report.finished && (code === 0 || results.some(({ failures }) => failures.length > 0)))
+    return { results, output };
+
+  const error =
     elapsedMs >= hangTimeoutMs
-      ? `hung and was killed after ${hangTimeoutMs / 60_000} min`
-      : `exited early with code ${code}`;
-  return [`${title} ${failureReason}. Its last lines:\n${output.trimEnd().split('\n').slice(-30).join('\n')}`];
+      ? `It hung and was killed after ${hangTimeoutMs / 60_000} min.`
+      : `It exited with code ${code} ${report.finished ? 'after' : 'before'} the end of its tests.`;
+  const evidence = `Its last lines:\n${output.trimEnd().split('\n').slice(-30).join('\n')}`;
+  const failure = { title: 'The test process', error, evidence };
+  return { results: results.map((result) => ({ ...result, failures: [...result.failures, failure] })), output };
+}
+
+/**
+ * @param {string} path
+ * @returns {Report}
+ */
+function readReport(path) {
+  return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : { finished: false, files: {} };
 }

@@ -22,10 +22,17 @@ export async function run(): Promise<void> {
   });
   Mocha.reporters.Base.consoleLog = printTestOutput;
   mocha.rootHooks({ beforeAll: printExtensionUnderTest });
-  const files = readdirSync(__dirname, { recursive: true, encoding: 'utf8' });
-  for (const file of files.filter((name) => name.endsWith('.test.js')).sort()) mocha.addFile(join(__dirname, file));
+  for (const file of listSelectedFiles()) mocha.addFile(file);
   const failures = await new Promise<number>((resolve) => mocha.run(resolve));
   if (failures > 0) throw new Error(`${failures} tests failed in VS Code`);
+}
+
+/** Returns the paths of the files that the runner selected, or of all files if the debugger started the tests. */
+function listSelectedFiles(): string[] {
+  const names = process.env['JETSTREAM_TEST_FILES']?.split(',');
+  if (names !== undefined) return names.map((name) => join(__dirname, '..', `${name}.test.js`));
+  const files = readdirSync(__dirname, { recursive: true, encoding: 'utf8' }).sort();
+  return files.filter((file) => file.endsWith('.test.js')).map((file) => join(__dirname, file));
 }
 
 /** Hides the developer's AWS files. The storage thread copies the environment when it starts, so this comes first. */

@@ -1,7 +1,7 @@
 import type { Context } from 'mocha';
 
-/** A feature of Windows that Wine 8 lacks. */
-type MissingFeature = 'symbolic links and junctions' | 'TCP keep-alive, which fetch enables' | 'taskkill /T';
+/** A feature or program that the tests do not have under Wine 8. */
+type MissingFeature = 'symbolic links and junctions' | 'TCP keep-alive, which fetch enables' | 'taskkill /T' | 'git';
 
 /**
  * Skips the test under Wine, or the whole suite if it is called in a `before` hook. The test still runs on Windows

@@ -1,44 +1,73 @@
-import { existsSync, writeFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
-import { reporters, Runner, type MochaOptions, type Runnable, type Test } from 'mocha';
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { reporters, Runner, type MochaOptions, type Runnable, type Suite, type Test } from 'mocha';
 import { collectFailureDiagnostics } from './failureDiagnostics';
 
 interface Failure {
-  file: string;
   title: string;
   error: string;
   /** State of the resources that the test used, as registered with `reportOnFailure`. */
   evidence: string;
 }
 
+interface FileResult {
+  passed: number;
+  skipped: string[];
+  failures: Failure[];
+  seconds: number;
+}
+
+const events = Runner.constants;
+
 /**
- * Mocha's spec reporter, extended to write `{passed, failed, skipped: [full title], failures}` to the folder in
- * JETSTREAM_TEST_TALLY. The test process writes the file last, so a run without it has failed regardless of its exit
- * code. scripts/testRun sums the results and prints the failures at the end.
+ * Mocha's spec reporter, extended to write the result of each test file to the file in JETSTREAM_TEST_REPORT, which
+ * scripts/testRun/testProcess.mjs reads. A run whose report is not finished has failed regardless of its exit code.
  */
 class TallyReporter extends reporters.Spec {
+  private readonly files: Record<string, FileResult> = {};
+  private isFinished = false;
+
   constructor(runner: Runner, options: MochaOptions) {
     super(runner, options);
-    const folder = process.env['JETSTREAM_TEST_TALLY'];
-    const skipped: string[] = [];
-    const failures: Failure[] = [];
-    runner.on(Runner.constants.EVENT_TEST_PENDING, (test: Test) => skipped.push(test.fullTitle()));
-    runner.on(Runner.constants.EVENT_TEST_FAIL, (test: Runnable, error: Error) => {
-      const file = relative(process.cwd(), test.file ?? '');
-      const failure = { file, title: test.fullTitle(), error: error.stack ?? String(error), evidence: '' };
-      failures.push(failure);
-      void collectFailureDiagnostics().then((text) => {
-        failure.evidence = text;
-        // Save the failures now, in case a later test hangs and the process is killed.
-        if (folder && existsSync(folder))
-          writeFileSync(join(folder, `${process.pid}.partial`), JSON.stringify(failures));
-      });
+    let suiteStart = 0;
+    runner.on(events.EVENT_SUITE_BEGIN, (suite: Suite) => {
+      if (suite.parent?.root) suiteStart = performance.now();
     });
-    runner.once(Runner.constants.EVENT_RUN_END, () => {
-      const { passes, failures: failed } = this.stats;
-      const tally = JSON.stringify({ passed: passes, failed, skipped, failures });
-      if (folder) writeFileSync(join(folder, `${process.pid}.json`), tally);
+    runner.on(events.EVENT_SUITE_END, (suite: Suite) => {
+      if (suite.parent?.root) this.resultOf(suite.file).seconds += (performance.now() - suiteStart) / 1000;
     });
+    runner.on(events.EVENT_TEST_PASS, (test: Test) => (this.resultOf(test.file).passed += 1));
+    runner.on(events.EVENT_TEST_PENDING, (test: Test) => this.resultOf(test.file).skipped.push(test.fullTitle()));
+    runner.on(events.EVENT_TEST_FAIL, (test: Runnable, error: Error) => this.recordFailure(test, error));
+    runner.once(events.EVENT_RUN_END, () => {
+      this.isFinished = true;
+      this.save();
+    });
+  }
+
+  private recordFailure(test: Runnable, error: Error): void {
+    const failure = { title: test.fullTitle(), error: error.stack ?? String(error), evidence: '' };
+    // A failed root hook belongs to no file, and it ends the tests of all of them.
+    const root = this.runner.suite;
+    const isOutsideFiles = test.file === undefined || test.parent === root;
+    const files = isOutsideFiles ? [...root.suites, ...root.tests].map(({ file }) => file) : [test.file];
+    for (const file of new Set(files)) this.resultOf(file).failures.push(failure);
+    void collectFailureDiagnostics().then((text) => {
+      failure.evidence = text;
+      // Save the failure now, in case a later test hangs and the process is killed.
+      this.save();
+    });
+  }
+
+  private resultOf(file = ''): FileResult {
+    return (this.files[file] ??= { passed: 0, skipped: [], failures: [], seconds: 0 });
+  }
+
+  private save(): void {
+    const path = process.env['JETSTREAM_TEST_REPORT'];
+    if (path === undefined || !existsSync(dirname(path))) return;
+    writeFileSync(`${path}.new`, JSON.stringify({ finished: this.isFinished, files: this.files }));
+    renameSync(`${path}.new`, path);
   }
 }
 

@@ -1,8 +1,8 @@
 import { natsServerVersions } from './servers/tools';
 
 /**
- * Returns the title suffix ` @full`, which excludes a suite from quick test runs, or an empty string for the newest
- * server version.
+ * Returns the title suffix ` @full`, which keeps a suite out of the quick tier even if its tests are tagged `@quick`, or
+ * an empty string for the newest server version.
  */
 export function tierSuffixFor(version: string): string {
   return version === natsServerVersions.at(-1) ? '' : ' @full';

@@ -12,8 +12,10 @@ import { BackupError } from '../../../src/engine/errors';
 import { parseS3Address } from '../../../src/engine/storage/address';
 import type { S3Credentials, S3Settings, StorageAccess } from '../../../src/engine/storage/s3Settings';
 import { configureStorage } from '../../../src/engine/storage/storageOf';
+import { workerFile } from '../engine/engineRun';
 import { repositoryRoot } from '../servers/tools';
-import { identities, startSeaweedFs, testBucket, testRegion, type SeaweedFs } from './seaweedFs';
+import { identities, testBucket, testRegion, type SeaweedFs } from './seaweedFs';
+import { openSeaweedFs } from './sharedSeaweedFs';
 
 /** A real S3 server. Its `client` and the methods that access objects bypass the engine, and give ground truth. */
 export interface S3Server {
@@ -39,11 +41,9 @@ export interface S3Server {
   delete(path: string): Promise<void>;
 }
 
-const workerFile = join(repositoryRoot, 'out', 'src', 'engine', 'worker.js');
-
-/** Starts an S3 server for the suite, and directs the engine in this process to it. Call this inside a `describe`. */
+/** Directs the engine in this process to an S3 server during the suite. Call this inside a `describe`. */
 export function useS3Server(): S3Server {
-  let running: SeaweedFs | undefined;
+  let running: Omit<SeaweedFs, 'pid'> | undefined;
   let changedSettings: S3Settings = {};
   const server = () => running ?? assertStarted();
   const access: StorageAccess = {
@@ -58,7 +58,7 @@ export function useS3Server(): S3Server {
     approveProgram: (command) => Promise.reject(new BackupError('storageDenied', `${command} is not allowed.`)),
   };
   before(async () => {
-    running = await startSeaweedFs();
+    running = await openSeaweedFs();
     configureStorage(access);
   });
   afterEach(() => void (changedSettings = {}));

@@ -88,8 +88,14 @@ async function start(program: string, ports: number[]): Promise<SeaweedFs> {
   const child = spawn(program, args, { cwd: folder, env, stdio: ['ignore', 'ignore', 'pipe'] });
   let log = '';
   child.stderr.on('data', (bytes: Buffer) => (log = (log + bytes.toString()).slice(-100_000)));
-  const kill = () => void child.kill('SIGKILL');
-  process.once('exit', kill);
+  const kill = () => {
+    child.kill('SIGKILL');
+    // No option moves these sockets.
+    for (const [index, part] of parts.entries())
+      rmSync(`/tmp/seaweedfs-${part}-grpc-${ports[2 * index + 1]}.sock`, { force: true });
+  };
+  // The server must end before the runner's listener removes the temporary folder that it writes to.
+  process.prependOnceListener('exit', kill);
   const closed = once(child, 'close').finally(() => process.off('exit', kill));
   const endpoint = `http://127.0.0.1:${ports[portFlags.indexOf('-s3.port')]}`;
   const client = createPlainClient(endpoint);
@@ -98,9 +104,6 @@ async function start(program: string, ports: number[]): Promise<SeaweedFs> {
     kill();
     await closed;
     rmSync(folder, { recursive: true, force: true });
-    // No option moves these sockets.
-    for (const [index, part] of parts.entries())
-      rmSync(`/tmp/seaweedfs-${part}-grpc-${ports[2 * index + 1]}.sock`, { force: true });
   };
   const hasExited = () => child.exitCode !== null || child.signalCode !== null;
   const send = (request: () => Promise<unknown>) => eventually(async () => hasExited() || (await request()));
@@ -122,7 +125,8 @@ async function start(program: string, ports: number[]): Promise<SeaweedFs> {
   }
 }
 
-function createPlainClient(endpoint: string): S3Client {
+/** Returns a client with every permission. */
+export function createPlainClient(endpoint: string): S3Client {
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
   return new S3Client({
     endpoint,

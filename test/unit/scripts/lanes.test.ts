@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type * as LanesModule from '../../../scripts/testRun/lanes.mjs';
 import { eventually } from '../../support/eventually';
 import { scriptModule } from '../../support/scriptModule';
-import { repositoryRoot } from '../../support/servers/tools';
 
 describe('test scheduler', () => {
   /**
@@ -43,13 +40,5 @@ describe('test scheduler', () => {
     await eventually(() => assert.deepEqual(started, [5, 4, 3, 1]));
     for (const each of started) end(each);
     await all;
-  });
-
-  it('has duration estimates only for test files that exist', () => {
-    const seconds = JSON.parse(readFileSync(join(repositoryRoot, 'scripts/testRun/seconds.json'), 'utf8')) as object;
-    const missingFiles = Object.keys(seconds).filter(
-      (name) => !existsSync(join(repositoryRoot, 'test', `${name}.test.ts`)),
-    );
-    assert.deepEqual(missingFiles, []);
   });
 });

@@ -1,0 +1,57 @@
+import { getChromium } from '../tools/chromium.mjs';
+import { messageOf } from '../tools/say.mjs';
+import { getDesktopVscode } from '../tools/vscodeDesktop.mjs';
+import { getVscodeServer } from '../tools/vscodeServer.mjs';
+import { getWindowsPrograms } from '../tools/wine.mjs';
+import { getTestPrograms } from './programs.mjs';
+
+/** Fetches the programs that each level of tests needs. Programs that several levels need are fetched once. */
+export class Environments {
+  /** @type {Promise<NodeJS.ProcessEnv> | undefined} */
+  programs;
+  /** @type {Promise<unknown> | undefined} */
+  servedVscode;
+
+  /**
+   * @param {import('./options.mjs').TestOptions} options
+   * @param {import('./tally.mjs').Tally} tally Records what is unavailable.
+   */
+  constructor(options, tally) {
+    this.vscodeEnv = { JETSTREAM_TEST_VSIX: options.vsix, JETSTREAM_TEST_SCREENSHOTS: String(options.screenshots) };
+    this.tally = tally;
+  }
+
+  /**
+   * Returns the environment variables for a level, or undefined if the level cannot run on this machine.
+   * @param {string} level
+   * @returns {Promise<NodeJS.ProcessEnv | undefined>}
+   */
+  async prepare(level) {
+    if (level === 'unit') return {};
+    this.programs ??= getTestPrograms(this.tally);
+    try {
+      const [programs, others] = await Promise.all([this.programs, this.prepareOwnPrograms(level)]);
+      return { ...programs, ...others };
+    } catch (error) {
+      this.tally.recordNotRun(`the tests in test/${level}`, messageOf(error));
+      return undefined;
+    }
+  }
+
+  /**
+   * @param {string} level
+   * @returns {Promise<NodeJS.ProcessEnv>}
+   */
+  async prepareOwnPrograms(level) {
+    if (level === 'server') return {};
+    if (level === 'windows') return await getWindowsPrograms();
+    this.servedVscode ??= Promise.all([getVscodeServer(), getChromium()]);
+    try {
+      await this.servedVscode;
+    } catch (error) {
+      // The host tests also run in desktop VS Code.
+      if (level !== 'host' || (await getDesktopVscode()).path === undefined) throw error;
+    }
+    return this.vscodeEnv;
+  }
+}

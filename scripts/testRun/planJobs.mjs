@@ -1,0 +1,67 @@
+import { levels } from './levels.mjs';
+import { listTestFiles } from './testFiles.mjs';
+
+/**
+ * The work of one test process.
+ * @typedef {object} Job
+ * @property {string} title
+ * @property {import('./levels.mjs').Level} level
+ * @property {string[]} files Names of the test files.
+ * @property {string | undefined} grep Regular expression that selects tests by their full title.
+ * @property {number} seconds Estimated duration.
+ */
+
+/** Assumed duration of a file that has its own process and no recorded duration. */
+const defaultSeconds = 10;
+
+/**
+ * Returns the jobs of a run, longest first. Throws if an area has no tests.
+ * @param {Pick<import('./options.mjs').TestOptions, 'tier' | 'areas' | 'grep' | 'shard'>} options
+ * @param {Record<string, number>} seconds Recorded duration of each file.
+ * @returns {Job[]}
+ */
+export function planJobs({ tier, areas, grep, shard }, seconds) {
+  const jobs = levels
+    .filter((level) => tier === 'full' || level.quickPattern !== undefined)
+    .flatMap((level) => {
+      const files = listTestFiles(level.name).filter((name) => areas.length === 0 || areas.some(isAreaOf(name)));
+      const pattern = grep ?? (tier === 'quick' ? level.quickPattern : undefined);
+      return splitIntoProcesses(level, files, seconds).map((job) => ({ ...job, level, grep: pattern }));
+    })
+    .sort((a, b) => b.seconds - a.seconds);
+  const emptyArea = areas.find((area) => !jobs.some(({ files }) => files.some((name) => isAreaOf(name)(area))));
+  if (emptyArea !== undefined) throw new Error(`the ${tier} tier has no test files in test/${emptyArea}`);
+  return shard === undefined ? jobs : selectShard(jobs, shard);
+}
+
+/** @param {string} name */
+function isAreaOf(name) {
+  return (/** @type {string} */ area) => name === area || name.startsWith(`${area}/`);
+}
+
+/**
+ * @param {import('./levels.mjs').Level} level
+ * @param {string[]} files
+ * @param {Record<string, number>} seconds
+ */
+function splitIntoProcesses(level, files, seconds) {
+  if (level.concurrentFiles !== undefined)
+    return files.map((name) => ({ title: name, files: [name], seconds: seconds[name] ?? defaultSeconds }));
+  if (files.length === 0) return [];
+  return [{ title: level.name, files, seconds: files.reduce((sum, name) => sum + (seconds[name] ?? 1), 0) }];
+}
+
+/**
+ * Gives each job to the shard that has the least work so far. Every machine computes the same shards from one commit.
+ * @param {Job[]} jobs Jobs, longest first.
+ * @param {import('./options.mjs').Shard} shard
+ */
+function selectShard(jobs, { index, count }) {
+  const loads = Array.from({ length: count }, () => 0);
+  return jobs.filter((job) => {
+    const leastLoad = Math.min(...loads);
+    const position = loads.indexOf(leastLoad);
+    loads[position] = leastLoad + job.seconds;
+    return position + 1 === index;
+  });
+}

@@ -1,0 +1,32 @@
+// The runner names a test file by its path under `test`, without the extension, as in `server/backup/archive`.
+import { existsSync, readdirSync } from 'node:fs';
+import { join, relative, sep } from 'node:path';
+import { root } from '../launch.mjs';
+
+/**
+ * Returns the names of the test files of a level, in alphabetical order.
+ * @param {string} level
+ */
+export function listTestFiles(level) {
+  const folder = join(root, 'test', level);
+  if (!existsSync(folder)) return [];
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.test.ts'))
+    .map((file) => `${level}/${file.slice(0, -'.test.ts'.length).replaceAll(sep, '/')}`)
+    .sort();
+}
+
+/**
+ * Returns the path of a compiled test file, relative to the repository.
+ * @param {string} name
+ */
+export function compiledPathOf(name) {
+  return join('out', 'test', `${name}.test.js`);
+}
+
+/** @param {string} path Absolute path of a compiled test file. */
+export function testFileNameOf(path) {
+  return relative(join(root, 'out', 'test'), path)
+    .replace(/\.test\.js$/, '')
+    .replaceAll(sep, '/');
+}

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import type * as ListTests from '../../../scripts/testRun/listTests.mjs';
+import type * as Options from '../../../scripts/testRun/options.mjs';
+import type * as PlanJobs from '../../../scripts/testRun/planJobs.mjs';
+import type * as Timings from '../../../scripts/testRun/timings.mjs';
+import { scriptModule } from '../../support/scriptModule';
+
+async function plan(...args: string[]) {
+  const { parseTestOptions } = await scriptModule<typeof Options>('testRun/options.mjs');
+  const { planJobs } = await scriptModule<typeof PlanJobs>('testRun/planJobs.mjs');
+  const options = parseTestOptions(args);
+  return planJobs(options, (await readTimings())[options.tier]);
+}
+
+const readTimings = async () => (await scriptModule<typeof Timings>('testRun/timings.mjs')).readTimings();
+const filesOf = (jobs: PlanJobs.Job[]) => jobs.flatMap(({ files }) => files).sort();
+
+describe('the plan of a test run', () => {
+  it('puts every file into exactly one shard, and balances the shards', async () => {
+    const shards = await Promise.all(['1/3', '2/3', '3/3'].map((shard) => plan('--full', '--shard', shard)));
+
+    assert.deepEqual(filesOf(shards.flat()), filesOf(await plan('--full')));
+    const loads = shards.map((jobs) => jobs.reduce((sum, { seconds }) => sum + seconds, 0));
+    assert.ok(Math.max(...loads) < 1.1 * Math.min(...loads), String(loads));
+  });
+
+  it('selects folders and files by whole names', async () => {
+    const jobs = await plan('test/server/restore/replaces/replace.test.ts', 'server/extract/');
+
+    assert.deepEqual(filesOf(jobs), ['server/extract/extract', 'server/restore/replaces/replace']);
+  });
+
+  it('rejects an area without tests and a shard that does not exist, instead of passing', async () => {
+    await assert.rejects(plan('unit', 'server/restor'), /no test files in test\/server\/restor$/);
+    for (const shard of ['0/2', '3/2', '2']) await assert.rejects(plan('--shard', shard), /--shard/);
+  });
+
+  it('makes a unit test quick by default, and other tests only by their tag', async () => {
+    const titles = ['a suite a test', 'a suite a test @quick', 'a suite @quick a test @full'];
+    const select = async (...args: string[]) => {
+      const [job] = await plan(...args);
+      return titles.map((title) => new RegExp(job?.grep ?? '').test(title));
+    };
+
+    assert.deepEqual(await select('unit'), [true, true, false]);
+    for (const level of ['server', 'host', 'clicks']) assert.deepEqual(await select(level), [false, true, false]);
+    assert.deepEqual(await select('--full', 'server'), [true, true, true]);
+  });
+
+  it('has a quick test in every file of compatibility tests', async () => {
+    const { listTests } = await scriptModule<typeof ListTests>('testRun/listTests.mjs');
+    const jobs = await plan('server/compatibility');
+    const quickTests = (await listTests('server/compatibility')).filter(({ fullTitle }) =>
+      new RegExp(jobs[0]?.grep ?? '').test(fullTitle),
+    );
+
+    assert.equal(new Set(quickTests.map(({ file }) => file)).size, jobs.length);
+  });
+
+  it('has recorded durations only for files that exist', async () => {
+    const files = new Set(filesOf(await plan('--full')));
+    const { quick, full } = await readTimings();
+
+    assert.deepEqual(
+      Object.keys({ ...quick, ...full }).filter((name) => !files.has(name)),
+      [],
+    );
+  });
+});

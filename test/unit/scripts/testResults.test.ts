@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type * as Store from '../../../scripts/testRun/resultStore.mjs';
+import type * as TestFiles from '../../../scripts/testRun/testFiles.mjs';
+import type * as TestProcess from '../../../scripts/testRun/testProcess.mjs';
+import { useTempDir } from '../../support/disk/tempDir';
+import { scriptModule } from '../../support/scriptModule';
+import { repositoryRoot } from '../../support/servers/tools';
+import { skipUnderWine } from '../../support/skipUnderWine';
+
+describe('the results of a test process', () => {
+  const temp = useTempDir();
+  const passing = "describe('a', () => { it('passes', () => {}); it('is skipped'); });";
+
+  /** Runs the sources as test files in one process, and returns the passes and the titles of the failures of each. */
+  async function run(...sources: string[]) {
+    const { runTestProcess } = await scriptModule<typeof TestProcess>('testRun/testProcess.mjs');
+    const { testFileNameOf } = await scriptModule<typeof TestFiles>('testRun/testFiles.mjs');
+    const paths = sources.map((source, index) => {
+      writeFileSync(temp(`${index}.test.js`), source);
+      return temp(`${index}.test.js`);
+    });
+    const mocha = join(repositoryRoot, 'node_modules', 'mocha', 'bin', 'mocha.js');
+    const args = [mocha, '--no-config', '--reporter', 'out/test/support/tallyReporter.js', ...paths];
+    const { results } = await runTestProcess(paths.map(testFileNameOf), args, {});
+    return results.map(({ passed, failures }) => [passed, ...failures.map(({ title }) => title)]);
+  }
+
+  it('blame a failed test on its file alone', async () => {
+    const failing = "describe('b', () => it('fails', () => { throw new Error('no'); }));";
+
+    assert.deepEqual(await run(passing, failing), [[1], [0, 'b fails']]);
+  });
+
+  it('fail every file if a root hook prevents its tests', async () => {
+    const results = await run(passing, `before(() => { throw new Error('no'); }); ${passing}`);
+
+    const failed = [0, '"before all" hook in "{root}"'];
+    assert.deepEqual(results, [failed, failed]);
+  });
+
+  it('fail every file if the process exits with 0 before the end', async () => {
+    const results = await run(passing, "describe('b', () => it('exits', () => process.exit(0)));");
+
+    const failed = [0, 'The test process'];
+    assert.deepEqual(results, [failed, failed]);
+  });
+
+  it('fail if the process crashes after the last test', async () => {
+    const results = await run(`process.once('beforeExit', () => process.kill(process.pid, 'SIGKILL')); ${passing}`);
+
+    assert.deepEqual(results, [[1, 'The test process']]);
+  });
+});
+
+describe('the stored results of the full tier', () => {
+  const temp = useTempDir();
+  const pass = { name: 'server/a', passed: 1, skipped: [], failures: [], seconds: 1 };
+  const failure = { ...pass, failures: [{ title: 'a', error: 'no', evidence: '' }] };
+  const loadStore = async () => (await scriptModule<typeof Store>('testRun/resultStore.mjs')).ResultStore;
+
+  it('count only the latest attempt as a pass, and remember an earlier failure', async () => {
+    const store = new (await loadStore())(temp());
+    const states = [pass, failure, pass].map((result) => {
+      store.add(result);
+      return [store.findPass('server/a'), store.isFlaky('server/a')];
+    });
+
+    assert.deepEqual(states, [
+      [pass, false],
+      [undefined, false],
+      [pass, true],
+    ]);
+    assert.equal(store.findPass('server/b'), undefined);
+  });
+
+  it('belong to one commit without uncommitted changes', async function () {
+    skipUnderWine(this, 'git');
+    const ResultStore = await loadStore();
+    const identity = ['-c', 'user.name=test', '-c', 'user.email=test@example.com', '-c', 'commit.gpgsign=false'];
+    const git = (...args: string[]) => execFileSync('git', [...identity, ...args], { cwd: temp(), stdio: 'pipe' });
+    const commit = () => (git('add', '.'), git('commit', '-m', 'test'));
+    git('init');
+    writeFileSync(temp('.gitignore'), 'test-results\n');
+    commit();
+    (await ResultStore.ofCheckout(temp()))?.add(pass);
+    assert.deepEqual((await ResultStore.ofCheckout(temp()))?.findPass('server/a'), pass);
+
+    writeFileSync(temp('new.ts'), '');
+    assert.equal(await ResultStore.ofCheckout(temp()), undefined);
+
+    commit();
+    assert.deepEqual((await ResultStore.ofCheckout(temp()))?.attemptsAt('server/a'), []);
+  });
+});
