@@ -64,7 +64,7 @@ describe('language model tools', () => {
     assert.ok(report.healthy + report.notHealthy.length >= 3);
   });
 
-  it('reject paths outside the open folders, including through a symbolic link', async () => {
+  it('reject paths outside the open folders, including through a symbolic link @quick', async () => {
     const link = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'agents-link');
     symlinkSync(outsideFolder(), link, 'junction');
     try {

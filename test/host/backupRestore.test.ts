@@ -10,7 +10,7 @@ import { natsServerVersions } from '../support/servers/tools';
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('the backup and restore commands', () => {
+describe('the backup and restore commands @quick', () => {
   let server: NatsServer;
   before(async () => {
     server = await startNatsServer({ version });

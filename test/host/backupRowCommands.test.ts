@@ -43,7 +43,7 @@ describe('commands on the rows of the Backups view', () => {
     await prompts.notification(/by-cli is intact: 1 stream, 500 messages\./);
   });
 
-  it('report which file is damaged when the user verifies a damaged backup set', async () => {
+  it('report which file is damaged when the user verifies a damaged backup set @quick', async () => {
     const set = backdateSet((await backUpSampleServer()).set, '2026-01-02');
     truncateSync(join(set, 'data', 'EVENTS', hasArchiveV2(newestVersion) ? 'stream.arc.s2' : 'stream.tar.s2'), 100);
     await refresh();
@@ -79,7 +79,7 @@ describe('commands on the rows of the Backups view', () => {
     });
   });
 
-  it('show why a prune would delete each set, and delete nothing if the user cancels', async () => {
+  it('show why a prune would delete each set, and delete nothing if the user cancels @quick', async () => {
     const { url, set } = await backUpSampleServer();
     const sets = [backdateSet(set, '2026-01-02'), await createBackup(url, 'rows', backups)] as const;
     await refresh();
@@ -94,7 +94,7 @@ describe('commands on the rows of the Backups view', () => {
     assert.ok(sets.every((each) => existsSync(each)));
   });
 
-  it('remove an abandoned set only after confirmation', async () => {
+  it('remove an abandoned set only after confirmation @quick', async () => {
     const path = await createAbandonedSet(backups, temp());
     await refresh();
     for (const button of [undefined, 'Remove']) {
@@ -129,7 +129,7 @@ describe('commands on the rows of the Backups view', () => {
     assert.deepEqual(readdirSync(temp('converted')), ['stream_ORDERS.tgz']);
   });
 
-  it('extract a stream into a data directory after the user confirms that its server is stopped', async () => {
+  it('extract a stream into a data directory after the user confirms that its server is stopped @quick', async () => {
     const { url, set } = await backUpSampleServer(olderVersion);
     // A server without streams has no files open, so the extension cannot determine its data directory.
     cleanUp(await startNatsServer({ version: olderVersion }), (each) => each.stop());

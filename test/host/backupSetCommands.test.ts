@@ -44,7 +44,7 @@ describe('the backup set commands', () => {
     for (const folder of [outsideFolder, join(backups, 'sets')]) rmSync(folder, { recursive: true, force: true });
   });
 
-  it('copy a set to another folder, where it passes verification', async () => {
+  it('copy a set to another folder, where it passes verification @quick', async () => {
     const [source = ''] = sets;
     const { directory } = await runCommand<CopyBackupResult>('copyBackup', { source, target: outsideFolder });
     assert.equal(directory, join(outsideFolder, 'sets', basename(source)));
@@ -76,7 +76,7 @@ describe('the backup set commands', () => {
     });
   });
 
-  it('prune sets but keep the last verified backup of every stream', async () => {
+  it('prune sets but keep the last verified backup of every stream @quick', async () => {
     const [first = '', second = '', third = ''] = sets;
     const options = { context: 'sets', keepLast: 1 };
     const planned = await runCommand<PruneBackupsResult>('pruneBackups', {
@@ -109,7 +109,7 @@ describe('the backup set commands', () => {
     );
   });
 
-  it('delete sets only if every set is named in "confirm"', async () => {
+  it('delete sets only if every set is named in "confirm" @quick', async () => {
     const [first = '', , third = ''] = sets;
     const source = [first, third];
     await assert.rejects(runCommand('deleteBackup', { source, confirm: basename(first) }), {

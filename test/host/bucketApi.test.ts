@@ -20,7 +20,7 @@ describe('the bucket commands with options', () => {
   const { cli, backUp } = useBucketServer(context);
   const temp = useTempDir();
 
-  it('restore an overwritten key only at the expected revision, and save the value that they overwrite', async () => {
+  it('restore an overwritten key only at the expected revision, and save the value that they overwrite @quick', async () => {
     await cli().putKeys({ mode: 'good' });
     const source = await backUp();
     await cli().putKeys({ mode: 'bad' });

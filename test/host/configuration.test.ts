@@ -32,7 +32,7 @@ describe('the configuration file commands', () => {
       ...options,
     });
 
-  it('recreate missing streams from the files, and update existing streams only if "updateStreams" is true', async () => {
+  it('recreate missing streams from the files, and update existing streams only if "updateStreams" is true @quick', async () => {
     const { directory, written } = await backUp();
     assert.equal(written.length, 5);
     assert.ok(directory.endsWith(join('jetstream-backups', 'files', 'config')), directory);
@@ -90,14 +90,14 @@ describe('the configuration file commands', () => {
     });
 
     for (const value of [false, null]) {
-      it(`report the file but do not remove it if removeGone is ${value}`, async () => {
+      it(`report the file but do not remove it if removeGone is ${value} @quick`, async () => {
         const { gone, removed } = await backUpWithRemoveGone(value);
         assert.deepEqual([gone.map((file) => file.name), removed], [[name], []]);
         assert.ok(existsSync(temp('config', name)));
       });
     }
 
-    it('remove the file and keep a copy if removeGone is true', async () => {
+    it('remove the file and keep a copy if removeGone is true @quick', async () => {
       const text = readFileSync(temp('config', name), 'utf8');
       const { gone, removed, replaced = '' } = await backUpWithRemoveGone(true);
       assert.deepEqual([gone, removed, existsSync(temp('config', name))], [[], [name], false]);

@@ -48,7 +48,7 @@ describe('encryption in VS Code', () => {
     await forgetting;
   };
 
-  it('saves a new key in a private file, and never overwrites an existing file', async () => {
+  it('saves a new key in a private file, and never overwrites an existing file @quick', async () => {
     writeFileSync(temp('old.txt'), 'an older key');
     const inWorkspace = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'key.txt');
     const command = prompts.run('setUpEncryption');

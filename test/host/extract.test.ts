@@ -6,7 +6,7 @@ import { commands } from 'vscode';
 import type { ExportTgzResult, ExtractToStoreResult, VerifyResult } from '../../src/extension/api';
 import { writeStreamFolder } from '../support/streams/streamFolder';
 
-describe('the export and extract commands', () => {
+describe('the export and extract commands @quick', () => {
   let folder: string;
   let source: string;
 

@@ -13,7 +13,7 @@ const [context, stream] = ['messages-host', 'LOG'];
 const run = async <T>(command: string, options?: object) =>
   await commands.executeCommand<T>(`jetstream.${command}`, options);
 
-describe('the message and deletion commands', () => {
+describe('the message and deletion commands @quick', () => {
   const backups = join(realpathSync(workspace.workspaceFolders?.[0]?.uri.fsPath ?? ''), 'jetstream-backups');
   let server: NatsServer;
   before(async () => {

@@ -7,7 +7,7 @@ import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 
-describe('the cluster commands', () => {
+describe('the cluster commands @quick', () => {
   let cluster: AccountCluster;
   before(async () => {
     cluster = await AccountCluster.start(natsServerVersions.at(-1) ?? '');

@@ -66,7 +66,7 @@ describe('protected contexts', () => {
     await server.stop();
   });
 
-  it('are enforced for all commands, because every registered command is classified by its effect', async () => {
+  it('are enforced for all commands, because every registered command is classified by its effect @quick', async () => {
     const registeredIds = (await commands.getCommands(true)).filter((id) => /^jetstream\.[a-zA-Z]+$/.test(id)).sort();
     const classified = Object.keys(commandEffects).map((command) => commandId(command as ApiCommandName));
     assert.deepEqual(registeredIds, classified.sort());
@@ -92,7 +92,7 @@ describe('protected contexts', () => {
       true
     );
 
-    it(`reject ${command} unless the context name is confirmed, and always reject it if the context is read-only`, async () => {
+    it(`reject ${command} unless the context name is confirmed, and always reject it if the context is read-only @quick`, async () => {
       await assert.rejects(call({ context: 'prod-eu' }), { code: 'confirmationRequired', option: 'confirmContext' });
       await assert.rejects(call({ context: 'prod-eu', confirmContext: 'prod' }), hasCode('confirmationRequired'));
       await assert.rejects(call({ context: 'archive', confirmContext: 'archive' }), hasCode('readOnlyContext'));
@@ -130,7 +130,7 @@ describe('protected contexts', () => {
   describe('in an interactive restore', () => {
     const prompts = useScriptedPrompts();
 
-    it('require the context name to be typed before a stream is written', async () => {
+    it('require the context name to be typed before a stream is written @quick', async () => {
       await prompts.run('backupStream', { context: 'prod-eu', stream: 'ORDERS' });
       await prompts.notification(/Backed up and verified 1 stream/);
       const original = await readStream(server.url, 'ORDERS');

@@ -55,7 +55,7 @@ describe('a remote backup location', () => {
     assert.ok(!existsSync(join(root, 's3:')), 'an address was used as a local path');
   });
 
-  it('loses a set only to a deletion or prune that is confirmed as permanent', async () => {
+  it('loses a set only to a deletion or prune that is confirmed as permanent @quick', async () => {
     await addLocation(prompts, url, s3);
     const [first, second, newest] = [await backUp(url), await backUp(url), await backUp(url)];
     const kept = await runCommand<DeleteBackupResult>('deleteBackup', { source: first, confirm: first });

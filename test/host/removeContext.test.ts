@@ -7,7 +7,7 @@ import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { writeContext } from '../support/vscode/hostContext';
 
-describe('jetstream.removeContext', () => {
+describe('jetstream.removeContext @quick', () => {
   const cleanUp = useCleanUp();
   const remove = async (options: object) => await commands.executeCommand('jetstream.removeContext', options);
 

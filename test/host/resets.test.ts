@@ -11,7 +11,7 @@ import { writeContext } from '../support/vscode/hostContext';
 const context = 'wiped';
 const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
 
-describe('resets in the API', () => {
+describe('resets in the API @quick', () => {
   let server: NatsServer;
   before(async () => {
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });

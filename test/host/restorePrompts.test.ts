@@ -49,7 +49,7 @@ describe('the prompts of a restore', () => {
     return { command, review: await prompts.review(`Restore ${streams} into ${context}`) };
   }
 
-  it('restore a deleted stream from its row', async () => {
+  it('restore a deleted stream from its row @quick', async () => {
     const backedUp = await readStream(origin, 'CACHE');
     await deleteStream(origin, 'CACHE');
     const { command, review } = await openReview('origin', streamRow(newer, 'CACHE'));
@@ -59,7 +59,7 @@ describe('the prompts of a restore', () => {
     assert.deepEqual(await readStream(origin, 'CACHE'), backedUp);
   });
 
-  it('replace a stream only after the user has chosen to and has typed its name', async () => {
+  it('replace a stream only after the user has chosen to and has typed its name @quick', async () => {
     const backedUp = await readStream(origin, 'CACHE');
     const [subject = ''] = (await streamInfo(origin, 'CACHE')).config.subjects;
     await withClient(origin, (nc) => nc.jetstream().publish(subject.replace(/[*>]/, 'late')));

@@ -33,7 +33,7 @@ describe('Roll Back Stream', () => {
     rmSync(join(folder, 'jetstream-backups', context), { recursive: true, force: true });
   });
 
-  it('returns a safety backup that restoreStream can filter differently', async () => {
+  it('returns a safety backup that restoreStream can filter differently @quick', async () => {
     const [rolledBack] = (await run('rollBackStream', { context, stream, until: '4', confirm: stream })).streams;
     assert.deepEqual(rolledBack?.filtered, { kept: 3, dropped: 11 });
     assert.deepEqual(await readSequences(), [1, 2, 4]);

@@ -9,7 +9,7 @@ type Api = Record<string, ((options: object) => Promise<unknown>) | undefined>;
  * compares only the declarations.
  */
 for (const [release, { names, inputs, definitions }] of readRecordedSurfaces()) {
-  describe(`the public surface of release ${release} in VS Code`, () => {
+  describe(`the public surface of release ${release} in VS Code @quick`, () => {
     let api: Api;
     before(async () => {
       api = await extensions.getExtension<Api>('jetstream-backup.jetstream-backup')!.activate();

@@ -43,12 +43,12 @@ describe('the command-line tool', () => {
     return printed;
   }
 
-  it('prints its version, and its usage if there are no arguments', async () => {
+  it('prints its version, and its usage if there are no arguments @quick', async () => {
     assert.match((await runExpectingExit(0, '--version')).out, /^\d+\.\d+\.\d+\n$/);
     assert.match((await runExpectingExit(2)).log, /Usage: jetstream-backup <command>/);
   });
 
-  it('backs up an account, verifies the newest set, and detects a truncated archive', async () => {
+  it('backs up an account, verifies the newest set, and detects a truncated archive @quick', async () => {
     const { out } = await runExpectingExit(0, 'backup');
     assert.match(out, /^Backed up and verified 3 streams \(561 messages, .*jetstream-backups.local.\S+Z\n$/);
     const { result } = await runWithJson<VerifyResult>(0, 'verify');
@@ -59,7 +59,7 @@ describe('the command-line tool', () => {
     );
   });
 
-  it('reports a set as incomplete in both "backup" and "verify" if a requested stream does not exist', async () => {
+  it('reports a set as incomplete in both "backup" and "verify" if a requested stream does not exist @quick', async () => {
     const { out } = await runExpectingExit(3, 'backup', '--stream', 'ORDERS', '--stream', 'GONE');
     assert.match(out, /^GONE: .*\nThe backup is incomplete\. Backed up 1 of 2 streams/);
     assert.match((await runExpectingExit(3, 'verify')).out, /^GONE: /);
@@ -100,7 +100,7 @@ describe('the command-line tool', () => {
   });
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`cancels a running backup on ${signal} and leaves no partial files`, async () => {
+    it(`cancels a running backup on ${signal} and leaves no partial files @quick`, async () => {
       const relay = await startRelay({ target: `127.0.0.1:${server.port}` });
       try {
         writeContextFiles(folder(), { local: { url: relay.url } });

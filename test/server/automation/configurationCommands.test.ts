@@ -32,7 +32,7 @@ describe('the export, apply and assess commands', () => {
     writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, 'utf8')) as object), max_msgs: 1 }));
   };
 
-  it('applies an update that deletes messages only with --update-streams, --yes and --confirm', async () => {
+  it('applies an update that deletes messages only with --update-streams, --yes and --confirm @quick', async () => {
     await run(0, 'export', 'git');
     limitOrdersInFile();
     assert.match((await run(5, 'apply', 'git')).out, /max_msgs[^]*--update-streams/);

@@ -38,7 +38,7 @@ describe('the restore command', () => {
     (await runWithJson<BackupResult>(0, 'backup', ...args)).result.directory ?? '';
   const replaceOrders = ['restore', '--stream', 'ORDERS', '--existing', 'replace'];
 
-  it('replaces a stream only with --yes and --confirm, and keeps its safety backup in the location of the source', async () => {
+  it('replaces a stream only with --yes and --confirm, and keeps its safety backup in the location of the source @quick', async () => {
     const set = await backUp('--directory', 'persistent');
     await publish('ORDERS', 'new');
     const replace = [...replaceOrders, set];

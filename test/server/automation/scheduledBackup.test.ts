@@ -53,7 +53,7 @@ describe('a scheduled backup', () => {
     assert.ok(due > Date.now());
   });
 
-  it('is followed by a prune only if it succeeded', async () => {
+  it('is followed by a prune only if it succeeded @quick', async () => {
     const retention = { keepLast: 1 };
     const run = (name: string, create: typeof backUp) =>
       new ScheduledBackup({ ...createScheduleInNewWindow().schedule, retention }, folder(name)).runIfDue(

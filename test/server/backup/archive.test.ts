@@ -162,7 +162,7 @@ eachServerTiered('snapshot archives', (server, version) => {
     });
   }
 
-  it('fail verification if they are truncated or their content is changed', async () => {
+  it('fail verification if they are truncated or their content is changed @quick', async () => {
     await streamFactories['CONSUMERS']!(nc, jsm);
     const archive = await backUpWithCli('CONSUMERS');
     for (let size = 0; size < archive.length; size += 1 + (archive.length >> 6)) {
@@ -214,7 +214,7 @@ eachServerTiered('snapshot archives', (server, version) => {
       assert.deepEqual([messages, lastSeq, consumers.length], [100, 100n, 1]);
     });
 
-    it('can be read if the NATS CLI edited or recorded them', async () => {
+    it('can be read if the NATS CLI edited or recorded them @quick', async () => {
       await streamFactories['CONSUMERS']!(nc, jsm);
       await backUpWithCli('CONSUMERS');
       await cli('backup', 'edit', temp('CONSUMERS'), temp('edited'), '--first-seq', '11', '--subject', 'CONSUMERS.1');

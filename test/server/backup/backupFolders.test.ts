@@ -17,7 +17,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { buildManifestContent, startSampleSet } from '../../unit/backupSet/sampleSet';
 
-eachServerTiered('backup folders', (server, version) => {
+eachServerTiered('backup folders @quick', (server, version) => {
   const temp = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
   let nc: NatsConnection;

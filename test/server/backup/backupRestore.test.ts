@@ -14,7 +14,7 @@ eachServer('backup and restore of an account', (server, version) => {
   const folder = useTempDir();
   before(() => createSampleStreams(server().url));
 
-  it('restores every message and consumer unchanged', async () => {
+  it('restores every message and consumer unchanged @quick', async () => {
     const signal = new AbortController().signal;
     const before = await Promise.all(streams.map((stream) => readStream(server().url, stream)));
     const { result } = await finishRun(backup(backupRequest(plainSettings(server().url), folder()), signal));

@@ -94,7 +94,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     });
   }
 
-  it('keeps keys that are overwritten during the snapshot and again after it', async () => {
+  it('keeps keys that are overwritten during the snapshot and again after it @quick', async () => {
     const kv = await createBucket(nc);
     await (await nc.jetstreamManager()).consumers.add('KV_B', { durable_name: 'READER' });
     const { result } = await backUpWithPauses(request(), {

@@ -93,7 +93,7 @@ describe('comparison of a backup with the server state', () => {
     });
   });
 
-  it('rejects a valid archive that has fewer messages than the server announced', async () => {
+  it('rejects a valid archive that has fewer messages than the server announced @quick', async () => {
     await withNatsServer({ version }, async ({ url }) => {
       const settings = plainSettings(url);
       await createBigStream(url, { name: 'BIG', megabytes: 1 });

@@ -13,7 +13,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const streams = ['EVENTS', 'KV_settings', 'ORDERS'];
 
-eachServer('backup compatibility with the NATS CLI', (server) => {
+eachServer('backup compatibility with the NATS CLI @quick', (server) => {
   const folder = useTempDir();
   let original: RestorableStreamState[];
 

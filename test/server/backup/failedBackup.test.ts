@@ -48,7 +48,7 @@ eachServerTiered('a backup that fails', (server, version) => {
     assert.deepEqual(readdirSync(folder()), []);
   };
 
-  it('reports a cancellation during the transfer', async () => {
+  it('reports a cancellation during the transfer @quick', async () => {
     const cancel = new AbortController();
     void relay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
     const { result } = await runBackup(request(), cancel.signal);
@@ -57,7 +57,7 @@ eachServerTiered('a backup that fails', (server, version) => {
     assertNothingKept(result);
   });
 
-  itOnNewestServer('keeps completed streams after a cancellation unless keepPartial is false', async () => {
+  itOnNewestServer('keeps completed streams after a cancellation unless keepPartial is false @quick', async () => {
     await createBigStream(server().url, { name: 'SMALL', megabytes: 0.1 });
     for (const keepPartial of [true, false]) {
       const cancel = new AbortController();
@@ -107,7 +107,7 @@ eachServerTiered('a backup that fails', (server, version) => {
   });
 
   if (canMount()) {
-    itOnNewestServer('reports a full disk and leaves no files', async () => {
+    itOnNewestServer('reports a full disk and leaves no files @quick', async () => {
       await withFullDisk(folder('small'), 8, async (smallDiskFolder) => {
         const fullDiskRun = await runBackup({
           ...request(),

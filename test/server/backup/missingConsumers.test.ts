@@ -60,7 +60,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     });
   }
 
-  it('resumes after its last acknowledged message', async () => {
+  it('resumes after its last acknowledged message @quick', async () => {
     await createStream({ name: 'PLAIN' });
     assert.equal(await restoreAndReadNextSequence('PLAIN'), 11);
   });

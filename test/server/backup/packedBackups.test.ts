@@ -59,7 +59,7 @@ describe('a backup that was packed with tar', () => {
     }
   });
 
-  it('replaces a stream from a set, and keeps the copy until the last plan has run', async () => {
+  it('replaces a stream from a set, and keeps the copy until the last plan has run @quick', async () => {
     const original = await readStream(server.url, 'ORDERS');
     const source = pack(dirname(set), basename(set));
     const replace = await planFrom(source);
@@ -81,7 +81,7 @@ describe('a backup that was packed with tar', () => {
     assert.deepEqual([await readStream(server.url, 'ORDERS'), listCopies()], [original, []]);
   });
 
-  it('deletes no stream if the copy was removed after the plan was created', async () => {
+  it('deletes no stream if the copy was removed after the plan was created @quick', async () => {
     const { request, plan } = await planFrom(pack(set, '.'));
     rmSync(temp('tmp', listCopies()[0] ?? ''), { recursive: true });
     await assert.rejects(finishRun(restore(request, plan, signal)), { code: 'changedMeanwhile' });

@@ -76,7 +76,7 @@ eachServerTiered('verification', (server, version) => {
   };
 
   describe('of a backup set', () => {
-    it('reports an intact set and lists the streams that were not backed up', async () => {
+    it('reports an intact set and lists the streams that were not backed up @quick', async () => {
       const { result, messages } = await verify(set);
       assert.deepEqual(problemsOf(result), []);
       assert.equal(result.whole, true);
@@ -205,7 +205,7 @@ eachServerTiered('verification', (server, version) => {
   });
 
   describe('of NATS CLI backups', () => {
-    it('reports an account backup and a stream backup as intact', async () => {
+    it('reports an account backup and a stream backup as intact @quick', async () => {
       for (const folder of ['account', 'orders']) {
         const { result } = await verify(fixtureDir(folder));
         assert.deepEqual(problemsOf(result), []);

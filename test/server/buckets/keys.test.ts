@@ -24,7 +24,7 @@ function defineTests(url: () => string, replicas: number): void {
     return { bucket, put, remove: (how: 'del' | 'purge', key: string) => nats('kv', how, bucket.name, key, '--force') };
   }
 
-  it('restores an overwritten key, and can put the overwritten value back', async () => {
+  it('restores an overwritten key, and can put the overwritten value back @quick', async () => {
     const { bucket, put } = await createBucket({ 'db.url': 'good', other: 'old' }, 1);
     const source = await backUp(bucket);
     await put('db.url', 'bad');

@@ -24,7 +24,7 @@ function defineTests(url: () => string, replicas: number): void {
       return Object.values(state.subjects ?? {});
     });
 
-  it('restores an overwritten object, purges the old chunks, and can put the overwritten object back', async () => {
+  it('restores an overwritten object, purges the old chunks, and can put the overwritten object back @quick', async () => {
     const [bucket, good, bad] = [await create('object'), randomBytes(300_000), randomBytes(600_000)];
     await putObject(bucket, 'report.pdf', good);
     const source = await backUp(bucket);

@@ -57,7 +57,7 @@ describe('deleting and pruning in a bucket', () => {
   const prune = (rehashes = false) => runPrune(location, { keepLast: 1 }, { rehashes });
   const readMarker = async (set: string) => String(await s3.get(`${set}/.upload.json`));
 
-  it('prunes without downloading an archive or claiming freed space', async () => {
+  it('prunes without downloading an archive or claiming freed space @quick', async () => {
     const [oldest, newest] = [await write(), await write()];
     proxy().inject();
     const sets = await prune();

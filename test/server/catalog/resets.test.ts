@@ -73,7 +73,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
 
   afterEach(deleteAllStreams);
 
-  it('reports a reset stream and keeps its last pre-reset backup until the reset is accepted', async () => {
+  it('reports a reset stream and keeps its last pre-reset backup until the reset is accepted @quick', async () => {
     await recreateStream(500);
     const goodBackup = await backUp();
     await recreateStream(0);
@@ -90,7 +90,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 3 })), [goodBackup.directory]);
   });
 
-  it('reports a reset and keeps the earlier backup even if that backup is damaged', async () => {
+  it('reports a reset and keeps the earlier backup even if that backup is damaged @quick', async () => {
     await recreateStream(40);
     const { directory } = await backUp();
     appendFileSync(join(directory, 'config', 'stream_ORDERS.json'), '\n');
@@ -161,7 +161,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   });
 
   for (const operation of ['a verification', 'a restore plan']) {
-    it(`skips a backup that ${operation} found damaged until it passes verification again`, async () => {
+    it(`skips a backup that ${operation} found damaged until it passes verification again @quick`, async () => {
       await recreateStream(500);
       const [intact, damaged] = [await backUp(), await backUp()];
       const source = damaged.directory;
@@ -220,7 +220,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     });
   });
 
-  it('offers the safety backup of a deleted stream that has no other backup', async () => {
+  it('offers the safety backup of a deleted stream that has no other backup @quick', async () => {
     await recreateStream(5);
     const [deleted] = (await remove({ kind: 'stream' })).result.streams;
     const { directory, safety } = (await assess()).onlyInBackups?.[0]?.lastVerifiedBackup ?? {};

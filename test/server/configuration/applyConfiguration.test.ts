@@ -74,7 +74,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     assert.deepEqual((await backUp()).result.written, []);
   });
 
-  it('updates consumers only if updateStreams is enabled, and can undo the update', async () => {
+  it('updates consumers only if updateStreams is enabled, and can undo the update @quick', async () => {
     await backUp();
     editConfigFile('ORDERS_consumer_NEW', { ack_wait: 60_000_000_000, description: 'slow' });
     const resultWithoutUpdates = await apply(await plan(false));
@@ -134,7 +134,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     ]);
   });
 
-  it('deletes messages only if the stream is confirmed by name', async () => {
+  it('deletes messages only if the stream is confirmed by name @quick', async () => {
     await withClient(server().url, async (nc) => {
       for (let id = 0; id < 20; id += 1) await nc.jetstream().publish('orders.new', `order ${id}`);
     });
@@ -152,7 +152,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     assert.equal((await withManager((manager) => manager.streams.info('ORDERS'))).state.messages, 5);
   });
 
-  it('does not overwrite a change made after the plan was created', async () => {
+  it('does not overwrite a change made after the plan was created @quick', async () => {
     await backUp();
     editConfigFile('ORDERS', { max_msgs: 500 });
     editConfigFile('ORDERS_consumer_NEW', { ack_wait: 60_000_000_000 });

@@ -71,7 +71,7 @@ eachServerTiered('changes between planning and applying', (server, version) => {
     assert.equal((await apply(plan)).applied.length, 1);
   });
 
-  it('require confirmation if the plan would delete messages that arrived after planning', async () => {
+  it('require confirmation if the plan would delete messages that arrived after planning @quick', async () => {
     const change = { max_msgs: 1 };
     const request = { settings: settings(), streams: ['ORDERS'], change };
     const plan = (await finishRun(planStreamChange(request, neverAborted))).result;

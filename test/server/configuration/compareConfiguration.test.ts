@@ -62,7 +62,7 @@ eachServerTiered('configuration comparison', (server) => {
     }),
   );
 
-  it('finds no differences right after an export, regardless of file formatting', async () => {
+  it('finds no differences right after an export, regardless of file formatting @quick', async () => {
     const folder = await exportConfiguration();
     const first = await compareWithLive(folder);
     assert.deepEqual(

@@ -52,7 +52,7 @@ eachServerTiered('configuration backup and restore', (server) => {
   const temp = useTempDir();
   before(() => createSampleStreams(server().url));
 
-  it('recreates deleted streams and consumers so that the next export is byte-identical', async () => {
+  it('recreates deleted streams and consumers so that the next export is byte-identical @quick', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     const first = await backUp(folder);
     assert.deepEqual(first.failed, []);
@@ -77,7 +77,7 @@ eachServerTiered('configuration backup and restore', (server) => {
     assert.deepEqual(readFolderFiles(folder), before);
   });
 
-  it('reports the files of deleted streams and consumers, and with removeGone removes only unedited exported files', async () => {
+  it('reports the files of deleted streams and consumers, and with removeGone removes only unedited exported files @quick', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     await withClient(server().url, async (_, jsm) => {
       for (const name of ['GONE', 'EDITED']) {
@@ -111,7 +111,7 @@ eachServerTiered('configuration backup and restore', (server) => {
     assert.equal(left['stream_EDITED.json'], edited);
   });
 
-  it('removes an obsolete file only if it was confirmed and has not changed since the confirmation', async () => {
+  it('removes an obsolete file only if it was confirmed and has not changed since the confirmation @quick', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     await withClient(server().url, async (_, jsm) => {
       for (const name of ['FIRST', 'SINCE', 'TOUCHED']) await jsm.streams.add({ name, subjects: [`${name}.>`] });
@@ -128,7 +128,7 @@ eachServerTiered('configuration backup and restore', (server) => {
     assert.deepEqual(namesOf(orphaned), ['stream_SINCE.json', 'stream_TOUCHED.json']);
   });
 
-  it('keeps a copy of each file it overwrites and leaves unrelated files unchanged', async () => {
+  it('keeps a copy of each file it overwrites and leaves unrelated files unchanged @quick', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     await backUp(folder);
     const file = (name: string) => join(folder, name);

@@ -57,7 +57,7 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     );
   });
 
-  it('keep a restorable copy of an overwritten or removed consumer file', async () => {
+  it('keep a restorable copy of an overwritten or removed consumer file @quick', async () => {
     await withManager((manager) =>
       manager.consumers.add('ORDERS', { durable_name: 'OLD', ack_policy: AckPolicy.Explicit }),
     );

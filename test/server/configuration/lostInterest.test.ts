@@ -70,7 +70,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     return failed.map(({ consumer: name, error }) => `${name} ${error.code}`);
   }
 
-  it('report how many messages a narrower filter deletes, and require confirmation', async () => {
+  it('report how many messages a narrower filter deletes, and require confirmation @quick', async () => {
     await createFilledStream('C');
     const plan = await planConsumers(createConsumerConfig('C', { filter_subject: 'S.a' }));
     if (isServerVersionAtLeast(version, 10)) {
@@ -94,7 +94,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     assert.equal(await readMessageCount(), 10);
   });
 
-  it('recount the affected messages immediately before the change is sent', async function () {
+  it('recount the affected messages immediately before the change is sent @quick', async function () {
     if (!isServerVersionAtLeast(version, 10)) this.skip();
     await createFilledStream('A', 'B');
     const plan = await planConsumers(createConsumerConfig('A', { filter_subject: 'S.a' }));

@@ -202,7 +202,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
     assert.equal(await messages(() => Promise.resolve()), 6);
   });
 
-  it('counts the messages older than max_age, excluding interior deletes', async () => {
+  it('counts the messages older than max_age, excluding interior deletes @quick', async () => {
     // The age limit falls between the two batches. On a slow machine the newer batch can expire too, so retry with a
     // longer pause.
     for (let pause = 3000; ; pause *= 2) {

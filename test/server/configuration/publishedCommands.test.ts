@@ -58,7 +58,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     await assertRejected({ format, config, subjects: ['s'], consumers }, /Consumer C of stream S: its deliver_subject/);
   });
 
-  it('are rejected if the messages of a push consumer could purge another stream', async () => {
+  it('are rejected if the messages of a push consumer could purge another stream @quick', async () => {
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.update('VICTIM', { subjects: ['victim'], allow_rollup_hdrs: true });
     });

@@ -23,7 +23,7 @@ type ReplyRewriter = (subject: string, reply: Record<string, unknown>) => object
 const hideStreams: ReplyRewriter = (subject, reply) =>
   ['STREAM.LIST', 'STREAM.NAMES'].includes(subject) ? { ...reply, total: 0, streams: [] } : reply;
 
-eachServerTiered('a configuration backup with removeGone: true', (server) => {
+eachServerTiered('a configuration backup with removeGone: true @quick', (server) => {
   const temp = useTempDir();
   const listFiles = (folder = temp('config')): string[] => readdirSync(folder).sort();
   const backUp = async (overrides: Partial<BackupConfigurationRequest> = {}): Promise<BackupConfigurationResult> => {

@@ -35,7 +35,7 @@ for (const version of natsServerVersions) {
       (await finishRun(applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, neverAborted)))
         .result;
 
-    it('accepts the same server after a restart and rejects another server at the same address', async () => {
+    it('accepts the same server after a restart and rejects another server at the same address @quick', async () => {
       const storeDirectory = temp('store');
       const originalServer = await startNatsServer({ version, storeDirectory });
       const { port, url } = originalServer;

@@ -35,7 +35,7 @@ eachServer('a connection', (server, version) => {
   const { connect, record } = useResources();
   const settings = () => settingsOf([`127.0.0.1:${server().port}`]);
 
-  it("reports the server's version, JetStream support, maximum payload and name", async () => {
+  it("reports the server's version, JetStream support, maximum payload and name @quick", async () => {
     const connection = await connect(settings(), { purpose: 'shared', name: 'a test' });
     const { info } = connection;
     assert.deepEqual([info.version, info.jetstream, info.maxPayload], [version, true, 1024 * 1024]);
@@ -82,7 +82,7 @@ describe('a failing connection attempt', () => {
   const attemptConnection = (settings: ConnectionSettings, timeoutMs = 5000, signal?: AbortSignal) =>
     connect(settings, { purpose: 'shared', timeoutMs, ...(signal === undefined ? {} : { signal }) });
 
-  it('reports a refused connection if nothing listens on the port', async () => {
+  it('reports a refused connection if nothing listens on the port @quick', async () => {
     const closed = await record('');
     await closed.close();
     await assert.rejects(attemptConnection(settingsOf([`127.0.0.1:${closed.port}`])), {

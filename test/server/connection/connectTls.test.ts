@@ -85,7 +85,7 @@ describe('a connection that requires TLS', () => {
   });
 
   for (const version of natsServerVersions) {
-    it(`fails if nats-server ${version} has no TLS configured`, async () => {
+    it(`fails if nats-server ${version} has no TLS configured @quick`, async () => {
       const { port } = await start(version);
       await assert.rejects(connect(settingsOf(`127.0.0.1:${port}`, {})), { code: 'tlsFailed' });
     });

@@ -232,7 +232,7 @@ function testCredential(kind: CredentialCase, version: string): void {
     await runNatsCliOrThrow(['--context', 'ours', 'stream', 'list', '--names'], { configHome });
   });
 
-  it('works in the extension with a context saved by the NATS CLI', async () => {
+  it('works in the extension with a context saved by the NATS CLI @quick', async () => {
     const flags = kind.flags.map((flag) => flag.replace('HOST', hostPort()));
     const address = flags.includes('--server') ? [] : ['--server', `nats://${hostPort()}`];
     await runNatsCliOrThrow(['context', 'add', 'theirs', ...address, ...flags, '--select'], { configHome });

@@ -57,7 +57,7 @@ eachServerTiered('an invalid or malicious name', (server, version) => {
     });
   }
 
-  it('is rejected if it appears only inside a standalone archive', async () => {
+  it('is rejected if it appears only inside a standalone archive @quick', async () => {
     const source = folder('stream_S.tgz');
     writeFileSync(
       source,

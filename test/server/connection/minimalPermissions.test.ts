@@ -107,7 +107,7 @@ eachServerTiered(
       assert.equal(plan.streams[0]?.error?.code, 'streamExists');
     });
 
-    it('cannot replace, purge or delete the stream, because a safety backup skips no check', async () => {
+    it('cannot replace, purge or delete the stream, because a safety backup skips no check @quick', async () => {
       const { url } = server();
       const settings = settingsOf(url, 'deleter');
       const folders = { source: await backUpStream(url, 'ORDERS', temp('sets')), safetyFolder: temp('safety') };

@@ -11,7 +11,7 @@ eachServer('a read-only context', (server) => {
   const tempDir = useTempDir();
   const settings = () => ({ ...plainSettings(server().url), readOnly: true });
 
-  it('allows backups but rejects every change', async () => {
+  it('allows backups but rejects every change @quick', async () => {
     await createSampleStreams(server().url);
     const before = await readStream(server().url, 'ORDERS');
     const { result } = await runBackup(backupRequest(settings(), tempDir('sets')));

@@ -16,7 +16,7 @@ import { createSampleStreams } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { natsServerVersions } from '../../support/servers/tools';
 
-describe('secrets for a server that requires a password', () => {
+describe('secrets for a server that requires a password @quick', () => {
   const credential = { kind: 'the password', value: 'r@ight/w:rd%', secrets: ['r@ight', 'w:rd%'] };
   const folder = useTempDir();
   let server: NatsServer;

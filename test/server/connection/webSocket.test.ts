@@ -42,7 +42,7 @@ describe('a WebSocket connection', () => {
     });
   });
 
-  it('works through a reverse proxy that terminates TLS', async () => {
+  it('works through a reverse proxy that terminates TLS @quick', async () => {
     const { certificate, ca } = routes.createTls();
     const server = await routes.startServer(webSocketConfig());
     const { port } = routes.cleanUp(await startTlsBalancer(certificate, webSocketPortOf(server)), (each) =>

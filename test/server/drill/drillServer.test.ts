@@ -63,7 +63,7 @@ describe("a drill's server", () => {
     });
   }
 
-  it('ends and is removed if the process group of its owner gets SIGKILL', async () => {
+  it('ends and is removed if the process group of its owner gets SIGKILL @quick', async () => {
     const { owner, pid } = await startOwner();
     process.kill(-(owner.pid ?? assert.fail()), 'SIGKILL');
     await eventually(() => assert.deepEqual([isRunning(pid), readdirSync(temp())], [false, []]));

@@ -48,7 +48,7 @@ describe('the outcome of a drill', () => {
     return [good, await backUpAll(server.url, location)];
   }
 
-  it('marks only the restore point that verifies but does not restore, and prune keeps the older set', async () => {
+  it('marks only the restore point that verifies but does not restore, and prune keeps the older set @quick', async () => {
     const [good, bad] = await createGoodAndBadSet();
     const { result: verified } = await finishRun(verifyBackup({ source: bad, parallel: 1, workerFile }, signal));
     assert.equal(verified.whole, true);

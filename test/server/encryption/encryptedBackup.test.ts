@@ -57,7 +57,7 @@ eachServerTiered('an encrypted backup', (server, version) => {
   const verify = async (source: string) =>
     (await finishRun(verifyBackup({ source, parallel: 2, workerFile }, neverAborted))).result;
 
-  it('is written with only public keys, and restored with one private key', async () => {
+  it('is written with only public keys, and restored with one private key @quick', async () => {
     const set = await backUp();
     const manifest = readManifestFile(set);
     const recipients = [testKey.recipient, otherTestKey.recipient].sort();

@@ -68,7 +68,7 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
       assert.deepEqual(await readState(), before);
     }
 
-    it(`stops a ${name} before its safety backup if there is no private key`, async () => {
+    it(`stops a ${name} before its safety backup if there is no private key @quick`, async () => {
       await assertStops(() => setKeys([testKey], []));
       assert.ok(!existsSync(folder('safety', 'test')));
     });
@@ -100,7 +100,7 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
       ['without a private key', []],
       ['with another key @full', [otherTestKey]],
     ] as const) {
-      it(`does not overwrite a key ${title}`, async () => {
+      it(`does not overwrite a key ${title} @quick`, async () => {
         const bucket = await buckets.create('kv');
         await buckets.nats('kv', 'put', bucket.name, 'key', 'old');
         const set = await buckets.backUp(bucket);

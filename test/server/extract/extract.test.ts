@@ -86,7 +86,7 @@ for (const { origin, version } of versionPairs) {
       });
     });
 
-    it('contains every message and consumer after a backup is extracted into it', async () => {
+    it('contains every message and consumer after a backup is extracted into it @quick', async () => {
       mkdirSync(temp('store', 'jetstream'), { recursive: true });
       const result = await runExtractToStore({ source, storeDirectory: temp('store') });
       const folder = temp('store', 'jetstream', '$G', 'streams');
@@ -107,7 +107,7 @@ for (const { origin, version } of versionPairs) {
       assert.deepEqual(readdirSync(folder).sort(), streams);
     });
 
-    it('can be populated with "tar xzf" from an exported .tgz file, which also passes verification', async () => {
+    it('can be populated with "tar xzf" from an exported .tgz file, which also passes verification @quick', async () => {
       const request = { source, target: temp('files'), parallel: 2, workerFile };
       const { files } = (await finishRun(exportTgz(request, neverAborted))).result;
       assert.deepEqual(
@@ -146,7 +146,7 @@ for (const { origin, version } of versionPairs) {
       });
     });
 
-    it('is left unchanged if it belongs to a clustered server or to other accounts', async () => {
+    it('is left unchanged if it belongs to a clustered server or to other accounts @quick', async () => {
       const config =
         'server_name: a\ncluster { name: c, listen: "127.0.0.1:-1", routes: ["nats-route://127.0.0.1:1"] }';
       await withNatsServer({ version, storeDirectory: temp('cluster'), config }, () => Promise.resolve());

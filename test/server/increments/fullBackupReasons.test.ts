@@ -29,7 +29,7 @@ eachServerTiered('a run with the incremental option', (server, version) => {
   });
 
   for (const retention of ['workqueue', 'interest']) {
-    it(`takes a snapshot of a stream with ${retention} retention, and removes nothing`, async () => {
+    it(`takes a snapshot of a stream with ${retention} retention, and removes nothing @quick`, async () => {
       await create('JOBS', { retention });
       await request('CONSUMER.DURABLE.CREATE.JOBS.W', {
         stream_name: 'JOBS',
@@ -66,7 +66,7 @@ eachServerTiered('a run with the incremental option', (server, version) => {
     await assertFullBackup(/More than 25%/);
   });
 
-  it('takes a snapshot of a recreated stream', async () => {
+  it('takes a snapshot of a recreated stream @quick', async () => {
     await backUp();
     await deleteStream(server().url, 'LOG');
     await create('LOG');

@@ -37,7 +37,7 @@ eachServerTiered('a chain of increments', (server, version) => {
     return (await backUp()).set;
   };
 
-  it('is kept by prune until a full backup replaces it', async () => {
+  it('is kept by prune until a full backup replaces it @quick', async () => {
     const chain = [(await backUp()).set, await addIncrement(), await addIncrement()];
     const [, , base] = await runPrune(folder('sets'), { keepLast: 1 });
     assert.match(base?.why ?? '', /^The increment of LOG in \S+ needs it/);
@@ -45,7 +45,7 @@ eachServerTiered('a chain of increments', (server, version) => {
     assert.deepEqual(await prune(1), chain.sort());
   });
 
-  it('does not need the increments of an unchanged stream', async () => {
+  it('does not need the increments of an unchanged stream @quick', async () => {
     await backUp();
     const empty = [(await backUp()).set, (await backUp()).set];
     const [set, state] = [await addIncrement(), await observe()];
@@ -53,7 +53,7 @@ eachServerTiered('a chain of increments', (server, version) => {
     assert.deepEqual(await replaceFrom(set), state);
   });
 
-  it('stays restorable for every stream of a set that is kept for one of them', async () => {
+  it('stays restorable for every stream of a set that is kept for one of them @quick', async () => {
     await create('OTHER');
     await publish(100, 'other.a');
     await backUp();
@@ -64,14 +64,14 @@ eachServerTiered('a chain of increments', (server, version) => {
     assert.deepEqual(await replaceFrom(middle), state);
   });
 
-  it('stays restorable if the user does not confirm the removal of an increment', async () => {
+  it('stays restorable if the user does not confirm the removal of an increment @quick', async () => {
     const [base, increment] = [(await backUp()).set, await addIncrement()];
     await startNewChain();
     const sets = await runPrune(folder('sets'), { keepLast: 1 }, { isConfirmed: (set) => set === base });
     assert.deepEqual([deletedSetDirectories(sets), (await verify(increment)).whole], [[], true]);
   });
 
-  it('is not pruned while a backup is running', async () => {
+  it('is not pruned while a backup is running @quick', async () => {
     const { set } = await backUp();
     await backUp({ incremental: false });
     const running = await createSet({
@@ -85,7 +85,7 @@ eachServerTiered('a chain of increments', (server, version) => {
     assert.deepEqual(await prune(1), [set]);
   });
 
-  it('does not replace an older backup if its base has silent damage', async () => {
+  it('does not replace an older backup if its base has silent damage @quick', async () => {
     const [{ set: older }, { set: base }] = [await backUp({ incremental: false }), await backUp()];
     await addIncrement();
     flipBit(base, 'LOG');
@@ -116,7 +116,7 @@ eachServerTiered('a chain of increments', (server, version) => {
     assert.match(await readError(join(first, 'data', 'LOG', 'increment.arc.s2')), /not a backup folder/);
   });
 
-  it('is kept if a stream that allows message TTLs was purged afterward', async function () {
+  it('is kept if a stream that allows message TTLs was purged afterward @quick', async function () {
     if (minorVersionOf(version) < 11) this.skip();
     await request('STREAM.UPDATE.LOG', { ...(await observe()).config, allow_msg_ttl: true });
     await backUp();
@@ -126,7 +126,7 @@ eachServerTiered('a chain of increments', (server, version) => {
     assert.deepEqual(await prune(1), []);
   });
 
-  it('is not pruned while the manifest of a later set is from a newer release', async () => {
+  it('is not pruned while the manifest of a later set is from a newer release @quick', async () => {
     const [{ set: base }, increment] = [await backUp(), await addIncrement()];
     const manifest = join(increment, 'manifest.json');
     writeFileSync(manifest, readFileSync(manifest, 'utf8').replace('"version": 3', '"version": 99'));
@@ -159,7 +159,7 @@ eachServerTiered('a chain of increments', (server, version) => {
     await assert.rejects(plainCopy, /already exists, as a standalone copy/);
   });
 
-  it('rejects the deletion of an ancestor without its dependents', async () => {
+  it('rejects the deletion of an ancestor without its dependents @quick', async () => {
     const [base, increment] = [(await backUp()).set, await addIncrement()];
     const reason = { message: new RegExp(`cannot be deleted. The increments in ${basename(increment)} need it`) };
     await assert.rejects(assertSetDeletable(base), reason);

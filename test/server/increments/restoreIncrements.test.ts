@@ -36,7 +36,7 @@ eachServer('an incremental backup', (server, version) => {
     assert.deepEqual(await replaceFrom(set, 'LOG', {}, discardDownloads), state);
   });
 
-  it('restores every restore point of a chain with its messages, gaps and configuration', async () => {
+  it('restores every restore point of a chain with its messages, gaps and configuration @quick', async () => {
     await backUp();
     await publishWith('log.b', { Zebra: '1', Ant: 'ü' }, 'with headers');
     await publish(9);
@@ -51,7 +51,7 @@ eachServer('an incremental backup', (server, version) => {
     assert.deepEqual(await replaceFrom(second.set), secondState);
   });
 
-  it('leaves no consumer on the server or in the backup', async () => {
+  it('leaves no consumer on the server or in the backup @quick', async () => {
     await backUp();
     const set = await addIncrement();
     assert.equal((await observe()).consumers.size, 0);

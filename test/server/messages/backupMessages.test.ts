@@ -79,7 +79,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     return page.messages;
   };
 
-  it('matches the live stream and omits messages that were deleted, purged or removed by limits', async () => {
+  it('matches the live stream and omits messages that were deleted, purged or removed by limits @quick', async () => {
     for (const stream of ['LOG', 'KEYS', 'EMPTY']) {
       const messages = await assertMatchesLive(stream, { from: 0n, limit: 200 });
       assert.equal(messages.length, (await api.streamInfo(stream)).state.messages);

@@ -83,7 +83,7 @@ eachServerTiered('a page of live messages', (server) => {
     assert.deepEqual(sequencesOf(await readPage({ since: '1999-01-01T00:00:00Z', limit: 1 })), [21]);
   });
 
-  it('includes the headers, body and size, and truncates a large body', async () => {
+  it('includes the headers, body and size, and truncates a large body @quick', async () => {
     const largeBody = Buffer.alloc(500_000, 'x');
     await withClient(server().url, async (nc) => {
       const messageHeaders = headers();

@@ -10,7 +10,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
 
-eachServerTiered('removeFromStreams', (server, version) => {
+eachServerTiered('removeFromStreams @quick', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   beforeEach(() =>

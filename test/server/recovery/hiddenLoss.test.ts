@@ -22,7 +22,7 @@ eachServerTiered('recovery assessment of a recreated stream', (server) => {
     return `${stream?.verdict}: ${stream?.why}`;
   };
 
-  it("reports a reset even after the new stream passes the backup's last sequence, but does not report a purge as a reset", async () => {
+  it("reports a reset even after the new stream passes the backup's last sequence, but does not report a purge as a reset @quick", async () => {
     await withClient(server().url, async (nc, jsm) => {
       await createStream(jsm);
       await publish(nc, 10);

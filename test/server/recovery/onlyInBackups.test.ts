@@ -16,7 +16,7 @@ describe('recovery assessment of a server that has lost streams', () => {
   });
   after(() => server.stop());
 
-  it('lists the streams that exist only in backups, and advises a restore if the account has no others', async () => {
+  it('lists the streams that exist only in backups, and advises a restore if the account has no others @quick', async () => {
     await createSampleStreams(server.url);
     const settings = plainSettings(server.url);
     const { directory } = (await runBackup(backupRequest(settings, temp('backups'), { streams: ['EVENTS', 'ORDERS'] })))

@@ -135,7 +135,7 @@ eachCluster('backup and restore', (cluster, version) => {
     assert.equal(replicas?.length, 2);
   });
 
-  it('can replace a three-replica stream and restore a copy of it under a new name', async () => {
+  it('can replace a three-replica stream and restore a copy of it under a new name @quick', async () => {
     await withClusterClient(async (nc, jsm) => {
       await createStream(nc, jsm, 'SPREAD', 3);
       await jsm.consumers.add('SPREAD', { durable_name: 'DONE', ack_policy: AckPolicy.Explicit });

@@ -70,7 +70,7 @@ eachServer(
       await assertComplete();
     });
 
-    it('is not cleaned up if it is canceled after the last chunk', async () => {
+    it('is not cleaned up if it is canceled after the last chunk @quick', async () => {
       const neverAborted = new AbortController().signal;
       const { result: plan } = await finishRun(planRestore(request(), neverAborted));
       const cancel = new AbortController();

@@ -41,7 +41,7 @@ describe('restoring and browsing a set in object storage', () => {
     describe(keys.length === 0 ? 'without encryption' : 'with encryption @full', () => {
       useKeys(keys, keys);
 
-      it('replaces a stream from one download that its plans share, and removes the copy', async () => {
+      it('replaces a stream from one download that its plans share, and removes the copy @quick', async () => {
         const [set, original] = [await backUp(), await readStream(url(), 'ORDERS')];
         await publishOrder();
         await discardRestorePlan((await plan(set)).plan);
@@ -117,7 +117,7 @@ describe('restoring and browsing a set in object storage', () => {
     });
   }
 
-  it('deletes no stream if the copy has expired and the set was pruned since the plan', async () => {
+  it('deletes no stream if the copy has expired and the set was pruned since the plan @quick', async () => {
     const [set, original] = [await backUp(), await readStream(url(), 'ORDERS')];
     const planned = await plan(set);
     await remote.discardDownloads();

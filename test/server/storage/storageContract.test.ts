@@ -100,7 +100,7 @@ function itBehavesAsStorage(newLocation: () => Promise<string>): void {
     assert.deepEqual([readdirSync(local('target')), (await namesIn(root)).files], [[], ['file']]);
   });
 
-  it('removes only the named file or folder, and accepts a missing one', async () => {
+  it('removes only the named file or folder, and accepts a missing one @quick', async () => {
     await writeAll(['set/a', 'set/data/x/b', 'set-2/c', 'set.txt', 'file', 'file2']);
     for (let round = 0; round < 2; round++) {
       await storage().remove(at('file'));

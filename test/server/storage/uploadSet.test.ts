@@ -53,7 +53,7 @@ describe('writing a set to a bucket', () => {
       .map((path) => [path, readFileSync(join(set, path))]);
 
   describe('with a backup', () => {
-    it('stores the marker first and the manifest after every file, and deletes nothing', async () => {
+    it('stores the marker first and the manifest after every file, and deletes nothing @quick', async () => {
       const set = await backUpSet();
       assert.match(basename(set), /^[\dT-]+Z-\d{9}$/);
       const writes = proxy().requests.filter(({ method }) => method === 'PUT' || method === 'DELETE');
@@ -266,7 +266,7 @@ describe('writing a set to a bucket', () => {
     }
   });
 
-  it('cleans up only its own unfinished uploads, after 24 hours by the clock of the store', async () => {
+  it('cleans up only its own unfinished uploads, after 24 hours by the clock of the store @quick', async () => {
     const [complete, lostManifest] = [await backUpSet(), await backUpSet()];
     await s3.delete(`${lostManifest}/manifest.json`);
     // Another tool has copied the marker of an unfinished set.

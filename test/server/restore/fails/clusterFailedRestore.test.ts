@@ -137,7 +137,7 @@ eachCluster('a restore that fails', (cluster, version) => {
   it('because it was canceled reports its leftovers and can be repeated after a delete', () =>
     assertReportsLeftovers(cancelMidUpload, 'cancelled'));
 
-  it('because it was canceled is cleaned up if requested', () => assertCleanedUp(cancelMidUpload, 'cancelled'));
+  it('because it was canceled is cleaned up if requested @quick', () => assertCleanedUp(cancelMidUpload, 'cancelled'));
 
   it('because it was canceled before the server replied is cleaned up if requested', () =>
     assertCleanedUp(cancelImmediately, 'cancelled'));

@@ -98,7 +98,7 @@ eachServerTiered(
       assert.deepEqual(await listStreamNames(), expectedLeftover === 'partial' ? ['BIG'] : []);
     });
 
-    it('deletes the leftovers of a canceled restore if requested', async () => {
+    it('deletes the leftovers of a canceled restore if requested @quick', async () => {
       const cancel = new AbortController();
       void relay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
       const { result } = await runRestore(request({ cleanUp: ['BIG'] }), cancel.signal);
@@ -138,7 +138,7 @@ eachServerTiered(
       assert.deepEqual(await listStreamNames(), []);
     });
 
-    itOnNewestServer('does not upload an archive that was truncated or modified on disk', async () => {
+    itOnNewestServer('does not upload an archive that was truncated or modified on disk @quick', async () => {
       const bytes = readFileSync(findArchivePath());
       for (const damage of [
         () => truncateSync(findArchivePath(), bytes.length - 20_000),

@@ -22,7 +22,7 @@ const neverAborted = new AbortController().signal;
 describe('a stream that exists after a failed restore', () => {
   const temp = useTempDir();
 
-  it('is kept, even if cleanup was confirmed, unless it is a partial stream that this restore created', async () => {
+  it('is kept, even if cleanup was confirmed, unless it is a partial stream that this restore created @quick', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       const settings = plainSettings(url);
       const createOrdersStream = () =>

@@ -54,13 +54,13 @@ eachServerTiered('a stream that another client creates during a restore of the s
     });
   }
 
-  it('is neither deleted nor reported as a leftover', async () => {
+  it('is neither deleted nor reported as a leftover @quick', async () => {
     const stream = await restoreWithRace();
     assert.equal(stream?.error?.code, 'streamExists', stream?.error?.message);
     assert.equal(stream.leftBehind, 'nothing');
   });
 
-  it('is neither deleted nor reported as a leftover after a cancellation', async () => {
+  it('is neither deleted nor reported as a leftover after a cancellation @quick', async () => {
     const cancel = new AbortController();
     void relay.waitForBytes(2.5 * 1024 * 1024).then(() => cancel.abort());
     const stream = await restoreWithRace(cancel.signal);

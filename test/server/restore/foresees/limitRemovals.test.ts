@@ -54,7 +54,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     return { warnings, left: stream.actual?.messages ?? 0, because: stream.explained[0]?.because };
   }
 
-  it('are reported with the number of messages they remove, individually and combined', async () => {
+  it('are reported with the number of messages they remove, individually and combined @quick', async () => {
     await createStream();
     const set = await backUp();
     await deleteStream(server().url, 'BIG');

@@ -89,7 +89,7 @@ eachServerTiered('predicting server rejections', (server, version) => {
     return restoreRequest(plainSettings(server().url), source);
   }
 
-  it('reports each stream that the server would reject, with the cause', async () => {
+  it('reports each stream that the server would reject, with the cause @quick', async () => {
     const request = await writeBackupAndBuildRequest(folder('refused'), rejectedStreamCases);
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
     const forced = await forceRejectedRestore(request, plan);

@@ -32,7 +32,7 @@ eachServerTiered('a filtered restore', (server) => {
     source = await backUpStream(server().url, 'ORDERS', folder('sets'));
   });
 
-  it('keeps the messages that match --until and --subject, and the last sequence', async () => {
+  it('keeps the messages that match --until and --subject, and the last sequence @quick', async () => {
     const before = await readOrders();
     await deleteStream(server().url, 'ORDERS');
     const filter = ['--until', lastGoodTime, '--subject', '*.eu', '--subject', 'other'];

@@ -51,7 +51,7 @@ function receivePending(url: string, name: string): Promise<number[]> {
 }
 
 function itRollsBack(url: () => string, replicas: number, { plan, run, publish }: ReturnType<typeof useRollback>) {
-  it('drops the messages after a time, and keeps all others and the consumers', async () => {
+  it('drops the messages after a time, and keeps all others and the consumers @quick', async () => {
     const until = { time: await createOrdersWithGarbage(url(), replicas) };
     const before = await readStream(url(), 'ORDERS');
     const { kept, dropped, server } = await plan({ until });

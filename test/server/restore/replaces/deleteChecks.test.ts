@@ -14,11 +14,11 @@ import { withClient } from '../../../support/streams/sampleStreams';
 const neverAborted = new AbortController().signal;
 const version = '2.15.2';
 
-describe('a planned deletion of streams @full', () => {
+describe('a planned deletion of streams', () => {
   const folder = useTempDir();
 
   for (const backUpFirst of [true, false]) {
-    it(`does not delete a stream that was recreated after planning, ${backUpFirst ? 'with' : 'without'} a safety backup`, () =>
+    it(`does not delete a stream that was recreated after planning, ${backUpFirst ? 'with' : 'without'} a safety backup @quick`, () =>
       withNatsServer({ version }, ({ url }) =>
         withClient(url, async (_, jsm) => {
           await jsm.streams.add({ name: 'A' });

@@ -82,7 +82,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     return planned;
   };
 
-  it('is reported by the next plan and can be rolled back from its safety backup if the stream was already deleted', async () => {
+  it('is reported by the next plan and can be rolled back from its safety backup if the stream was already deleted @quick', async () => {
     await killReplace('DELETE');
     const [operation] = await listOperations();
     assert.deepEqual([operation?.stream, operation?.isRunning], ['ORDERS', false]);

@@ -72,7 +72,7 @@ function useRelayedStream(url: () => string, replicas = 1) {
 }
 
 function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useRelayedStream>, tier: string): void {
-  it(`is rejected between the last check and the delete of a replace${tier}`, async () => {
+  it(`is rejected between the last check and the delete of a replace${tier} @quick`, async () => {
     await stream.create();
     const planned = await stream.plan();
     const isAcknowledged = stream.publishDuring('DELETE');
@@ -119,7 +119,7 @@ eachServerTiered(
     const stream = useRelayedStream(url);
     itLosesNoMessage(url, stream, '');
 
-    it('is rejected between the last check and the deletion of a stream', async () => {
+    it('is rejected between the last check and the deletion of a stream @quick', async () => {
       await stream.create();
       const isAcknowledged = stream.publishDuring('DELETE');
       const request = buildDeleteStreamRequest(stream.relayUrl(), stream.name(), stream.safetyFolder());

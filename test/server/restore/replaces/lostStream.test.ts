@@ -15,7 +15,7 @@ const neverAborted = new AbortController().signal;
 
 describe('a stream whose only server is lost', () => {
   const temp = useTempDir();
-  it('can be replaced without "assumeLost" if the cluster reports its server as offline', async () => {
+  it('can be replaced without "assumeLost" if the cluster reports its server as offline @quick', async () => {
     await replaceLostStream(natsServerVersions.at(-1) ?? '', true);
   });
 

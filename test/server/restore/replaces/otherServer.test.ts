@@ -44,7 +44,7 @@ describe('an operation whose context points to a different server than it was pl
       safetyFolder,
     });
 
-  it('does not back up or delete the stream in a replace', async () => {
+  it('does not back up or delete the stream in a replace @quick', async () => {
     const replace = await plan(folder('unused'));
     const result = await runReplace({
       ...replace,
@@ -65,7 +65,7 @@ describe('an operation whose context points to a different server than it was pl
 
   for (const removal of [{ kind: 'stream' }, { kind: 'messages' }] satisfies Removal[]) {
     for (const backUpFirst of [true, false]) {
-      it(`does not delete the ${removal.kind} on the other server, ${backUpFirst ? 'with' : 'without'} a safety backup`, async () => {
+      it(`does not delete the ${removal.kind} on the other server, ${backUpFirst ? 'with' : 'without'} a safety backup @quick`, async () => {
         const request = {
           ...buildDeleteStreamRequest(plannedServer.url, 'ORDERS', folder('unused')),
           removal,
@@ -80,7 +80,7 @@ describe('an operation whose context points to a different server than it was pl
     }
   }
 
-  it('does not promote a mirror on the other server', async () => {
+  it('does not promote a mirror on the other server @quick', async () => {
     for (const { url } of [plannedServer, otherServer]) {
       await withClient(url, (_, jsm) => jsm.streams.add({ name: 'MIRROR', mirror: { name: 'GONE' } }));
     }

@@ -63,7 +63,7 @@ for (const version of natsServerVersions) {
       assert.match(planned?.error?.message ?? '', /Stream TWIN uses subject .* overlaps .* of stream ORDERS/);
     });
 
-    it('restores every message while the original stream still exists, and the copy survives a server restart', async () => {
+    it('restores every message while the original stream still exists, and the copy survives a server restart @quick', async () => {
       await restoreAs('LIMITED', 'A_COPY_OF_LIMITED', { overrides: { config: { subjects: ['copied.>'] } } });
       await restoreAs('EVENTS', 'E', { overrides: { config: { subjects: ['e'] } } });
     });

@@ -79,7 +79,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
   const stepsOf = ({ replaced }: StreamRestoreResult) =>
     replaced?.steps.map(({ step, error }) => (error === undefined ? step : `${step}: ${error.code}`));
 
-  it('gets a safety backup and a warning about the messages that will be lost', async () => {
+  it('gets a safety backup and a warning about the messages that will be lost @quick', async () => {
     const { source, backedUp } = await backUpThenPublish();
     const streamBeforeReplace = await readOrdersStream();
     const { warnings, target, result } = await replace(source);
@@ -100,7 +100,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
     );
   });
 
-  it('is unchanged if its name is not confirmed or the safety backup fails', async () => {
+  it('is unchanged if its name is not confirmed or the safety backup fails @quick', async () => {
     const { source } = await backUpThenPublish();
     const before = await readOrdersStream();
     const unconfirmed = await replace(source, { cleanUp: [] });
@@ -116,7 +116,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
     assert.deepEqual(await readOrdersStream(), before);
   });
 
-  it('is rolled back if the backup cannot be restored', async () => {
+  it('is rolled back if the backup cannot be restored @quick', async () => {
     const { source } = await backUpThenPublish();
     const before = await readOrdersStream();
     const { result } = await replace(source, {}, () => rmSync(source, { recursive: true }));
@@ -128,7 +128,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
 
   const requestAsUser = (user: string) => ({ settings: { ...settings(), credentials: { user, password: 'p' } } });
 
-  it('is not deleted if it changed after its fingerprint was read', async () => {
+  it('is not deleted if it changed after its fingerprint was read @quick', async () => {
     const request = restoreRequest(settings(), temp('none'));
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'CHANGING', subjects: ['changing'] });
@@ -150,7 +150,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
     });
   });
 
-  it('is unchanged if it cannot be deleted', async () => {
+  it('is unchanged if it cannot be deleted @quick', async () => {
     const { source } = await backUpThenPublish();
     const before = await readOrdersStream();
     const { result } = await replace(source, requestAsUser('no_delete'));
@@ -159,7 +159,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
     assert.deepEqual(await readOrdersStream(), before);
   });
 
-  it('can be restored from the reported safety backup if both the restore and the rollback fail', async () => {
+  it('can be restored from the reported safety backup if both the restore and the rollback fail @quick', async () => {
     const { source } = await backUpThenPublish();
     const before = await readOrdersStream();
     const { result } = await replace(source, requestAsUser('no_restore'));
@@ -171,4 +171,4 @@ const defineReplaceTests = (server: () => NatsServer) => {
   });
 };
 
-eachServerTiered('a stream that is replaced by its backup', defineReplaceTests, { config });
+eachServerTiered('a stream that is replaced by its backup @quick', defineReplaceTests, { config });

@@ -34,7 +34,7 @@ eachServerTiered('the plan of a replace', (server) => {
   afterEach(() => deleteStream(server().url, 'ORDERS'));
   const backUp = () => backUpForReplace(server().url, 'ORDERS', temp());
 
-  it('counts the messages of a recreated stream as newer than the backup', async () => {
+  it('counts the messages of a recreated stream as newer than the backup @quick', async () => {
     const plan = await backUp();
     await deleteStream(server().url, 'ORDERS');
     await createOrdersStream(server().url);

@@ -63,7 +63,7 @@ describe('a stream with concurrent events during a replace', () => {
     return undefined;
   }
 
-  it('is not replaced, and no safety backup is kept, if a client publishes after every backup attempt', async () => {
+  it('is not replaced, and no safety backup is kept, if a client publishes after every backup attempt @quick', async () => {
     await withClient(server.url, async (nc) => {
       const result = await replace(server.url, new AbortController().signal, async (event) => {
         const isSaved = event.kind === 'message' && event.text.startsWith('Received');
@@ -120,7 +120,7 @@ describe('a stream with concurrent events during a replace', () => {
     );
   });
 
-  it('is rolled back if the reply to its delete is lost and the run is then canceled', async () => {
+  it('is rolled back if the reply to its delete is lost and the run is then canceled @quick', async () => {
     const relay = await startRelay({ target: new URL(server.url).host });
     const cancel = new AbortController();
     void relay.dropRepliesAfter('STREAM.DELETE.ORDERS').then(() => cancel.abort());

@@ -10,7 +10,7 @@ eachServerTiered('a restore that updates existing streams', (server) => {
   const temp = useTempDir();
   before(() => createSampleStreams(server().url));
 
-  it("applies the backup's configuration and restores missing streams with their messages", async () => {
+  it("applies the backup's configuration and restores missing streams with their messages @quick", async () => {
     const settings = plainSettings(server().url);
     const { directory = '' } = (await runBackup(backupRequest(settings, temp()))).result;
     const events = await readStream(server().url, 'EVENTS');
