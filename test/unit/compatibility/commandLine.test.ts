@@ -46,3 +46,53 @@ describe('the command line of release fcc6d35', () => {
     assert.deepEqual(exitCodes, { ...exitCodes, ...released });
   });
 });
+
+describe('the command line of release fe4dc63', () => {
+  // A flag that ends in `=` has a value, and one that ends in `=+` may be repeated.
+  const common = '--context= --no-context --directory= --name= --allow-programs --json --quiet --no-progress';
+  const storage = '--s3-endpoint= --s3-region= --s3-profile= --s3-path-style --no-s3-path-style --s3-instance-metadata';
+  const connection = `--server= -s= --user= --password= --password-file= --token= --token-file= --creds= --nkey= --jwt=
+    --seed= --tlscert= --tlskey= --tlsca= --tlsfirst --socks-proxy= --js-domain= --js-api-prefix= --inbox-prefix=`;
+  const selection = '--stream=+ --exclude=+';
+  const approval = '--dry-run --yes -y';
+  const recipients = '--recipient=+ --recipients-file=+';
+  const placement = '--replicas= --cluster= --tag=+ --config=';
+  const flagsByCommand: Record<string, string> = {
+    backup: `${storage} ${connection} ${selection} ${recipients} --no-data --no-consumers --incremental --memory-streams
+      --parallel= --window-size= --check --metrics-file=`,
+    'restore [source]': `${storage} ${connection} ${selection} ${placement} ${approval} ${recipients} --existing=
+      --rename-to= --until= --subject=+ --keep-outputs --parallel= --confirm=+ --assume-lost=+ --safety-directory=
+      --from-mirror= --resolve= --identity=+`,
+    list: `${storage} --stream=+`,
+    'verify [source]': `${storage} --parallel= --identity=+`,
+    'drill [source]': `${storage} ${selection} --server-version= --server-binary= --allow-download --report= --parallel=
+      --identity=+`,
+    'get source bucket name': `${storage} --output= --revision= --history --identity=+`,
+    prune: `${storage} ${approval} --keep-last= --keep-daily= --keep-weekly= --keep-monthly= --rehash --safety-directory=`,
+    status: `${storage} ${selection} --max-age= --accept-reset=+ --metrics-file=`,
+    'copy source target': `${storage} --full --identity=+`,
+    'export [folder]': `${connection} ${selection}`,
+    'drift [source]': `${storage} ${connection} ${selection} --identity=+`,
+    'apply [source]': `${storage} ${connection} ${selection} ${placement} ${approval} --update-streams --confirm=+
+      --safety-directory= --identity=+`,
+    assess: `${storage} ${connection} --system-context=`,
+  };
+
+  for (const [usage, commandFlags] of Object.entries(flagsByCommand)) {
+    it(`keeps the arguments and flags of ${usage}`, () => {
+      const words = usage.split(' ');
+      assert.deepEqual(readArguments(words).positionals, words.slice(1));
+      const required = words.filter((word) => !word.startsWith('['));
+      for (const flag of `${common} ${commandFlags}`.split(/\s+/)) {
+        const [name = '', repeats] = flag.split('=');
+        const args = repeats === undefined ? [name] : [name, '1', ...(repeats === '+' ? [name, '2'] : [])];
+        const expected = repeats === undefined ? true : repeats === '+' ? ['1', '2'] : '1';
+        assert.deepEqual(Object.values(readArguments([...required, ...args]).flags), [expected], flag);
+      }
+    });
+  }
+
+  it('keeps the status names and exit codes that it added', () => {
+    assert.deepEqual(exitCodes, { ...exitCodes, overdue: 6, reset: 7, degraded: 8, incompatible: 9 });
+  });
+});
