@@ -10,6 +10,12 @@ export const recordFileName = 'record.json';
 /** Subfolder of a fixture that holds the files written by the release. */
 export const storedFolderName = 'stored';
 
+/** Streams and configurations as the plain NATS client read them from the server. */
+export interface ServerContents {
+  streams: Record<string, RestorableStreamState>;
+  configurations: Configurations;
+}
+
 /** A file or folder written by a release, and what a restore of it must produce. */
 export interface StoredItem {
   /** For an increment, the folder name and message count of its base. */
@@ -27,6 +33,16 @@ export interface StoredItem {
   streams: string[];
   /** Keys (`<stream>` or `<stream>/<consumer>`) of the configurations that the item holds. */
   configurations: string[];
+  /** Contents of a stream that changes between items, when this item was written. Default: those of the fixture. */
+  contents?: ServerContents;
+}
+
+/** A context with one set from before a stream's reset, one from after it, and the acceptance in `.catalog`. */
+export interface StoredReset {
+  context: string;
+  stream: string;
+  /** Time shortly after the acceptance, in Unix milliseconds. */
+  recordedAt: number;
 }
 
 /** The state of a schedule after one failed backup. */
@@ -38,16 +54,15 @@ export interface StoredSchedule {
   problem: string;
 }
 
-/** Expected contents of one fixture. Streams and configurations were read from the server with the plain NATS client. */
-export interface FixtureRecord {
+/** Expected contents of one fixture. */
+export interface FixtureRecord extends ServerContents {
   commit: string;
   serverVersion: string;
   /** Result of `hashFolder` for the stored folder. */
   sha256: string;
   items: StoredItem[];
   schedule?: StoredSchedule;
-  streams: Record<string, RestorableStreamState>;
-  configurations: Configurations;
+  reset?: StoredReset;
 }
 
 /** Returns every checked-in fixture with its absolute folder. */

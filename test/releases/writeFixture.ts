@@ -12,6 +12,7 @@ import { createFixtureStreams, memoryStream } from './fixtureStreams';
 import { readServerConfigurations } from './serverConfigurations';
 import { writeEncryptedSet, writeIncrement, writeSafetyBackup, writeSet, writeTgz } from './writeBackups';
 import { writeConfigurationFolder, writeUndoFolders } from './writeConfigurations';
+import { writeAcceptedReset, writeEncryptedChain } from './writeHistories';
 import { writeScheduleState } from './writeScheduleState';
 
 /**
@@ -42,6 +43,8 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
   written.push(...(await writeUndoFolders(run)));
   if (hasAllItems) written.push(...(await writeSafetyBackup(run)));
   const schedule = hasAllItems ? await writeScheduleState(run) : undefined;
+  const { items: resetSets, reset } = await writeAcceptedReset(run);
+  written.push(...resetSets, ...(await writeEncryptedChain(run)));
 
   const record: FixtureRecord = {
     commit: release.commit,
@@ -52,6 +55,7 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
       path: toPortablePath(folder, item.path ?? assert.fail(`The release wrote no ${item.title}.`)),
     })),
     ...(schedule && { schedule }),
+    ...(reset && { reset }),
     streams,
     configurations,
   };

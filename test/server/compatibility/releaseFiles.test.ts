@@ -14,10 +14,11 @@ import { useFixtureCopy } from './fixtureCopy';
 const neverAborted = new AbortController().signal;
 const fixtures = readFixtures();
 
-describe('release fixtures', () => {
-  it('include the first two releases', () => {
+describe('release fixtures @quick', () => {
+  it('include every release', () => {
     const commits = new Set(fixtures.map(({ record }) => record.commit));
-    for (const commit of ['066f190', 'fcc6d35']) assert.ok(commits.has(commit), `Commit ${commit} has no fixture.`);
+    for (const commit of ['066f190', 'fcc6d35', 'fe4dc63'])
+      assert.ok(commits.has(commit), `Commit ${commit} has no fixture.`);
   });
 
   it('include every manifest version up to the current one', () => {
@@ -35,7 +36,7 @@ describe('release fixtures', () => {
 });
 
 for (const { folder, record } of fixtures) {
-  describe(`files written by ${record.commit} from nats-server ${record.serverVersion}`, () => {
+  describe(`files written by ${record.commit} from nats-server ${record.serverVersion} @quick`, () => {
     const pathInCopy = useFixtureCopy(folder);
     useKeys([], [testKey]);
 
@@ -47,8 +48,8 @@ for (const { folder, record } of fixtures) {
     it('are all found by a search for backups', async () => {
       const found: string[] = [];
       for await (const backup of findBackups(pathInCopy())) found.push(...describeFoundBackup(backup));
-      const describeItem = ({ kind, path, streams }: StoredItem): string => {
-        const messages = streams.flatMap((name) => record.streams[name]?.messages ?? []).length;
+      const describeItem = ({ kind, path, streams, contents = record }: StoredItem): string => {
+        const messages = streams.flatMap((name) => contents.streams[name]?.messages ?? []).length;
         if (kind === 'set') return `set ${pathInCopy(path)} with ${messages} messages`;
         if (kind === 'tgz') return `flatFolder ${pathInCopy(path, '..')}`;
         return `${kind === 'configurationFolder' ? kind : 'undo'} ${pathInCopy(path)}`;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { readFixtures, type FixtureRecord, type StoredItem } from '../../releases/fixtureRecord';
+import { readFixtures, type FixtureRecord, type ServerContents, type StoredItem } from '../../releases/fixtureRecord';
 import { readServerConfigurations } from '../../releases/serverConfigurations';
 import { testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun, plainSettings, restoreRequest, runRestore, workerFile } from '../../support/engine/engineRun';
@@ -11,8 +11,6 @@ import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { useFixtureCopy } from './fixtureCopy';
 
 const neverAborted = new AbortController().signal;
-/** Releases whose fixtures the quick tier restores. Every test starts a server, so the others are in the full tier. */
-const quickTierCommits = ['066f190', 'fcc6d35'];
 
 for (const { folder, record } of readFixtures()) {
   const { commit, serverVersion, items } = record;
@@ -20,14 +18,15 @@ for (const { folder, record } of readFixtures()) {
   // or a configuration field.
   const targets = natsServerVersions.filter((each) => each.localeCompare(serverVersion, 'en', { numeric: true }) >= 0);
 
-  const tier = quickTierCommits.includes(commit) ? '' : ' @full';
-
   for (const version of targets) {
-    describe(`files written by ${commit} from nats-server ${serverVersion}, on nats-server ${version}${tier}`, () => {
+    // The quick tier restores every item once. Newer servers repeat the same tests.
+    const tier = version === serverVersion ? '@quick' : '@full';
+    describe(`files written by ${commit} from nats-server ${serverVersion}, on nats-server ${version} ${tier}`, () => {
       const pathInCopy = useFixtureCopy(folder);
       useKeys([], [testKey]);
 
-      for (const { title, path, streams, configurations } of items.filter(({ streams }) => streams.length > 0)) {
+      for (const item of items.filter(({ streams }) => streams.length > 0)) {
+        const { title, path, streams, configurations, contents = record } = item;
         it(`restore every message and consumer position: ${title}`, () =>
           withNatsServer({ version }, async ({ url }) => {
             const { result } = await runRestore(restoreRequest(plainSettings(url), pathInCopy(path), { parallel: 1 }));
@@ -35,9 +34,9 @@ for (const { folder, record } of readFixtures()) {
               result.streams.map(({ name, outcome, error, differences }) => [name, outcome, error, differences]).sort(),
               streams.map((name) => [name, 'restored', undefined, []]),
             );
-            for (const name of streams) assert.deepEqual(await readStream(url, name), record.streams[name]);
+            for (const name of streams) assert.deepEqual(await readStream(url, name), contents.streams[name]);
             const restored = configurations.filter((key) => streams.includes(streamOf(key)));
-            await assertConfigurations(url, record, restored);
+            await assertConfigurations(url, contents, restored);
           }));
       }
 
@@ -57,7 +56,7 @@ for (const { folder, record } of readFixtures()) {
               applied.map(({ action }) => action),
               item.configurations.map(() => (item.kind === 'undo' ? 'update' : 'create')),
             );
-            await assertConfigurations(url, record, item.configurations);
+            await assertConfigurations(url, item.contents ?? record, item.configurations);
           }));
       }
     });
@@ -83,8 +82,8 @@ async function createChangedConfigurations(url: string, record: FixtureRecord, i
 }
 
 /** Asserts that the server has every recorded field. A newer server may return additional fields. */
-async function assertConfigurations(url: string, record: FixtureRecord, keys: string[]): Promise<void> {
+async function assertConfigurations(url: string, recorded: ServerContents, keys: string[]): Promise<void> {
   const live = await readServerConfigurations(url);
   for (const key of keys)
-    assert.deepEqual({ [key]: live[key] }, { [key]: { ...live[key], ...record.configurations[key] } });
+    assert.deepEqual({ [key]: live[key] }, { [key]: { ...live[key], ...recorded.configurations[key] } });
 }
