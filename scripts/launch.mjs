@@ -1,4 +1,4 @@
-// Starts a repository script on a machine that has only git, npm and Node 20 or later. This file runs on that Node
+// Starts a repository script on a machine that has only git, npm and Node 20.18 or later. This file runs on that Node
 // before node_modules exists, so it uses only built-in modules. It installs the packages, then starts Node 24 from the
 // npm package `node`. VS Code also runs extensions on Node 24.
 import { spawn, spawnSync } from 'node:child_process';
@@ -20,7 +20,7 @@ export const node24Path = join(root, 'node_modules', 'node', 'bin', isWindows ? 
  */
 export async function launch(script) {
   try {
-    requireNode20();
+    requireSupportedNode();
     installPackages();
     requireNode24();
     process.exitCode = await runToCompletion(join(root, 'scripts', script), process.argv.slice(2));
@@ -30,9 +30,10 @@ export async function launch(script) {
   }
 }
 
-function requireNode20() {
-  const major = Number(process.versions.node.split('.')[0]);
-  if (major < 20) throw new Error(`Node ${process.version} is too old: install Node 20 or newer (https://nodejs.org).`);
+function requireSupportedNode() {
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+  if (major > 20 || (major === 20 && minor >= 18)) return;
+  throw new Error(`Node ${process.version} is too old: install Node 20.18 or newer (https://nodejs.org).`);
 }
 
 function installPackages() {

@@ -9,9 +9,24 @@ async function main(args: string[]): Promise<number> {
     return invalidExitCode;
   }
   const text = findRequestedText(args);
-  if (text === undefined) return await (await import('./runCommandLine.js')).runCommandLine(args);
-  process.stdout.write(text);
-  return okExitCode;
+  if (text !== undefined) {
+    process.stdout.write(text);
+    return okExitCode;
+  }
+  if (isNodeTooOld()) {
+    process.stderr.write(`Node.js ${process.versions.node} is too old. Install Node.js 20.18 or later.\n`);
+    return failedExitCode;
+  }
+  return await (await import('./runCommandLine.js')).runCommandLine(args);
+}
+
+/**
+ * Returns whether Node.js is older than 20.3, which added `AbortSignal.any`. Versions 20.3 to 20.17 are accepted, because
+ * they only ignore the TLS option `allowPartialTrustChain`.
+ */
+function isNodeTooOld(): boolean {
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+  return major < 20 || (major === 20 && minor < 3);
 }
 
 // A closed log pipe must not abort a backup.
