@@ -1,4 +1,5 @@
-import { relative, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { relative, resolve, sep, win32 } from 'node:path';
 import { BackupError } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { isRemote } from '../../../storage/address';
@@ -59,10 +60,15 @@ const recordFormatVersion = 1;
  */
 const maxKnownStreams = 100;
 
-/** Returns the text of a record's file. Paths inside `location` are relative, so that the location can be moved. */
+/**
+ * Returns the text of a record's file. Paths inside `location` are relative and use `/`, so that the location can be
+ * moved to any system.
+ */
 export function serializeRecord(record: OperationRecord, location: string): string {
   const created = [...record.server.created].filter(([name]) => name !== record.stream).slice(0, maxKnownStreams);
-  const stored = mapPaths(record, (path) => (isInsideFolder(location, path) ? relative(location, path) : path));
+  const stored = mapPaths(record, (path) =>
+    isInsideFolder(location, path) ? relative(location, path).replaceAll(sep, '/') : path,
+  );
   return `${stringifyJson({ format: recordFormatVersion, ...stored, server: { ...record.server, created } }, 2)}\n`;
 }
 
@@ -75,7 +81,15 @@ export function parseRecord(json: JsonObject, location: string, file: string): O
   if (!isOperationRecord(json)) throw new BackupError('archiveDamaged', `${file} is not a valid operation record.`);
   const stored = json as unknown as OperationRecord;
   const server = { ...stored.server, created: new Map(stored.server.created) };
-  return mapPaths({ ...stored, server }, (path) => resolve(location, path));
+  return mapPaths({ ...stored, server }, (path) => resolveStoredPath(location, path));
+}
+
+/** Resolves a stored path. Earlier releases stored relative paths with backslashes on Windows. */
+function resolveStoredPath(location: string, path: string): string {
+  const literal = resolve(location, path);
+  if (!path.includes('\\') || path.includes('/') || win32.isAbsolute(path)) return literal;
+  // On other systems, a backslash can also be part of a name.
+  return existsSync(literal) ? literal : resolve(location, path.replaceAll('\\', '/'));
 }
 
 /** Maps the local paths of a record. */
