@@ -4,6 +4,7 @@ export { readJsonObject } from './disk/readJson';
 export { readFileFingerprint } from './disk/readFileFingerprint';
 export { createPrivateFolder, flush, writePrivateFile } from './disk/privateFile';
 export { replaceFile } from './disk/replaceFile';
+export { resolveLinks } from './disk/resolveLinks';
 export {
   expandUserPath,
   findUnexpandedPath,
@@ -12,7 +13,7 @@ export {
   type PathBase,
 } from './disk/userPath';
 export { redact, redactName, rememberSecrets } from './redact';
-export { isRemote, joinPath, parseS3Address, resolvePath } from './storage/address';
+export { isRemote, isWithin, joinPath, parseS3Address, resolvePath } from './storage/address';
 export { onAbort } from './util/abort';
 export { CoalescingRunner } from './util/coalescingRunner';
 export { countOf } from './util/countOf';

@@ -1,4 +1,3 @@
-import { rename } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import type { JsonObject } from '../model';
 import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
@@ -6,6 +5,7 @@ import { isRemote, joinPath } from '../storage/address';
 import { storageOf } from '../storage/storageOf';
 import { inParallel } from '../util/inParallel';
 import { catalogPath, listCatalogFolder, readCatalogFile, setExists, writeCatalogFile } from './catalogFolder';
+import { renameWithRetry } from '../disk/retryWhileFileBusy';
 
 /** Result of verifying one file of a backup set. */
 export interface FileVerificationResult {
@@ -90,7 +90,7 @@ export class VerificationLog {
 
   /** Moves the results of a local set that was renamed. */
   async move(from: string, to: string): Promise<void> {
-    await rename(verificationFilePathOf(from), verificationFilePathOf(to)).catch(() => undefined);
+    await renameWithRetry(verificationFilePathOf(from), verificationFilePathOf(to)).catch(() => undefined);
   }
 
   /** Deletes the results of the sets that no longer exist in a context's folder. Never throws. */

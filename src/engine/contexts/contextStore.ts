@@ -1,10 +1,11 @@
-import { readdir, readFile, rm, stat } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withFileErrors } from '../disk/fileError';
 import { createPrivateFolder } from '../disk/privateFile';
 import { ifExists } from '../disk/readJson';
-import { renameWithRetry } from '../disk/renameWithRetry';
+import { removeWithRetry, renameWithRetry } from '../disk/retryWhileFileBusy';
 import { replaceFile } from '../disk/replaceFile';
+import { isRenameTargetTaken } from '../disk/isRenameTargetTaken';
 import { BackupError, isBackupError } from '../errors';
 import { decodeTextLeniently } from '../util/decodeText';
 import { checkContextName, findContextNameProblem } from './contextName';
@@ -119,9 +120,11 @@ export class ContextStore {
     checkContextName(newName);
     if (name === newName) return;
     if (!(await this.exists(name))) throw this.notFoundError(name);
-    if (await this.exists(newName)) throw nameTakenError(newName);
     const path = this.path(name);
-    await withFileErrors(`rename context "${name}"`, path, () => renameWithRetry(path, this.path(newName)));
+    await withFileErrors(`rename context "${name}"`, path, async () => {
+      if (await isRenameTargetTaken(this.folder, `${name}.json`, `${newName}.json`)) throw nameTakenError(newName);
+      await renameWithRetry(path, this.path(newName));
+    });
     if ((await this.readSelectedName()) === name) await this.select(newName);
   }
 
@@ -147,7 +150,8 @@ export class ContextStore {
     if (previousName !== undefined) await replaceFile(join(this.root, 'previous-context.txt'), previousName);
     const selection = join(this.root, 'context.txt');
     if (name !== undefined) await replaceFile(selection, name);
-    else await withFileErrors('clear the selected context', selection, () => rm(selection, { force: true }));
+    else
+      await withFileErrors('clear the selected context', selection, () => removeWithRetry(selection, { force: true }));
   }
 
   private async readEntry(name: string): Promise<ContextEntry | undefined> {
@@ -200,7 +204,7 @@ export class ContextStore {
   private async removeFile(name: string): Promise<void> {
     if (!(await this.exists(name))) throw this.notFoundError(name);
     const path = this.path(name);
-    await withFileErrors(`remove context "${name}"`, path, () => rm(path, { force: true }));
+    await withFileErrors(`remove context "${name}"`, path, () => removeWithRetry(path, { force: true }));
   }
 
   private notFoundError(name: string): BackupError {

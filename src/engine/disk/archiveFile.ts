@@ -6,13 +6,13 @@ import { withFileErrors } from './fileError';
 
 /**
  * File attributes that reveal whether a file was modified or replaced. Plain data, so that it can be sent between
- * threads.
+ * threads. The device is omitted, because `stat` and `fstat` report different ones on Windows with libuv 1.49 and 1.50
+ * (libuv#4698), so every file would seem replaced.
  */
 export interface FileIdentity {
   size: number;
-  /** Modification time in nanoseconds since the Unix epoch. A decimal string, like `device` and `inode`. */
+  /** Modification time in nanoseconds since the Unix epoch. A decimal string, like `inode`. */
   modified: string;
-  device: string;
   inode: string;
 }
 
@@ -36,7 +36,7 @@ export interface ReadOptions {
 }
 
 /**
- * Reads the size, modification time, device and inode of a regular file.
+ * Reads the size, modification time and inode of a regular file.
  *
  * @throws BackupError `fileAccess`
  */
@@ -108,13 +108,12 @@ function identityOf(path: string, stats: BigIntStats): FileIdentity {
   return {
     size: Number(stats.size),
     modified: String(stats.mtimeNs),
-    device: String(stats.dev),
     inode: String(stats.ino),
   };
 }
 
 function assertSameIdentity(path: string, now: FileIdentity, before: FileIdentity, when: string): void {
-  const keys = ['size', 'modified', 'device', 'inode'] as const;
+  const keys = ['size', 'modified', 'inode'] as const;
   if (!keys.every((key) => now[key] === before[key])) throw fileChangedError(path, when);
 }
 

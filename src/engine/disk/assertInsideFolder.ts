@@ -1,7 +1,7 @@
-import { realpath } from 'node:fs/promises';
-import { sep } from 'node:path';
+import { join, sep } from 'node:path';
 import { BackupError } from '../errors';
 import { withFileErrors } from './fileError';
+import { resolveLinks } from './resolveLinks';
 
 /**
  * Checks that `file` resolves to a path inside `folder`. A backup set is untrusted input, so a symbolic link in it must
@@ -11,8 +11,8 @@ import { withFileErrors } from './fileError';
  */
 export async function assertInsideFolder(folder: string, file: string): Promise<void> {
   const [root, target] = await withFileErrors('read the file', file, () =>
-    Promise.all([realpath(folder), realpath(file)]),
+    Promise.all([resolveLinks(folder), resolveLinks(file)]),
   );
-  if (target.startsWith(root + sep)) return;
+  if (target.startsWith(join(root, sep))) return;
   throw new BackupError('archiveMismatch', `${file} is a link to ${target}, which is outside the backup set.`);
 }

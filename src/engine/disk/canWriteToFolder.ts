@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { access } from 'node:fs/promises';
+import { access, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemErrorCodeOf } from './fileError';
 
@@ -7,7 +7,8 @@ import { systemErrorCodeOf } from './fileError';
 export async function canWriteToFolder(folder: string): Promise<boolean> {
   try {
     await access(folder, constants.W_OK);
-    return true;
+    // Windows reports a path through a file as missing, so the nearest existing parent can be a file.
+    return (await stat(folder)).isDirectory();
   } catch (error) {
     const parent = dirname(folder);
     return systemErrorCodeOf(error) === 'ENOENT' && parent !== folder && (await canWriteToFolder(parent));

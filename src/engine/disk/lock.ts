@@ -1,4 +1,4 @@
-import { mkdir, rm, rmdir, stat, utimes } from 'node:fs/promises';
+import { mkdir, rmdir, stat, utimes } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfAborted } from '../util/abort';
@@ -6,6 +6,7 @@ import { systemErrorCodeOf, withFileErrors } from './fileError';
 import { claimFolder, isAbandoned } from './owner';
 import { createPrivateFolder, privateFolderMode } from './privateFile';
 import { ifExists } from './readJson';
+import { removeWithRetry } from './retryWhileFileBusy';
 
 /** Interval between attempts to acquire the lock. */
 const pollIntervalMs = 200;
@@ -46,7 +47,7 @@ export async function acquireLock(
     throwIfAborted(signal, 'Waiting for a lock');
   }
   if (hasWaited) await rmdir(waiterMarkerOf(folder)).catch(() => undefined);
-  const remove = () => rm(folder, { recursive: true, force: true }).catch(() => undefined);
+  const remove = () => removeWithRetry(folder, { recursive: true, force: true }).catch(() => undefined);
   try {
     const heartbeat = await claimFolder(folder);
     return async () => {
@@ -101,7 +102,7 @@ async function removeAbandonedLock(folder: string): Promise<void> {
     return;
   }
   try {
-    if (await isAbandoned(folder)) await rm(folder, { recursive: true, force: true });
+    if (await isAbandoned(folder)) await removeWithRetry(folder, { recursive: true, force: true });
   } finally {
     await rmdir(removalMarker).catch(() => undefined);
   }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, constants, fdatasyncSync, fsyncSync, openSync, writeSync } from 'node:fs';
 import { lstat, mkdir, open, rmdir, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, win32 } from 'node:path';
 import { BackupError } from '../errors';
 import { systemErrorCodeOf, withFileErrors } from './fileError';
 import { ifExists } from './readJson';
@@ -23,18 +23,32 @@ export const privateFolderMode = 0o700;
 export const exclusiveCreateFlags = constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY;
 
 /**
- * Creates an owner-only folder and any missing parents. Returns the topmost folder that was created, or undefined if
- * the folder already existed.
+ * Creates an owner-only folder and any missing parents. Returns the topmost folder that was created, spelled as in
+ * `path`, or undefined if the folder already existed.
  */
 export async function createPrivateFolder(path: string): Promise<string | undefined> {
   const action = 'create the folder';
   return await withFileErrors(action, path, async () => {
     try {
-      return await mkdir(path, { recursive: true, mode: privateFolderMode });
+      const created = await mkdir(path, { recursive: true, mode: privateFolderMode });
+      return created === undefined ? undefined : findCreatedAncestor(path, created);
     } catch (error) {
+      // On Windows, `mkdir` fails with EPERM for the root of a drive.
+      if ((await stat(path).catch(() => undefined))?.isDirectory() === true) return undefined;
       throw (await diagnoseMkdirFailure(action, path)) ?? error;
     }
   });
+}
+
+/**
+ * Returns the ancestor of `path` that `mkdir` reported as created, or `path` if none matches. On Windows, Node.js 22
+ * reports it with the prefix `\\?\`, which never equals a path of the caller.
+ */
+function findCreatedAncestor(path: string, created: string): string {
+  const normalize = (each: string) => win32.normalize(each.replace(/^\\\\\?\\UNC\\/, '\\\\').replace(/^\\\\\?\\/, ''));
+  for (let ancestor = path; ancestor !== dirname(ancestor); ancestor = dirname(ancestor))
+    if (normalize(ancestor) === normalize(created)) return ancestor;
+  return path;
 }
 
 /**

@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { open, realpath, rm } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { withFileErrors } from './fileError';
 import { exclusiveCreateFlags, flush, privateFileMode } from './privateFile';
 import { ifExists } from './readJson';
-import { renameWithRetry } from './renameWithRetry';
+import { removeWithRetry, renameWithRetry } from './retryWhileFileBusy';
+import { resolveLinks } from './resolveLinks';
 
 /**
  * Atomically creates or replaces a file, by default with owner-only permissions. The text is written to a temporary file in the
@@ -15,14 +16,14 @@ import { renameWithRetry } from './renameWithRetry';
  */
 export async function replaceFile(path: string, text: string, mode = privateFileMode): Promise<void> {
   await withFileErrors('write the file', path, async () => {
-    const target = (await ifExists(realpath(path))) ?? path;
+    const target = (await ifExists(resolveLinks(path))) ?? path;
     // Do not derive the temporary name from the target's name, which may already have the maximum length.
     const temporaryPath = join(dirname(target), `.${randomBytes(6).toString('hex')}.tmp`);
     try {
       await writeAndFlush(temporaryPath, text, mode);
       await renameWithRetry(temporaryPath, target);
     } catch (error) {
-      await rm(temporaryPath, { force: true });
+      await removeWithRetry(temporaryPath, { force: true });
       throw error;
     }
     // The contents are already on disk. If this flush fails, only the rename may be persisted late.

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { endOrphanedProcess } from './endOrphanedProcess';
 import { withFileErrors } from './fileError';
 import { claimFolder, isAbandoned, mayOwnerBeSuspended } from './owner';
+import { removeWithRetry } from './retryWhileFileBusy';
 
 const purposes = ['unpacked', 'rewritten', 'upload', 'download', 'drill'] as const;
 /** The contents of a temporary folder: an unpacked tar file, rewritten archives, remote files, or a drill's store. */
@@ -42,7 +43,7 @@ export async function createTemporaryFolder(purpose: TemporaryFolderPurpose, act
   const claimed = claimFolder(path);
   const remove = async () => {
     await claimed.then((heartbeat) => heartbeat.stop()).catch(() => undefined);
-    await rm(path, removeOptions).catch(() => undefined);
+    await removeWithRetry(path, removeOptions).catch(() => undefined);
     ownFolders.delete(path);
     if (ownFolders.size === 0) process.off('exit', removeOwnFolders);
   };
@@ -115,6 +116,7 @@ async function removeAbandonedFolders(): Promise<void> {
     // The folder can belong to another user.
     if (!(await isAbandoned(path).catch(() => false)) || (await mayOwnerBeSuspended(path).catch(() => true))) continue;
     await endOrphanedProcess(path);
+    // Do not retry, because a folder that this user cannot delete would delay every operation.
     await rm(path, removeOptions).catch(() => undefined);
   }
 }

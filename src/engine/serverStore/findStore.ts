@@ -1,7 +1,8 @@
-import { readdir, realpath, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { withFileErrors } from '../disk/fileError';
 import { ifExists } from '../disk/readJson';
+import { resolveLinks } from '../disk/resolveLinks';
 import { BackupError } from '../errors';
 
 /** Folder name that the server appends to its `store_dir`. */
@@ -51,7 +52,7 @@ async function resolveStorePath(directory: string): Promise<string> {
   for (const path of [join(directory, storeFolderName), directory]) {
     // A `jetstream` folder that directly contains `streams` is an account with that name.
     if (basename(path) !== storeFolderName || (await isFolder(join(path, streamsFolder)))) continue;
-    if (await isFolder(path)) return await realpath(path);
+    if (await isFolder(path)) return await resolveLinks(path);
   }
   const text =
     `${directory} is not a nats-server data directory: it has no "${storeFolderName}" folder. Specify the store_dir from the ` +

@@ -3,7 +3,7 @@
  * `s3://bucket/prefix/name`. `basename` and `dirname` of `node:path` work on both kinds, but `join` and `resolve` would
  * turn an address into a local path.
  */
-import { join, resolve } from 'node:path';
+import { join, resolve, sep } from 'node:path';
 import { BackupError } from '../errors';
 
 const scheme = 's3://';
@@ -18,6 +18,13 @@ export interface S3Address {
 /** Returns whether a path is in object storage. */
 export function isRemote(path: string): boolean {
   return path.slice(0, scheme.length).toLowerCase() === scheme;
+}
+
+/** Returns whether a path is the given folder or is inside it. Both paths must be absolute or remote. */
+export function isWithin(path: string, folder: string): boolean {
+  const separator = isRemote(folder) ? '/' : sep;
+  // The root of a drive already ends with a separator.
+  return path === folder || path.startsWith(folder.endsWith(separator) ? folder : folder + separator);
 }
 
 /** Appends names, which may contain forward slashes, to a local or remote path. */

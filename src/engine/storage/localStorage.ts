@@ -1,12 +1,12 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { Stats } from 'node:fs';
-import { open, readdir, rm, stat } from 'node:fs/promises';
+import { open, readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
 import { readChunks } from '../disk/archiveFile';
 import { withFileErrors } from '../disk/fileError';
 import { createPrivateFolder, exclusiveCreateFlags, privateFileMode } from '../disk/privateFile';
 import { ifExists, readSmallFile } from '../disk/readJson';
-import { renameWithRetry } from '../disk/renameWithRetry';
+import { removeWithRetry, renameWithRetry } from '../disk/retryWhileFileBusy';
 import { replaceFile } from '../disk/replaceFile';
 import { inParallel } from '../util/inParallel';
 import type { FileTransferOptions, Storage, StorageListing, StoredFile, TransferredFile } from './storage';
@@ -30,8 +30,9 @@ export const localStorage: Storage = {
     return await copyFile(localFile, path, options);
   },
   download: copyFile,
-  remove: (path) => withFileErrors('delete the file', path, () => rm(path, { force: true })),
-  removeFolder: (path) => withFileErrors('delete the folder', path, () => rm(path, { recursive: true, force: true })),
+  remove: (path) => withFileErrors('delete the file', path, () => removeWithRetry(path, { force: true })),
+  removeFolder: (path) =>
+    withFileErrors('delete the folder', path, () => removeWithRetry(path, { recursive: true, force: true })),
 };
 
 async function list(folder: string, recursive = false): Promise<StorageListing> {
@@ -69,7 +70,7 @@ async function copyFile(from: string, to: string, options: FileTransferOptions =
       await renameWithRetry(temporaryPath, to);
     } catch (error) {
       await file.close();
-      await rm(temporaryPath, { force: true });
+      await removeWithRetry(temporaryPath, { force: true });
       throw error;
     }
     const { size, version } = toStoredFile('', await stat(to));

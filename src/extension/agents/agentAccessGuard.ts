@@ -1,7 +1,6 @@
-import { realpath } from 'node:fs/promises';
 import { workspace } from 'vscode';
 import { BackupError } from '../../engine';
-import { isInsideFolder, isRemote, resolvePath } from '../../engine/helpers';
+import { isInsideFolder, isRemote, resolveLinks, resolvePath } from '../../engine/helpers';
 import { readRequiredString, type RawOptions } from '../commands/options/readOptions';
 import { resolveBackupPath } from '../commands/options/pathOptions';
 import type { BackupSets } from '../services/backups/backupSets';
@@ -65,7 +64,7 @@ export class AgentAccessGuard {
 
 async function isRealPathInside(folder: string, path: string): Promise<boolean> {
   try {
-    return isInsideFolder(await realpath(folder), await realpath(path));
+    return isInsideFolder(await resolveLinks(folder), await resolveLinks(path));
   } catch {
     return false;
   }

@@ -1,10 +1,10 @@
 import { stat } from 'node:fs/promises';
-import { basename, dirname, join, resolve, sep } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { canWriteToFolder } from '../../disk/canWriteToFolder';
 import { configFolder, undoFolderName } from '../layout/layout';
 import { contextFolderName } from '../layout/names';
 import { undoFolderOf } from './saveConfigurations';
-import { isRemote } from '../../storage/address';
+import { isRemote, isWithin } from '../../storage/address';
 
 /** A workspace folder and its backup folder. Both paths are absolute. */
 export interface BackupRoot {
@@ -27,7 +27,7 @@ export async function findUndoFolder(
 ): Promise<string | undefined> {
   const sources = allSources.filter((source) => !isRemote(source));
   const roots = allRoots.filter(({ backupFolder }) => !isRemote(backupFolder));
-  const containsSource = ({ path }: BackupRoot) => sources.some((source) => resolve(source).startsWith(path + sep));
+  const containsSource = ({ path }: BackupRoot) => sources.some((source) => isWithin(resolve(source), path));
   const rootsWithBackups = roots.map(async (root) =>
     stat(dirname(undoFolderOf(root.backupFolder, context))).then(
       () => [root],

@@ -1,4 +1,3 @@
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { canonicalConsumerConfig, canonicalStreamConfig, matchesCanonicalText } from '../../config/text/canonicalJson';
 import { parseConfiguration } from '../../config/text/parseConfiguration';
@@ -15,6 +14,7 @@ import {
 } from '../layout/names';
 import { decodeConfiguration, maxConfigurationBytes } from './readConfigurationFile';
 import { readSmallFile } from '../../disk/readJson';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 
 const maxConcurrentReads = 16;
 
@@ -97,7 +97,7 @@ export async function removeConfirmedOrphans(
     const bytes = await withFileErrors('read the file', path, () => readSmallFile(path, maxConfigurationBytes));
     if (sha256Of(bytes) !== sha256) continue;
     await saveOriginal(name, decodeConfiguration(bytes, path));
-    await withFileErrors('remove the file', path, () => rm(path, { force: true }));
+    await withFileErrors('remove the file', path, () => removeWithRetry(path, { force: true }));
     removed.push(name);
   }
   return removed;

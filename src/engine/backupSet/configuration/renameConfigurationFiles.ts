@@ -8,8 +8,9 @@ import {
   parseConfigurationFileName,
   streamFileName,
 } from '../layout/names';
-import { renameWithRetry } from '../../disk/renameWithRetry';
+import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { withFileErrors } from '../../disk/fileError';
+import { isRenameTargetTaken } from '../../disk/isRenameTargetTaken';
 import { readConfigurationFile } from './readConfigurationFile';
 
 /**
@@ -37,8 +38,11 @@ export async function renameConfigurationFiles(
     const stream = await readEntityName(folder, file, 'stream');
     const currentPart = stream === undefined || !consumers.has(stream) ? undefined : parts.get(stream);
     if (stream === undefined || currentPart === undefined || !isStreamFileName(file, stream)) continue;
+    const name = streamFileName(currentPart);
+    // If a file in another case has the name, the consumer files must keep their names too, or they would lose their stream.
+    if (!files.includes(name) && (await isTaken(folder, file, name))) continue;
     streams.set(part, stream);
-    renames.set(file, streamFileName(currentPart));
+    renames.set(file, name);
   }
   const consumerParts = new Map<string, Map<string, string>>();
   for (const file of files) {
@@ -53,7 +57,7 @@ export async function renameConfigurationFiles(
     const name = consumerFileName(parts.get(stream) ?? streamPart, currentPart);
     if (name !== file) renames.set(file, name);
   }
-  return await applyRenames(folder, renames, new Set(files));
+  return await applyRenames(folder, renames);
 }
 
 /** Returns the consumer's current file name component. A deleted consumer keeps its existing one. */
@@ -74,13 +78,17 @@ async function readEntityName(folder: string, file: string, kind: 'stream' | 'co
 }
 
 /** Renames files without overwriting any. If both names exist, the user has to decide which file to keep. */
-async function applyRenames(folder: string, renames: Map<string, string>, existing: Set<string>): Promise<Set<string>> {
+async function applyRenames(folder: string, renames: Map<string, string>): Promise<Set<string>> {
   const renamed = new Set<string>();
   for (const [from, to] of renames) {
-    if (existing.has(to)) continue;
+    if (await isTaken(folder, from, to)) continue;
     const path = join(folder, from);
     await withFileErrors('rename the file', path, () => renameWithRetry(path, join(folder, to)));
     renamed.add(to);
   }
   return renamed;
+}
+
+async function isTaken(folder: string, from: string, to: string): Promise<boolean> {
+  return await withFileErrors('rename the file', join(folder, from), () => isRenameTargetTaken(folder, from, to));
 }

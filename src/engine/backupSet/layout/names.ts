@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { foldCase } from '../../util/foldCase';
 
 /**
  * Maximum UTF-8 length of the stream or consumer part of a file name. The longest name,
@@ -20,7 +21,6 @@ const unsafeCharacterPattern = /[<>:"/\\|?*%~\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Default_
 
 /** Fast path for names with only safe characters. Windows device names also match and need their own check. */
 const plainNamePattern = /^[\w$-]+$/;
-const printableAsciiPattern = /^[\x20-\x7e]*$/;
 
 /** Windows device names, which are invalid as file names with or without an extension. */
 const windowsDevicePattern = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9\u00b9\u00b2\u00b3])\s*(\.|$)/i;
@@ -47,8 +47,7 @@ export function isStreamFileName(file: string, stream: string): boolean {
 
 /** Returns the parts that can represent a stream in a file name: escaped, hashed, or verbatim as other tools write it. */
 export function listStreamFileNameParts(stream: string): string[] {
-  const escaped = escapeStreamName(stream);
-  return [stream, escaped, appendHash(stream, escaped, 8)];
+  return [stream, escapeStreamName(stream), hashedStreamPartOf(stream)];
 }
 
 /** Returns whether `part`, the text after `_consumer_` in a file name, represents the name `consumer`. */
@@ -87,6 +86,16 @@ export function isPlainName(name: string): boolean {
 /** Returns the name of a stream's configuration file, given the stream's escaped file name component. */
 export function streamFileName(stream: string): string {
   return `stream_${stream}.json`;
+}
+
+/** Returns the part that a stream gets if its plain part collides with another. */
+export function hashedStreamPartOf(stream: string): string {
+  return appendHash(stream, escapeStreamName(stream), 8);
+}
+
+/** Returns the part that a consumer gets if its plain part collides with another. */
+export function hashedConsumerPartOf(consumer: string): string {
+  return appendHash(consumer, escapeName(consumer), 8);
 }
 
 /** Returns the file name of a standalone archive, ignoring collisions with other streams. */
@@ -163,15 +172,6 @@ function findCollidingParts(parts: string[]): Set<string> {
     seen.add(form);
   }
   return duplicates;
-}
-
-/**
- * Folds case and Unicode form at least as aggressively as a file system does. Lowercases first, because only that maps
- * `ẞ` to `ß`.
- */
-function foldCase(part: string): string {
-  if (printableAsciiPattern.test(part)) return part.toLowerCase();
-  return part.normalize('NFD').toLowerCase().toUpperCase().toLowerCase().normalize('NFD');
 }
 
 /**

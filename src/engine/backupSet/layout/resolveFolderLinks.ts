@@ -1,6 +1,7 @@
-import { readlink, realpath, stat } from 'node:fs/promises';
+import { readlink, stat } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { ifExists } from '../../disk/readJson';
+import { resolveLinks } from '../../disk/resolveLinks';
 import { BackupError } from '../../errors';
 import type { FolderListing } from './listFolder';
 import { isRemote } from '../../storage/address';
@@ -21,7 +22,7 @@ export async function resolveFolderLinks({ path: folder, linkedFolders }: Folder
   const links: FolderLink[] = [];
   for (const name of linkedFolders) {
     const path = join(folder, name);
-    const target = await realpath(path).catch(() => undefined);
+    const target = await resolveLinks(path).catch(() => undefined);
     if (target !== undefined && !join(parent, sep).startsWith(join(target, sep))) links.push({ path, target });
   }
   return links;
@@ -43,5 +44,5 @@ export async function assertNotBrokenLink(path: string): Promise<void> {
 
 /** Returns the path with all links resolved, or unchanged if it cannot be resolved. */
 export async function realPathOf(path: string): Promise<string> {
-  return isRemote(path) ? path : await realpath(path).catch(() => path);
+  return isRemote(path) ? path : await resolveLinks(path).catch(() => path);
 }

@@ -1,7 +1,7 @@
-import { realpath } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { BackupError } from '../../errors';
 import { ifExists } from '../../disk/readJson';
+import { resolveLinks } from '../../disk/resolveLinks';
 import { isPartialFolderName, isSetFolderName, manifestName } from '../layout/layout';
 import { readManifest } from './manifestFile';
 import { isRemote, joinPath, resolvePath } from '../../storage/address';
@@ -25,7 +25,7 @@ export async function assertOutsideSets(folder: string, option = 'directory'): P
 
 /** Returns the folder and those of its parents that may be a set, innermost first. */
 async function listCandidates(folder: string): Promise<string[]> {
-  const path = (isRemote(folder) ? undefined : await ifExists(realpath(folder))) ?? resolvePath(folder);
+  const path = (isRemote(folder) ? undefined : await ifExists(resolveLinks(folder))) ?? resolvePath(folder);
   // A stream's folder in `data` is two levels below its set.
   const candidates = [path, parentOf(path), parentOf(parentOf(path))];
   if (!isRemote(path)) return candidates;

@@ -3,6 +3,7 @@ import { configFolder, dataFolder, manifestName, formatSetFolderName } from '../
 import { readManifest } from './manifestFile';
 import { joinPath, resolvePath } from '../../storage/address';
 import { parentOf, pathExists, toFileProblem } from '../layout/storedFiles';
+import { isDriveRoot } from '../../util/isDriveRoot';
 
 /** Details by which users recognize a backup set. */
 export interface SetIdentity {
@@ -36,7 +37,8 @@ export async function identifySource(source: string): Promise<IdentifiedSource> 
   if (folder === undefined || manifest === undefined) return { path };
   const { context, started } = manifest;
   const name = basename(folder);
-  const renamed = name.startsWith(formatSetFolderName(new Date(started))) ? {} : { renamed: name };
+  const renamed =
+    isDriveRoot(folder) || name.startsWith(formatSetFolderName(new Date(started))) ? {} : { renamed: name };
   return { path, set: { path: folder, context, started, ...renamed } };
 }
 

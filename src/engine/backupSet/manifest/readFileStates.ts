@@ -6,7 +6,7 @@ import type { StoredFile } from '../../storage/storage';
 import { storageOf } from '../../storage/storageOf';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { inParallel } from '../../util/inParallel';
-import { manifestName } from '../layout/layout';
+import { isSystemFolderName, manifestName } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
 import { readUploadMarker } from '../remote/uploadMarker';
 
@@ -32,7 +32,8 @@ export async function readFileStates(set: string, visit?: (folder: string) => vo
     const { files, folders, linkedFolders } = await listFolder(join(set, folder));
     const filePaths = files.map((name) => `${folder}${name}`);
     if (depth === 0) return filePaths;
-    const names = [...folders, ...linkedFolders];
+    // A set at the root of a drive shares its folder with the catalog and with system folders that cannot be read.
+    const names = [...folders, ...linkedFolders].filter((name) => folder !== '' || !isSystemFolderName(name));
     return [
       ...filePaths,
       ...(await inParallel(names, maxConcurrentFiles, (name) => listPaths(`${folder}${name}/`, depth - 1))).flat(),

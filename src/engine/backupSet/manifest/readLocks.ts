@@ -5,8 +5,10 @@ import { BackupError } from '../../errors';
 import { claimFolder, isAbandoned, ownerFile } from '../../disk/owner';
 import { holdSharedCopies } from '../../disk/packed/sharedCopies';
 import { privateFolderMode, writePrivateFile } from '../../disk/privateFile';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { raceWithAbort } from '../../util/abort';
 import { settledWithin } from '../../util/withTimeout';
+import { isDriveRoot } from '../../util/isDriveRoot';
 import { isReadLockName, readLockPathOf } from '../layout/layout';
 import { findEnclosingSet } from './identifySource';
 import { isRemote, resolvePath } from '../../storage/address';
@@ -74,9 +76,13 @@ async function sweepStaleLocks(set: string): Promise<number> {
   return remainingLocks;
 }
 
-/** Removes only a lock's own files, so that an unrelated folder with such a name is kept. Never throws. */
-async function removeReadLock(path: string): Promise<void> {
-  await Promise.allSettled([ownerFile, ignoreFile].map((name) => rm(join(path, name))));
+/**
+ * Removes only a lock's own files, so that an unrelated folder with such a name is kept. Never throws.
+ *
+ * @param removeFile Default: no retry, because a stale lock on a read-only share would delay every read.
+ */
+async function removeReadLock(path: string, removeFile: (file: string) => Promise<void> = rm): Promise<void> {
+  await Promise.allSettled([ownerFile, ignoreFile].map((name) => removeFile(join(path, name))));
   await rmdir(path).catch(() => undefined);
 }
 
@@ -88,7 +94,8 @@ async function removeReadLock(path: string): Promise<void> {
 async function createReadLock(source: string): Promise<(() => Promise<void>) | undefined> {
   if (isRemote(source)) return undefined;
   const set = await findEnclosingSet(source).catch(() => undefined);
-  if (set === undefined) return undefined;
+  // A root has no folder next to it, and cannot be deleted or renamed.
+  if (set === undefined || isDriveRoot(set)) return undefined;
   const path = readLockPathOf(set, randomBytes(4).toString('hex'));
   try {
     await sweepStaleLocks(set);
@@ -97,7 +104,7 @@ async function createReadLock(source: string): Promise<(() => Promise<void>) | u
     const heartbeat = await claimFolder(path);
     return async () => {
       await heartbeat.stop();
-      await removeReadLock(path);
+      await removeReadLock(path, removeWithRetry);
     };
   } catch {
     await removeReadLock(path);

@@ -1,10 +1,11 @@
-import { lstat, rm } from 'node:fs/promises';
+import { lstat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { BackupError } from '../../errors';
 import { withFileErrors } from '../../disk/fileError';
 import { findBackups } from './findBackups';
 import { isPartialFolderName } from '../layout/layout';
 import { isAbandoned } from '../../disk/owner';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 
 /** Finds the partial sets in a backup folder whose owning process has exited. */
 export async function findAbandonedSets(backupFolder: string): Promise<string[]> {
@@ -34,5 +35,5 @@ export async function removeAbandonedSet(path: string): Promise<void> {
       `${path} was not removed because it is still being written. Cancel the backup first.`,
     );
   }
-  await withFileErrors('remove the folder', path, () => rm(path, { recursive: true, maxRetries: 3 }));
+  await withFileErrors('remove the folder', path, () => removeWithRetry(path, { recursive: true }));
 }

@@ -1,5 +1,5 @@
-import { rm } from 'node:fs/promises';
 import { isConvertedText } from '../../disk/sha256OfText';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import type { FileTransferOptions, TransferredFile } from '../../storage/storage';
 import { storageOf } from '../../storage/storageOf';
 import { hashMismatchError, sizeMismatchError } from '../layout/mismatchErrors';
@@ -28,7 +28,7 @@ export async function downloadFile(
   options: FileTransferOptions,
 ): Promise<TransferredFile> {
   const download = async () => {
-    await rm(localFile, { force: true });
+    await removeWithRetry(localFile, { force: true });
     return await storageOf(path).download(path, localFile, options);
   };
   const copy = await fetchConfirmed(path, download, (fetched) => fetched.sha256 === sha256);

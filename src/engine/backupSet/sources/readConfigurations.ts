@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { basename, relative, sep } from 'node:path';
+import { basename, relative } from 'node:path';
 import { BackupError } from '../../errors';
 import type { ConfigurationSource } from '../configuration/configurationSource';
 import { readFileConfigurations } from './fromFile';
@@ -19,7 +19,7 @@ import { getSharedCopy } from '../../disk/packed/sharedCopies';
 import { isPackedBackup } from '../read/packedBackup';
 import { readPackedConfigurations } from './fromPackedFile';
 import { readSetConfigurations, type SetConfigurations } from './fromSet';
-import { isRemote, joinPath, resolvePath } from '../../storage/address';
+import { isRemote, isWithin, joinPath, resolvePath } from '../../storage/address';
 import { parentOf, pathExists } from '../layout/storedFiles';
 import { assertNotUnfinished, isRemoteSetPrefix } from '../remote/remoteSetState';
 import { raceWithAbort } from '../../util/abort';
@@ -126,7 +126,7 @@ async function buildSource(
  */
 function assertSingleBackup(path: string, { found, archives, sets = [] }: CollectedConfigurations): void {
   const files = [...found.map(({ file }) => file), ...archives.map((archive) => archive.path)];
-  const others = files.filter((file) => !sets.some((set) => file.startsWith(set + (isRemote(set) ? '/' : sep))));
+  const others = files.filter((file) => !sets.some((set) => isWithin(file, set)));
   if (sets.length === 0 || (sets.length === 1 && others.length === 0)) return;
   const newest = sets.map((set) => relative(path, set)).sort((a, b) => (basename(a) < basename(b) ? 1 : -1));
   const setList =

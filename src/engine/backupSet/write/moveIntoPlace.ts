@@ -1,14 +1,15 @@
-import { lstat, rm, rmdir } from 'node:fs/promises';
+import { lstat, rename, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
 import { ifExists } from '../../disk/readJson';
-import { renameWithRetry } from '../../disk/renameWithRetry';
+import { removeWithRetry, retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
+import { isInsideFolder } from '../../util/isInsideFolder';
 
-/** Error codes with which a rename fails if its target is a nonempty folder or, on Windows, any existing entry. */
+/**
+ * Error codes with which a rename fails if its target is a nonempty folder. Windows reports `EPERM`, as for a busy file,
+ * so the next attempt finds the target.
+ */
 const targetExistsCodes = ['ENOTEMPTY', 'EEXIST'];
-
-/** Maximum rename attempts. A virus scanner reads every file of a new set and can block the rename. */
-const maxRenameAttempts = 10;
 
 /**
  * Renames a folder to `path`, or to `path-2`, `path-3` and so on if that exists. Never overwrites anything.
@@ -32,19 +33,14 @@ export async function moveIntoPlace(folder: string, path: string): Promise<strin
  * @throws BackupError `fileAccess`
  */
 export async function moveUnlessExists(folder: string, path: string): Promise<boolean> {
-  return await withFileErrors('rename the backup set', path, async () => {
-    // Check first, because a rename would replace an empty folder. If two callers race, one rename still fails with a
-    // code in `targetExistsCodes`.
-    return (await ifExists(lstat(path))) === undefined && (await tryRename(folder, path));
-  });
+  return await withFileErrors('rename the backup set', path, () => retryWhileFileBusy(() => tryRename(folder, path)));
 }
 
 /** Removes a folder recursively, then its empty parents up to and including `topmost`. Never throws. */
 export async function removeWithEmptyParents(folder: string, topmost: string): Promise<void> {
   try {
-    await rm(folder, { recursive: true, force: true, maxRetries: 3 });
-    for (let ancestor = folder; ancestor !== topmost && ancestor !== dirname(ancestor);) {
-      ancestor = dirname(ancestor);
+    await removeWithRetry(folder, { recursive: true, force: true });
+    for (let ancestor = dirname(folder); isInsideFolder(topmost, ancestor); ancestor = dirname(ancestor)) {
       // On Windows, rmdir removes a link to a folder even if that folder is not empty.
       if ((await lstat(ancestor)).isSymbolicLink()) return;
       await rmdir(ancestor);
@@ -55,8 +51,10 @@ export async function removeWithEmptyParents(folder: string, topmost: string): P
 }
 
 async function tryRename(from: string, to: string): Promise<boolean> {
+  // Check first, because a rename would replace an empty folder. If two callers race, one rename still fails.
+  if ((await ifExists(lstat(to))) !== undefined) return false;
   try {
-    await renameWithRetry(from, to, maxRenameAttempts);
+    await rename(from, to);
     return true;
   } catch (error) {
     if (targetExistsCodes.includes(systemErrorCodeOf(error) ?? '')) return false;

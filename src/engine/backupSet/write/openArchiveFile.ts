@@ -7,7 +7,7 @@ import { BackupError } from '../../errors';
 import { fileError, withFileErrors } from '../../disk/fileError';
 import { archiveFileNameOf, archiveFileNames, type ArchiveKind } from '../layout/layout';
 import { exclusiveCreateFlags, privateFileMode, writeAllSync, type WrittenFile } from '../../disk/privateFile';
-import { renameWithRetry } from '../../disk/renameWithRetry';
+import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 
 const partialSuffix = '.partial';
 

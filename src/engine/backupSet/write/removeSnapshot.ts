@@ -1,7 +1,6 @@
-import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { withFileErrors } from '../../disk/fileError';
-import { retryWhileFileBusy } from '../../disk/renameWithRetry';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { backupJsonName } from '../layout/layout';
 
 /**
@@ -11,6 +10,6 @@ import { backupJsonName } from '../layout/layout';
  */
 export async function removeSnapshot(archivePath: string): Promise<void> {
   for (const path of [archivePath, join(dirname(archivePath), backupJsonName)]) {
-    await withFileErrors('replace the file', path, () => retryWhileFileBusy(() => rm(path)));
+    await withFileErrors('replace the file', path, () => removeWithRetry(path));
   }
 }

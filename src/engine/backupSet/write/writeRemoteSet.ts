@@ -1,9 +1,9 @@
 import { randomInt } from 'node:crypto';
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withFileErrors } from '../../disk/fileError';
 import type { WrittenFile } from '../../disk/privateFile';
 import { createTemporaryFolder, type TemporaryFolder } from '../../disk/temporaryFolder';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { BackupError, toBackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { joinPath } from '../../storage/address';
@@ -98,7 +98,7 @@ class RemoteSetWriter implements BackupSetWriter {
         await this.uploadFile(this.local.path, file, { signal: this.signal, onProgress: report });
         uploadedBytes += file.size;
         const path = join(this.local.path, file.path);
-        await withFileErrors('remove the temporary file', path, () => rm(path));
+        await withFileErrors('remove the temporary file', path, () => removeWithRetry(path));
       }
     } catch (error) {
       this.hasFailedUpload = true;

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { rm, rmdir } from 'node:fs/promises';
+import { rmdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { canonicalConsumerConfig, canonicalStreamConfig } from '../../config/text/canonicalJson';
 import { BackupError } from '../../errors';
@@ -26,7 +26,7 @@ import {
   streamFileName,
 } from '../layout/names';
 import { claimFolder, ownerFile, type Heartbeat } from '../../disk/owner';
-import { renameWithRetry, retryWhileFileBusy } from '../../disk/renameWithRetry';
+import { removeWithRetry, renameWithRetry, retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
 import { flush, createPrivateFolder, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
 
 export interface CreateSetOptions {
@@ -149,7 +149,7 @@ class SetWriter implements BackupSetWriter {
     const names = assignConsumerFileNameParts(consumersByName.keys());
     for (const { path } of this.configFiles.get(stream) ?? []) {
       const file = join(this.path, path);
-      await withFileErrors('replace the file', file, () => retryWhileFileBusy(() => rm(file)));
+      await withFileErrors('replace the file', file, () => removeWithRetry(file));
     }
     const files: ManifestFileEntry[] = [];
     this.configFiles.set(stream, files);
@@ -190,7 +190,8 @@ class SetWriter implements BackupSetWriter {
     }
     for (const stream of this.lockedStreams) await this.removeStream(stream);
     if (this.lockedStreams.size > 0) await this.moveOutOfLockedFolder();
-    if (this.dataFiles.size === 0 && this.createdFolders.delete(dataFolder)) await rmdir(join(this.path, dataFolder));
+    if (this.dataFiles.size === 0 && this.createdFolders.delete(dataFolder))
+      await retryWhileFileBusy(() => rmdir(join(this.path, dataFolder)));
     await writeManifest(this.path, {
       ...content,
       streams: await mapYielding(content.streams, (stream) => {
@@ -203,7 +204,9 @@ class SetWriter implements BackupSetWriter {
     for (const [name, text] of Object.entries(gitFiles)) await writePrivateFile(join(this.path, name), text);
     await this.flushAll();
     await this.heartbeat.stop();
-    await withFileErrors('finish the backup set', this.path, () => rm(join(this.path, ownerFile), { force: true }));
+    await withFileErrors('finish the backup set', this.path, () =>
+      removeWithRetry(join(this.path, ownerFile), { force: true }),
+    );
     await flush(this.path, 'folder');
     const path = await moveIntoPlace(this.path, this.finalPath);
     // Ignore a failed flush, because the set's files are already on disk. At worst, the rename is persisted later.
@@ -224,7 +227,7 @@ class SetWriter implements BackupSetWriter {
 
   private async removeStream(stream: string): Promise<void> {
     try {
-      await retryWhileFileBusy(() => rm(this.streamPath(stream), { recursive: true, force: true }));
+      await removeWithRetry(this.streamPath(stream), { recursive: true, force: true });
       this.lockedStreams.delete(stream);
     } catch {
       this.lockedStreams.add(stream);

@@ -1,7 +1,7 @@
 /** Markers of the backup runs in progress, which show later that a run was killed. */
 import { randomBytes } from 'node:crypto';
-import { rm } from 'node:fs/promises';
 import { claimFolder, isAbandoned, mayOwnerBeSuspended } from '../../disk/owner';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { numberOf, objectOf } from '../../nats/api/replies';
 import { isRemote, joinPath } from '../../storage/address';
 import { decodeScope, type BackupScope } from '../backupScope';
@@ -26,7 +26,7 @@ export async function markRunInProgress(
   if (isRemote(contextFolder)) return await markRemoteRun(contextFolder, context, scope);
   const name = randomBytes(8).toString('hex');
   const folder = catalogPath(contextFolder, runsFolderName, name);
-  const remove = () => rm(folder, { recursive: true, force: true }).catch(() => undefined);
+  const remove = () => removeWithRetry(folder, { recursive: true, force: true }).catch(() => undefined);
   try {
     await writeCatalogFile(contextFolder, [runsFolderName, name, runFileName], { context, scope, started: Date.now() });
     const heartbeat = await claimFolder(folder);

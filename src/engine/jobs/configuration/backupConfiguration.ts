@@ -179,11 +179,11 @@ async function writeStreamFiles(
   let streamFile = '';
   for (const { name: defaultName, text, consumer } of files.generateFiles(info.config, configs)) {
     try {
-      if (consumer === undefined) streamFile = existing.chooseStreamFile(stream, defaultName);
+      if (consumer === undefined) streamFile = await existing.chooseStreamFile(stream, defaultName);
       const name =
         consumer === undefined
           ? streamFile
-          : existing.chooseConsumerFile({ stream, consumer }, defaultName, streamFile);
+          : await existing.chooseConsumerFile({ stream, consumer }, defaultName, streamFile);
       const written = await updateConfigurationFile(directory, { name, text }, saveOriginal);
       (written ? result.written : result.unchanged).push(name);
     } catch (thrown) {

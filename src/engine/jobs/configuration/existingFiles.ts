@@ -1,9 +1,19 @@
+import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, posix, relative, sep } from 'node:path';
 import { entityKey } from '../../config/names/entityKey';
 import { BackupError } from '../../errors';
 import { isSetFolderName } from '../../backupSet/layout/layout';
 import { listFolderIfExists } from '../../backupSet/layout/listFolder';
+import {
+  consumerFileName,
+  hashedConsumerPartOf,
+  hashedStreamPartOf,
+  streamFileName,
+} from '../../backupSet/layout/names';
 import { readFolderConfigurations } from '../../backupSet/sources/fromFolder';
+import { withFileErrors } from '../../disk/fileError';
+import { ifExists } from '../../disk/readJson';
+import { foldCase } from '../../util/foldCase';
 
 interface Entity {
   stream: string;
@@ -19,6 +29,7 @@ const maxFileNameBytes = 255;
 export class ExistingFiles {
   private readonly namesByEntity = new Map<string, string[]>();
   private readonly entitiesByName = new Map<string, Entity>();
+  private readonly foldedNames = new Set<string>();
 
   private constructor(private readonly folder: string) {}
 
@@ -46,6 +57,7 @@ export class ExistingFiles {
       }
       const [name, key] = [segments.join('/'), entityKey(entity)];
       existing.entitiesByName.set(name, entity);
+      existing.foldedNames.add(foldCase(name));
       existing.namesByEntity.set(key, [...(existing.namesByEntity.get(key) ?? []), name]);
     };
     for (const each of found) if (each.form === 'plain') add(each.file, each);
@@ -56,12 +68,15 @@ export class ExistingFiles {
   }
 
   /**
-   * Returns the name of a stream's file, which is `defaultName` if no other file defines the stream.
+   * Returns the name of a stream's file, which is `defaultName` if no other file defines the stream. The name gets a
+   * hash if the volume does not distinguish it from the name of another file.
    *
    * @throws BackupError `notABackup` if the choice is ambiguous, or if the default name is taken by another stream.
    */
-  chooseStreamFile(stream: string, defaultName: string): string {
-    const name = this.findFile({ stream }, defaultName) ?? defaultName;
+  async chooseStreamFile(stream: string, defaultName: string): Promise<string> {
+    const name =
+      this.findFile({ stream }, defaultName) ??
+      ((await this.isTakenInOtherCase(defaultName)) ? streamFileName(hashedStreamPartOf(stream)) : defaultName);
     const owner = this.entitiesByName.get(name);
     if (owner === undefined || owner.consumer !== undefined || owner.stream === stream) return name;
     const text =
@@ -71,17 +86,19 @@ export class ExistingFiles {
   }
 
   /**
-   * Returns the name of a consumer's file. A new file is placed next to the stream's file and named after it.
+   * Returns the name of a consumer's file. A new file is placed next to the stream's file and named after it. Its name
+   * gets a hash if the volume does not distinguish it from the name of another file.
    *
    * @throws BackupError `notABackup` if the choice is ambiguous.
    */
-  chooseConsumerFile(consumer: Required<Entity>, defaultName: string, streamFile: string): string {
-    const name = basename(streamFile).replace(/\.json$/i, '') + defaultName.slice(defaultName.indexOf('_consumer_'));
-    const newName = posix.join(
-      posix.dirname(streamFile),
-      Buffer.byteLength(name) <= maxFileNameBytes ? name : defaultName,
+  async chooseConsumerFile(consumer: Required<Entity>, defaultName: string, streamFile: string): Promise<string> {
+    const newName = placeNextTo(streamFile, defaultName);
+    const found = this.findFile(consumer, newName);
+    if (found !== undefined || !(await this.isTakenInOtherCase(newName))) return found ?? newName;
+    return placeNextTo(
+      streamFile,
+      consumerFileName(hashedStreamPartOf(consumer.stream), hashedConsumerPartOf(consumer.consumer)),
     );
-    return this.findFile(consumer, newName) ?? newName;
   }
 
   /** Returns the file that defines the stream of a consumer file, preferring one in the same folder. */
@@ -90,6 +107,12 @@ export class ExistingFiles {
     if (entity?.consumer === undefined) return undefined;
     const names = this.namesByEntity.get(entity.stream) ?? [];
     return names.find((each) => posix.dirname(each) === posix.dirname(name)) ?? names[0];
+  }
+
+  private async isTakenInOtherCase(name: string): Promise<boolean> {
+    if (this.entitiesByName.has(name) || !this.foldedNames.has(foldCase(name))) return false;
+    const path = join(this.folder, name);
+    return (await withFileErrors('read the file', path, () => ifExists(lstat(path)))) !== undefined;
   }
 
   private findFile(entity: Entity, preferredName: string): string | undefined {
@@ -104,4 +127,10 @@ export class ExistingFiles {
       `Keep only the file you want, or choose another folder.`;
     throw new BackupError('notABackup', text);
   }
+}
+
+/** Moves the name of a consumer's file next to the stream's file, and names it after that file unless it would be too long. */
+function placeNextTo(streamFile: string, consumerFile: string): string {
+  const name = basename(streamFile).replace(/\.json$/i, '') + consumerFile.slice(consumerFile.indexOf('_consumer_'));
+  return posix.join(posix.dirname(streamFile), Buffer.byteLength(name) <= maxFileNameBytes ? name : consumerFile);
 }

@@ -6,7 +6,7 @@ import { removeWithEmptyParents } from '../../backupSet/write/moveIntoPlace';
 import { withFileErrors } from '../../disk/fileError';
 import { flush } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
-import { renameWithRetry } from '../../disk/renameWithRetry';
+import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { BackupError, isCancelled, toBackupError, toPlainError, type PlainError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
 import type { RunProgress } from '../../progress';

@@ -16,6 +16,7 @@ import { BackupError, toBackupError } from '../../errors';
 import { isRemote, joinPath, resolvePath } from '../../storage/address';
 import { DependentFinder } from './dependentFinder';
 import { createOperationFinder } from './operationFinder';
+import { isDriveRoot } from '../../util/isDriveRoot';
 
 /** Data that would be lost by deleting a set. */
 export interface SetDeletionImpact {
@@ -54,6 +55,10 @@ export async function assertSetNotInUse(
   if (!(await hasManifestFile(directory)) || isPartialFolderName(basename(directory))) {
     const text = `${directory} is not a backup set, so it was not changed. Choose the folder that contains ${manifestName}.`;
     throw new BackupError('notABackup', text);
+  }
+  if (isDriveRoot(directory)) {
+    const text = `${directory} is the root of a drive, so it cannot be deleted or renamed. Delete or move the backup's files yourself.`;
+    throw new BackupError('fileAccess', text);
   }
   await assertNotReadLocked(directory);
   const operation = await createOperationFinder(operationLocations)(directory);

@@ -1,10 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { partialFolderName, formatSetFolderName } from '../../backupSet/layout/layout';
 import { removeRemoteSet } from '../../backupSet/remote/removeRemoteSet';
 import { withFileErrors } from '../../disk/fileError';
-import { renameWithRetry, retryWhileFileBusy } from '../../disk/renameWithRetry';
+import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { isRemote, resolvePath } from '../../storage/address';
 import { assertSetNotInUse } from './assessSetDeletion';
 
@@ -21,6 +20,6 @@ export async function deleteSet(directory: string): Promise<void> {
   const partialPath = partialFolderName(join(dirname(directory), time), randomBytes(4).toString('hex'));
   await withFileErrors('delete the backup', directory, async () => {
     await renameWithRetry(directory, partialPath);
-    await retryWhileFileBusy(() => rm(partialPath, { recursive: true, force: true }));
+    await removeWithRetry(partialPath, { recursive: true, force: true });
   });
 }

@@ -1,4 +1,3 @@
-import { lstat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import {
   configFolder,
@@ -12,7 +11,7 @@ import {
 } from '../../backupSet/layout/layout';
 import { isPlainName } from '../../backupSet/layout/names';
 import { skippedFolderNames } from '../../backupSet/read/findBackups';
-import { ifExists } from '../../disk/readJson';
+import { isRenameTargetTaken } from '../../disk/isRenameTargetTaken';
 import { BackupError } from '../../errors';
 import { isRemote } from '../../storage/address';
 import { assertSetNotInUse } from './assessSetDeletion';
@@ -59,12 +58,6 @@ export async function resolveRenameTarget(directory: string, name: string): Prom
     throw new BackupError('invalidOption', `The name "${name}" ${problem}. Choose another one.`, { option: 'name' });
   }
   const path = join(dirname(directory), name);
-  const [existing, setStats] = [await ifExists(lstat(path)), await lstat(directory)];
-  // On a case-insensitive file system, the existing path may be the set itself.
-  if (
-    existing === undefined ||
-    (existing.ino === setStats.ino && existing.dev === setStats.dev && name !== basename(directory))
-  )
-    return path;
+  if (!(await isRenameTargetTaken(dirname(directory), basename(directory), name))) return path;
   throw new BackupError('invalidOption', `${path} already exists. Choose another name.`, { option: 'name' });
 }

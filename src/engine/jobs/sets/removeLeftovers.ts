@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { readdir, rename, rm } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isPartialFolderName } from '../../backupSet/layout/layout';
 import { findAbandonedUploads, isAbandonedUpload, removeUpload } from '../../backupSet/remote/abandonedUploads';
 import { systemErrorCodeOf } from '../../disk/fileError';
 import { isAbandoned, mayOwnerBeSuspended } from '../../disk/owner';
+import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { isCancelled, messageOf, toBackupError } from '../../errors';
 import { isRemote } from '../../storage/address';
 import type { InterimRunEvent } from '../run/forwardRunEvents';
@@ -45,8 +46,8 @@ async function removePartialFolders(contextFolder: string, emit: Emit): Promise<
       if (!(await isAbandoned(path)) || (await mayOwnerBeSuspended(path))) continue;
       // Rename first. If the owner is alive after all, its run then fails instead of completing a half-deleted set.
       const renamed = path.replace(/[0-9a-f]{8}$/, randomBytes(4).toString('hex'));
-      await rename(path, renamed);
-      await rm(renamed, { recursive: true, force: true, maxRetries: 3 });
+      await renameWithRetry(path, renamed);
+      await removeWithRetry(renamed, { recursive: true, force: true });
       reportRemoval(path, emit);
     } catch (error) {
       // ENOENT means that another run has removed the folder.

@@ -1,9 +1,9 @@
 import { createHash, randomBytes, type Hash } from 'node:crypto';
-import { open, rm, type FileHandle } from 'node:fs/promises';
+import { open, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { withFileErrors } from '../../disk/fileError';
 import { exclusiveCreateFlags, privateFileMode } from '../../disk/privateFile';
-import { renameWithRetry } from '../../disk/renameWithRetry';
+import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
 
 const writeBytes = 1024 * 1024;
 
@@ -63,7 +63,7 @@ export class PartialDownload {
 
   async discard(): Promise<void> {
     await this.file.close();
-    await rm(this.temporaryPath, { force: true });
+    await removeWithRetry(this.temporaryPath, { force: true });
   }
 
   private async write(): Promise<void> {

@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { realpath, rm, stat, writeFile } from 'node:fs/promises';
+import { stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { withFileErrors } from '../../disk/fileError';
 import { flush, privateFileMode } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
-import { renameWithRetry } from '../../disk/renameWithRetry';
+import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
+import { resolveLinks } from '../../disk/resolveLinks';
 import { BackupError } from '../../errors';
 
 /**
@@ -19,14 +20,14 @@ export async function saveToFile(path: string, content: AsyncIterable<Uint8Array
     // A rename would replace a device or a pipe instead of writing to it.
     if (existing?.isFile() === false)
       throw new BackupError('fileAccess', `Cannot save to ${path}, because it is not a regular file. Choose a file.`);
-    const target = existing === undefined ? path : await realpath(path);
+    const target = existing === undefined ? path : await resolveLinks(path);
     const temporaryPath = join(dirname(target), `.${randomBytes(6).toString('hex')}.tmp`);
     try {
       await writeFile(temporaryPath, content, { flag: 'wx', mode: (existing?.mode ?? privateFileMode) & 0o777 });
       await flush(temporaryPath, 'file');
       await renameWithRetry(temporaryPath, target);
     } finally {
-      await rm(temporaryPath, { force: true });
+      await removeWithRetry(temporaryPath, { force: true });
     }
   });
 }

@@ -1,9 +1,8 @@
 import { basename } from 'node:path';
 import { isSetFolderName } from '../../../engine';
-import { formatBytes } from '../../../engine/helpers';
+import { formatBytes, isWithin } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup, UnreadLocation } from '../../services/backups/listedBackup';
-import { isWithin } from '../../services/isWithin';
 import { withWaitingIndicator } from '../../ui/progress';
 import { pickOne, type Choice } from '../../ui/questions/ask';
 import { nameOfConfigurationFolder } from '../../ui/describeAccount';

@@ -18,7 +18,6 @@ import {
   type Comparisons,
 } from '../../services/configuration/comparisons';
 import type { FileContexts } from '../../services/configuration/fileContexts';
-import { isWithin } from '../../services/isWithin';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
@@ -27,6 +26,7 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import { getSingleContext, type SelectedSource, type Selection } from '../options/selection';
 import { readSourceDisplayName, createTooManySourcesError } from '../options/sourceNames';
 import type { ContextRequest } from '../../services/runs/contextRequest';
+import { isWithin } from '../../../engine/helpers';
 
 /** Prompts the user for the inputs of a comparison and reports its result. */
 export class ComparisonPrompts {

@@ -1,10 +1,9 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { contextFolderName, type HistoryLocation, type HistoryRequest } from '../../../engine';
-import { isRemote } from '../../../engine/helpers';
+import { isRemote, isWithin } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
-import { isWithin } from '../../services/isWithin';
 import { t } from '../../ui/l10n';
 
 type FoundLocations = Required<Pick<HistoryRequest, 'locations' | 'otherSets'>> & { errors: string[] };

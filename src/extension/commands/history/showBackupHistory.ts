@@ -1,8 +1,7 @@
 import { basename, dirname } from 'node:path';
 import { BackupError, contextFolderName, identifySource } from '../../../engine';
-import { escapeInvisible } from '../../../engine/helpers';
+import { escapeInvisible, isWithin } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { isWithin } from '../../services/isWithin';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import type { Settings } from '../../services/settings';
 import { countOf } from '../../ui/format';

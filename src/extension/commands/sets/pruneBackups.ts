@@ -1,9 +1,8 @@
 import { basename } from 'node:path';
 import { isSetFolderName, identifySource, type PrunedSet, type RetentionRule } from '../../../engine';
-import { resolvePath } from '../../../engine/helpers';
+import { isWithin, resolvePath } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { PruneParameters, BackupSetManager } from '../../services/backups/backupSetManager';
-import { isWithin } from '../../services/isWithin';
 import { findLocation } from '../../services/storage/locationSetting';
 import { pickMany, type Choice } from '../../ui/questions/ask';
 import { describeStoredSize } from '../../ui/describeSource';

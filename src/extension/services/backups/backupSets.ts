@@ -14,7 +14,7 @@ import {
   type SetChanges,
   type StreamFile,
 } from '../../../engine';
-import { CoalescingRunner, isRemote } from '../../../engine/helpers';
+import { CoalescingRunner, isRemote, isWithin } from '../../../engine/helpers';
 import { Disposables } from '../disposables';
 import { FolderWatch } from '../folderWatch';
 import type { OpenedFolders } from './openedFolders';
@@ -22,7 +22,7 @@ import type { RefreshRequests } from '../refreshRequests';
 import { createRemoteFolderError, type Settings } from '../settings';
 import { findLocationSettingProblem } from '../storage/locationSetting';
 import { BackupConditions, streamLocationOf } from './conditions';
-import { isWithin, mayAffectPath } from '../isWithin';
+import { mayAffectPath } from '../mayAffectPath';
 import {
   compareListedBackups,
   firstProblemOf,

@@ -1,8 +1,8 @@
 import { isBackupError, toBackupError, type BackupError, type Catalog, type CatalogReader } from '../../../engine';
-import { isWithin } from '../isWithin';
 import { awaitBriefly } from './awaitBriefly';
 import type { UnreadLocation } from './listedBackup';
 import { createPendingError, type RemoteBackups } from './remoteBackups';
+import { isWithin } from '../../../engine/helpers';
 
 interface CachedCatalog {
   /** Text that changes with the inputs of the catalog. */

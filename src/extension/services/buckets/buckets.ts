@@ -16,7 +16,7 @@ import {
   type ReadEntry,
   type RunEvent,
 } from '../../../engine';
-import { streamNameOf } from '../../../engine/helpers';
+import { isWithin, streamNameOf } from '../../../engine/helpers';
 import type { BucketTarget, EntryTarget } from '../../ids';
 import { countEntries } from '../../ui/describeEntry';
 import { t } from '../../ui/l10n';
@@ -25,7 +25,6 @@ import type { UnreadLocation } from '../backups/listedBackup';
 import type { Connections } from '../contexts/connections';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { Contexts } from '../contexts/contexts';
-import { isWithin } from '../isWithin';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Runner } from '../runs/runner';
 import type { BackupDestinations } from '../runs/undoFolders';

@@ -16,7 +16,7 @@ import type { ContextGuard } from './contextGuard';
 import type { ContextSecrets } from './secrets';
 import { Disposables } from '../disposables';
 import { FolderWatch } from '../folderWatch';
-import { mayAffectPath } from '../isWithin';
+import { mayAffectPath } from '../mayAffectPath';
 import type { ProgramConsent } from './programConsent';
 
 /** All contexts as last read, and the name of the selected one. */

@@ -1,9 +1,8 @@
 import { ConfigurationTarget, workspace } from 'vscode';
 import { BackupError } from '../../../engine';
-import { isObject, isRemote, resolvePath } from '../../../engine/helpers';
+import { isObject, isRemote, isWithin, resolvePath } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
-import { isWithin } from '../isWithin';
 import { readUserSetting } from '../settings';
 
 /** Key of the setting. It has `application` scope, so that a workspace cannot send backups to its own bucket. */

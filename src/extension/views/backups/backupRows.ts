@@ -130,7 +130,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const size = summary.outcomes.backedUp === 0 ? '' : formatBytes(summary.bytes);
     // A narrow view truncates the end of the description, so the least important part goes last.
     const more = added > 0 ? t('{0} added', countOf(added, 'file')) : '';
-    const isRenamed = !isSetFolderName(basename(path));
+    const isRenamed = basename(path) !== '' && !isSetFolderName(basename(path));
     return {
       label: isRenamed ? basename(path) : this.time.label,
       description: joinWithDots(

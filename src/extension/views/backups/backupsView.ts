@@ -1,12 +1,11 @@
 import { commands, workspace, type Disposable, type TreeView, type ViewBadge } from 'vscode';
-import { isRemote } from '../../../engine/helpers';
+import { isRemote, isWithin } from '../../../engine/helpers';
 import { viewIds } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import type { EntryLists } from '../../services/buckets/entryLists';
 import type { Contexts } from '../../services/contexts/contexts';
 import { Disposables } from '../../services/disposables';
-import { isWithin } from '../../services/isWithin';
 import { readLocations } from '../../services/storage/locationSetting';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';

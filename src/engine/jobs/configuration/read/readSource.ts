@@ -1,4 +1,3 @@
-import { join, sep } from 'node:path';
 import type {
   ConfigurationArchive,
   ConfigurationProblem,
@@ -17,7 +16,7 @@ import { inParallel } from '../../../util/inParallel';
 import { RunMeter } from '../../run/runMeter';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
 import { withDownloads, type Downloads } from '../../run/downloads';
-import { isRemote } from '../../../storage/address';
+import { isWithin } from '../../../storage/address';
 import { parentOf } from '../../../backupSet/layout/storedFiles';
 
 /** A configuration source and the streams to read from it. */
@@ -95,8 +94,7 @@ async function readAllSources(
 /** Returns the deepest path that contains or equals each of the given paths. */
 function commonAncestor([first = '', ...others]: readonly string[]): string {
   let folder = first;
-  const contains = (path: string) =>
-    path === folder || path.startsWith(isRemote(folder) ? `${folder}/` : join(folder, sep));
+  const contains = (path: string) => isWithin(path, folder);
   while (!others.every(contains) && parentOf(folder) !== folder) folder = parentOf(folder);
   return folder;
 }

@@ -1,10 +1,10 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withFileErrors } from '../../../disk/fileError';
 import { readTarEntries } from '../../../disk/packed/readTarEntries';
 import { createPrivateFolder, flush } from '../../../disk/privateFile';
-import { renameWithRetry } from '../../../disk/renameWithRetry';
+import { removeWithRetry, renameWithRetry } from '../../../disk/retryWhileFileBusy';
 import { createTemporaryFile } from '../../../disk/temporaryFolder';
 import { BackupError, isBackupError, messageOf } from '../../../errors';
 import { throwIfAborted } from '../../../util/abort';
@@ -80,7 +80,7 @@ export async function downloadRelease(release: Release, cacheFolder: string, sig
     });
     return path;
   } finally {
-    await rm(partial, { force: true });
+    await removeWithRetry(partial, { force: true });
   }
 }
 

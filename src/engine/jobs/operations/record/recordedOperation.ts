@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { formatSetFolderName, operationsFolderName } from '../../../backupSet/layout/layout';
 import { withFileErrors } from '../../../disk/fileError';
 import { claimFolder, type Heartbeat } from '../../../disk/owner';
 import { flush, createPrivateFolder, writePrivateFile } from '../../../disk/privateFile';
 import { replaceFile } from '../../../disk/replaceFile';
+import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { serializeRecord, type OperationRecord } from './operationRecord';
 
 export const recordFileName = 'operation.json';
@@ -79,7 +79,7 @@ export class RecordedOperation {
 export async function removeRecord(folder: string): Promise<void> {
   await withFileErrors('remove the operation record', folder, async () => {
     // Delete the record first. A record without its owner file would look like a running operation.
-    await rm(join(folder, recordFileName), { force: true });
-    await rm(folder, { recursive: true, force: true });
+    await removeWithRetry(join(folder, recordFileName), { force: true });
+    await removeWithRetry(folder, { recursive: true, force: true });
   });
 }

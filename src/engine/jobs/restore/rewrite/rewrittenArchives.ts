@@ -1,7 +1,7 @@
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporaryFolder';
+import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import type { StreamConfig } from '../../../model';
 import type { TransferProgress } from '../../../progress';
 import type { ArchiveChanges, RewriteTaskResult } from '../../../transfer/threads/rewriteTask';
@@ -76,7 +76,7 @@ export class RewrittenArchives {
   }
 
   private async remove(path: string): Promise<void> {
-    await rm(path, { force: true }).catch(() => undefined);
+    await removeWithRetry(path, { force: true }).catch(() => undefined);
     this.paths.delete(path);
     await this.removeFolderIfUnused();
   }

@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { rm } from 'node:fs/promises';
 import { extname, join } from 'node:path';
 import { manifestName } from '../../../backupSet/layout/layout';
 import { assertCopyMatches } from '../../../backupSet/manifest/assertCopyMatches';
@@ -8,6 +7,7 @@ import { downloadFile } from '../../../backupSet/remote/downloadFile';
 import { SetUpload } from '../../../backupSet/remote/setUpload';
 import { assertInsideFolder } from '../../../disk/assertInsideFolder';
 import { createTemporaryFolder } from '../../../disk/temporaryFolder';
+import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { isRemote, joinPath } from '../../../storage/address';
 import type { FileTransferOptions } from '../../../storage/storage';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
@@ -40,7 +40,7 @@ export async function copyIntoBucket(copy: SetCopy): Promise<void> {
       const localFile = join(scratch.path, randomUUID() + extname(file.path));
       await downloadFile({ ...file, path: joinPath(source, file.path) }, localFile, { signal });
       await uploadFile(localFile, file, options);
-      await rm(localFile, { force: true });
+      await removeWithRetry(localFile, { force: true });
     });
   } finally {
     await Promise.all([upload.close(), scratch?.remove()]);

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { formatSetFolderName, partialFolderName } from '../../../backupSet/layout/layout';
 import { downloadFile } from '../../../backupSet/remote/downloadFile';
@@ -8,6 +7,7 @@ import { withFileErrors } from '../../../disk/fileError';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
 import { claimFolder, ownerFile } from '../../../disk/owner';
 import { createPrivateFolder, flush } from '../../../disk/privateFile';
+import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { BackupError } from '../../../errors';
 import { isRemote, joinPath } from '../../../storage/address';
 import { withWorkers } from '../../../transfer/threads/workerPool';
@@ -35,7 +35,7 @@ export async function copyIntoFolder(copy: SetCopy): Promise<void> {
     } finally {
       await heartbeat.stop();
     }
-    await withFileErrors('finish the copy', partial, () => rm(join(partial, ownerFile), { force: true }));
+    await withFileErrors('finish the copy', partial, () => removeWithRetry(join(partial, ownerFile), { force: true }));
     await flush(partial, 'folder');
     if (!(await moveUnlessExists(partial, directory))) throw alreadyExistsError(directory);
     await flush(dirname(directory), 'folder').catch(() => undefined);

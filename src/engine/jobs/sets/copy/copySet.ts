@@ -1,6 +1,6 @@
 import { lstat, stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { gitFiles, manifestName } from '../../../backupSet/layout/layout';
+import { formatSetFolderName, gitFiles, manifestName } from '../../../backupSet/layout/layout';
 import { contextFolderName } from '../../../backupSet/layout/names';
 import { realPathOf } from '../../../backupSet/layout/resolveFolderLinks';
 import { pathExists } from '../../../backupSet/layout/storedFiles';
@@ -21,6 +21,7 @@ import { storageOf } from '../../../storage/storageOf';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
 import { countOf } from '../../../util/countOf';
 import { formatBytes } from '../../../util/formatBytes';
+import { isDriveRoot } from '../../../util/isDriveRoot';
 import { runEvents } from '../../run/runEvents';
 import { RunMeter } from '../../run/runMeter';
 import { removeLeftovers } from '../removeLeftovers';
@@ -96,14 +97,14 @@ async function copy(
   const startTime = performance.now();
   const files = await listFilesToCopy(source, manifest);
   const bytes = files.reduce((sum, { size }) => sum + size, 0);
-  const name = basename(source);
+  const started = new Date(manifest.started);
+  const name = isDriveRoot(source) ? formatSetFolderName(started) : basename(source);
   const directory = joinPath(target, contextFolderName(manifest.context), name);
   const meter = new RunMeter('copy', [[name, bytes]]);
   const onProgress = (copied: number) => {
     const transfer = { bytes: copied, total: bytes, archiveBytes: copied, chunks: 0 };
     emit({ kind: 'progress', progress: meter.report({ stream: name, phase: 'copy', ...transfer }) });
   };
-  const started = new Date(manifest.started);
   const setCopy: SetCopy = { source, directory, started, files, bytes, workerFile, onProgress, signal };
   const buildResult = () => ({
     directory,

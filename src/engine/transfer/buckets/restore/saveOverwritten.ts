@@ -1,5 +1,4 @@
 import { createHash, type Hash } from 'node:crypto';
-import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { MessageRecord } from '../../../archive/messages/messageRecord';
 import { forEachMessage } from '../../../archive/messages/messageSource';
@@ -12,6 +11,7 @@ import { formatSetFolderName, overwrittenMarkerField } from '../../../backupSet/
 import { writeBackupJson } from '../../../backupSet/read/backupJson';
 import { openArchiveFile, type ArchiveSink } from '../../../backupSet/write/openArchiveFile';
 import { flush } from '../../../disk/privateFile';
+import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { readOwnFile } from '../../../encryption/encryptedFile';
 import { createKeyForFile, type Encryption } from '../../../encryption/fileKeys';
 import { requestKeys } from '../../../encryption/keyRequests';
@@ -50,7 +50,7 @@ export async function saveOverwritten(
     sequences = await writeBackup(server, revisions, folder, encryption, context);
     return { ...(sequences.size > 0 && { folder }), sequences };
   } finally {
-    if (sequences.size === 0) await rm(folder, { recursive: true, force: true }).catch(() => undefined);
+    if (sequences.size === 0) await removeWithRetry(folder, { recursive: true, force: true }).catch(() => undefined);
   }
 }
 
