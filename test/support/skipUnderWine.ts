@@ -1,7 +1,12 @@
 import type { Context } from 'mocha';
 
 /** A feature or program that the tests do not have under Wine 8. */
-type MissingFeature = 'symbolic links and junctions' | 'TCP keep-alive, which fetch enables' | 'taskkill /T' | 'git';
+type MissingFeature =
+  | 'symbolic links and junctions'
+  | 'TCP keep-alive, which fetch enables'
+  | 'taskkill /T'
+  | 'git'
+  | 'renaming to another case';
 
 /**
  * Skips the test under Wine, or the whole suite if it is called in a `before` hook. The test still runs on Windows

@@ -9,6 +9,7 @@ import {
   restoreFileFunctions,
 } from '../../support/disk/imitateVolumes';
 import { useTempDir } from '../../support/disk/tempDir';
+import { skipUnderWine } from '../../support/skipUnderWine';
 import { buildManifestContent, startSampleSet } from '../backupSet/sampleSet';
 
 describe('renaming on other file systems', () => {
@@ -28,7 +29,8 @@ describe('renaming on other file systems', () => {
     return join(dirname(set), name);
   }
 
-  it("changes the case of a context's name on a case-insensitive volume", async () => {
+  it("changes the case of a context's name on a case-insensitive volume", async function () {
+    skipUnderWine(this, 'renaming to another case');
     imitateCaseInsensitiveVolume(temp());
     const store = await createStore('prod');
     await store.select('prod');
