@@ -15,7 +15,7 @@ import { daysAgo, recordDrill, recordRun, truncateArchive } from '../unit/jobs/h
 
 const command = 'JetStream: Show Backup History';
 
-describe('the backup history screen @full', () => {
+describe('the backup history screen', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

@@ -65,7 +65,7 @@ describe('backup and restore in the workbench', () => {
     assert.deepEqual(await readStream(url, 'EVENTS'), events);
   });
 
-  it('leaves no files if a backup is canceled from the status bar, by a window reload, or from its notification @full', async () => {
+  it('leaves no files if a backup is canceled from the status bar, by a window reload, or from its notification', async () => {
     // Each backup would take over 90 seconds through the relay.
     for (const name of ['BIG', 'OTHER']) await createBigStream(server.url, { name, megabytes: 48 });
     const relay = await startRelay({ target: `127.0.0.1:${server.port}`, bytesPerSecond: 512 * 1024 });

@@ -29,7 +29,7 @@ const setMenu = [
   ...['Open File…', ...fileMenu, 'Rename Backup…', 'Delete Backup…'],
 ];
 
-describe('the Backups view in the workbench @full', () => {
+describe('the Backups view in the workbench', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

@@ -15,7 +15,7 @@ import type { VscodeOptions } from '../support/vscode/servedVscode';
 
 const [goodFlags, badFlags] = ['{"checkout":true,"limit":100}', '{"checkout":false}'];
 
-describe('Keys and objects in the workbench @full', () => {
+describe('Keys and objects in the workbench', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

@@ -10,7 +10,7 @@ import { locatePageButton } from '../support/vscode/locatePageButton';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
-describe('a draft of a stream change @full', () => {
+describe('a draft of a stream change', () => {
   // Declared first, so that VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const folder = useTempDir();

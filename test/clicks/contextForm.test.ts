@@ -12,7 +12,7 @@ import type { VscodePage } from '../support/vscode/vscodePage';
 const [password, wrongPassword] = ['right-pa55', 'wrong-pa55'];
 const accounts = `accounts { SHOP { jetstream: enabled, users [ { user: anna, password: "${password}" } ] } }`;
 
-describe('the context form @full', () => {
+describe('the context form', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   let server: NatsServer;

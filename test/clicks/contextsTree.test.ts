@@ -35,7 +35,7 @@ describe('Contexts view in the workbench', () => {
     return vscode;
   }
 
-  it('manages contexts through menus, buttons and the context form @full', async () => {
+  it('manages contexts through menus, buttons and the context form', async () => {
     const other = cleanUp(await startNatsServer({ version }), (each) => each.stop());
     const wrongUser = { url: server.url, user: 'shop', password: 'wrong' };
     const vscode = await openWorkbench({ damaged: '{ "url": ', 'wrong-user': wrongUser });
@@ -129,7 +129,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.waitForTreeRowRemoval('Contexts', /^clicked/);
   });
 
-  it("shows a stream's details and messages, then deletes a message, a consumer and the stream after typed confirmations @full", async () => {
+  it("shows a stream's details and messages, then deletes a message, a consumer and the stream after typed confirmations", async () => {
     await createStreamsOfEveryKind(server.url, shopUser);
     const vscode = await openWorkbench();
     const expectInEditor = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
@@ -211,7 +211,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.waitForTreeRowRemoval('Contexts', /^ORDERS0/);
   });
 
-  it('keeps the selection and tooltip during live updates of an account with 2,000 streams @full', async () => {
+  it('keeps the selection and tooltip during live updates of an account with 2,000 streams', async () => {
     await createManyStreams(server.url, 2_000, shopUser);
     const vscode = await openWorkbench();
     await vscode.expandTreeRow('Contexts', /^shop/);

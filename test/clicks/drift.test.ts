@@ -11,7 +11,7 @@ import { locatePageButton } from '../support/vscode/locatePageButton';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
-describe('configuration drift @full', () => {
+describe('configuration drift', () => {
   // Declared first, so that VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const folder = useTempDir();

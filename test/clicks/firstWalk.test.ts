@@ -25,7 +25,7 @@ describe('the steps of the README in a new profile', () => {
   const startServer = async () => cleanUp(await startNatsServer({ version }), (each) => each.stop());
   let vscode: VscodePage;
 
-  it('recover a lost server from a scheduled, encrypted backup in a bucket @full', async () => {
+  it('recover a lost server from a scheduled, encrypted backup in a bucket', async () => {
     const [original, location] = [await startServer(), await s3.newLocation()];
     await createSampleStreams(original.url);
     const expected = await readStreams(original.url);

@@ -8,7 +8,7 @@ import { natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams, deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
-describe('incremental backups in the workbench @full', () => {
+describe('incremental backups in the workbench', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

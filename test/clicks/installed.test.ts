@@ -10,7 +10,7 @@ import { openVscode } from '../support/vscode/servedVscode';
 import { retryInputUntil } from '../support/vscode/retryInputUntil';
 import { inputTimeoutMs } from '../support/vscode/vscodeWindow';
 
-describe('a new installation @full', () => {
+describe('a new installation', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

@@ -3,7 +3,7 @@ import { useTempDir } from '../support/disk/tempDir';
 import { acrossLeafNode } from '../support/servers/acrossLeafNode';
 import { openVscode } from '../support/vscode/servedVscode';
 
-describe('a stream behind a leaf node in the workbench @full', () => {
+describe('a stream behind a leaf node in the workbench', () => {
   const temp = useTempDir();
 
   it('asks before it shows the messages of a large stream', () =>

@@ -14,7 +14,7 @@ describe('Leftovers of failed restores in the workbench', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
-  it('can be deleted after typing their names, or replaced from a backup @full', async () => {
+  it('can be deleted after typing their names, or replaced from a backup', async () => {
     const cluster = cleanUp(await startCluster({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     const restoring = cleanUp(await connect({ servers: cluster.url }), (nc) => nc.close());
     await createInterruptedRestores(cluster.url, restoring, temp('workspace', 'jetstream-backups'));

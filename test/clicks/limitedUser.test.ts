@@ -19,7 +19,7 @@ const users = [
 ];
 const config = `${mqttConfig}\nauthorization { users: ${JSON.stringify(users, null, 2)} }\nno_auth_user: admin`;
 
-describe('a user who may not list streams, in the workbench @full', () => {
+describe('a user who may not list streams, in the workbench', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 

@@ -7,7 +7,7 @@ import { retryInputUntil } from '../support/vscode/retryInputUntil';
 import type { VscodePage } from '../support/vscode/vscodePage';
 import { dayMs, writeSet } from '../unit/catalog/catalogSets';
 
-describe('the prune and status tasks @full', () => {
+describe('the prune and status tasks', () => {
   // Declared first, so that VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const folder = useTempDir();

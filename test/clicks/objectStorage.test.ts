@@ -21,7 +21,7 @@ async function answer(vscode: VscodePage, prompt: RegExp, text: string): Promise
   await vscode.typeInput(text);
 }
 
-describe('an encrypted backup in a bucket @full', () => {
+describe('an encrypted backup in a bucket', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const s3 = useS3Server();
@@ -94,7 +94,7 @@ describe('an encrypted backup in a bucket @full', () => {
   });
 });
 
-describe('a new location with a slow listing @full', () => {
+describe('a new location with a slow listing', () => {
   const cleanUp = useCleanUp();
   const s3 = useS3Server();
   const temp = useTempDir();

@@ -9,7 +9,7 @@ import { natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams, deleteStream } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
-describe('a packed backup in the Explorer @full', () => {
+describe('a packed backup in the Explorer', () => {
   // Declared first, so that VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

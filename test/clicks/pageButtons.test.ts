@@ -11,7 +11,7 @@ import { locatePageButton } from '../support/vscode/locatePageButton';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
-describe('the buttons and colors of text pages @full', () => {
+describe('the buttons and colors of text pages', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   let server: NatsServer;

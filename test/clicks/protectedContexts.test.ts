@@ -10,7 +10,7 @@ import { openWithContexts } from '../support/vscode/openWithContexts';
 import { retryInputUntil } from '../support/vscode/retryInputUntil';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
-describe('protected and read-only contexts @full', () => {
+describe('protected and read-only contexts', () => {
   // Declared first, so that VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const folder = useTempDir();

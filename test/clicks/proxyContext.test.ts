@@ -5,7 +5,7 @@ import { useRoutes, webSocketConfig, webSocketPortOf } from '../support/servers/
 import { createSampleStreams } from '../support/streams/sampleStreams';
 import { openVscode } from '../support/vscode/servedVscode';
 
-describe('a context with a proxy in the workbench @full', () => {
+describe('a context with a proxy in the workbench', () => {
   const routes = useRoutes();
 
   it('backs up over wss:// through a SOCKS proxy, with the authority from SSL_CERT_FILE', async () => {

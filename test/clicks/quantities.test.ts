@@ -18,7 +18,7 @@ const stream = `{
 `;
 const consumer = '{\n  "durable_name": "NEW",\n  "backoff": [1000000000, 30000000000],\n  "max_bytes": "1MB"\n}\n';
 
-describe('durations and sizes in the editor @full', () => {
+describe('durations and sizes in the editor', () => {
   // Declared first, so that VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const folder = useTempDir();

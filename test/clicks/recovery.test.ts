@@ -50,7 +50,7 @@ describe('Recovery view in the workbench', () => {
     return vscode;
   }
 
-  it('simulates a server loss, then guides the user through a restore after the server stops @full', async () => {
+  it('simulates a server loss, then guides the user through a restore after the server stops', async () => {
     await withClient(cluster.url, (_, jsm) =>
       jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 }),
     );
@@ -128,7 +128,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.screenshot('recovery-report');
   });
 
-  it('promotes the mirror of a lost stream step by step @full', async () => {
+  it('promotes the mirror of a lost stream step by step', async () => {
     await createStreamOnN3('COPIED');
     await withClient(cluster.url, async (_, jsm) => {
       const placement = { cluster: cluster.name, tags: ['n1'] };

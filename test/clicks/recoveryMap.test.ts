@@ -18,7 +18,7 @@ const version = natsServerVersions.at(-1) ?? '';
 /** Names that a page or a Markdown preview would render as elements if it did not escape them. */
 const [markupStream, markupServer] = ['<img_src=x&amp;onerror="alert(1)"|`A`', 'n3<b>*x*</b>'];
 
-describe('the Recovery map @full', () => {
+describe('the Recovery map', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

@@ -11,7 +11,7 @@ import { writeContextFiles } from '../support/vscode/contextFiles';
 import { HistoryPage } from '../support/vscode/historyPage';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
-describe('the backup history of a bucket @full', () => {
+describe('the backup history of a bucket', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const s3 = useS3Server();

@@ -12,7 +12,7 @@ describe('Removing a lost server in the workbench', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
-  it('removes the server from a replicated stream, then from the cluster after the data loss is confirmed @full', async () => {
+  it('removes the server from a replicated stream, then from the cluster after the data loss is confirmed', async () => {
     const cluster = cleanUp(await AccountCluster.start(natsServerVersions.at(-1) ?? ''), (each) => each.stop());
     await cluster.createStream('PAIR', ['n3', 'another']);
     await cluster.createStream('SAVED', ['n3']);

@@ -41,7 +41,7 @@ describe('Stream resets and pruning in the workbench', () => {
     };
   }
 
-  it('marks a stream as reset until the user restores it or accepts the reset @full', async () => {
+  it('marks a stream as reset until the user restores it or accepts the reset', async () => {
     const { url, create: recreateStream, open: openWorkbench, backUp } = await startScenario();
     await recreateStream('ORDERS', 500);
     await recreateStream('EVENTS', 20);
@@ -84,7 +84,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.screenshot('reset-repaired');
   });
 
-  it('still treats a set as damaged after a reload, and keeps damaged, configuration-only and future-dated sets when it prunes a symlinked folder @full', async () => {
+  it('still treats a set as damaged after a reload, and keeps damaged, configuration-only and future-dated sets when it prunes a symlinked folder', async () => {
     const { create: recreateStream, open: openWorkbench, backUp } = await startScenario();
     mkdirSync(temp('disk'));
     mkdirSync(backupFolder(), { recursive: true });

@@ -9,7 +9,7 @@ import { readStream } from '../support/streams/sampleStreams';
 import { createTwoDaysOfBackups } from '../support/streams/twoDaysOfBackups';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
-describe('drag and drop in the Contexts view @full', () => {
+describe('drag and drop in the Contexts view', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

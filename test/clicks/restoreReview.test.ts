@@ -10,7 +10,7 @@ import { createSampleStreams, deleteStream, readStream, withClient } from '../su
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodeOptions } from '../support/vscode/servedVscode';
 
-describe('the restore review screen @full', () => {
+describe('the restore review screen', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

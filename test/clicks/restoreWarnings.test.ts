@@ -14,7 +14,7 @@ describe('Warnings before a restore in the workbench', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
-  it('offer to keep the push consumer of a renamed copy active, and prompt twice before deleting a stream that may not be lost @full', async () => {
+  it('offer to keep the push consumer of a renamed copy active, and prompt twice before deleting a stream that may not be lost', async () => {
     const version = natsServerVersions.at(-1) ?? '';
     const cluster = await startCluster({ version, name: 'east', config: (server) => `server_tags: [${server}]` });
     const { url } = cleanUp(cluster, (each) => each.stop());

@@ -10,7 +10,7 @@ import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 import { buildManifestContent, startSampleSet, writeStreamData } from '../unit/backupSet/sampleSet';
 
-describe('Restricted Mode @full', () => {
+describe('Restricted Mode', () => {
   // Declared first, so that VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const folder = useTempDir();

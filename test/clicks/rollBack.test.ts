@@ -8,7 +8,7 @@ import { createOrdersWithGarbage } from '../support/streams/ordersWithGarbage';
 import { readStream } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
-describe('Roll Back Stream by clicks @full', () => {
+describe('Roll Back Stream by clicks', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

@@ -5,7 +5,7 @@ import { natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
-describe('a failed scheduled backup @full', () => {
+describe('a failed scheduled backup', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

@@ -8,7 +8,7 @@ import { deleteStream } from '../support/streams/sampleStreams';
 import { createTwoDaysOfBackups } from '../support/streams/twoDaysOfBackups';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
-describe('row selection in the workbench @full', () => {
+describe('row selection in the workbench', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

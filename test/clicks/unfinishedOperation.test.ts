@@ -15,7 +15,7 @@ describe('Replace operations whose process was killed', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
-  it('are reported in the next window, where they can be rolled back or finished @full', async () => {
+  it('are reported in the next window, where they can be rolled back or finished', async () => {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     const relay = cleanUp(await startRelay({ target: new URL(url).host }), (each) => each.cut());
     const publish = (subject: string, body: string) => withClient(url, (nc) => nc.jetstream().publish(subject, body));

@@ -82,7 +82,7 @@ describe('automation', () => {
       assert.equal(await runTaskForExitCode('verify'), 0);
     });
 
-    it('runs a drill with the server in the user settings @full', async () => {
+    it('runs a drill with the server in the user settings', async () => {
       const settings = workspace.getConfiguration('jetstream');
       const path = natsServerPath(server.version);
       await assert.rejects(async () => settings.update('drillServerPath', path, ConfigurationTarget.Workspace), /User/);

@@ -229,7 +229,7 @@ describe('the rows of the Backups view', () => {
     await eventually(async () => assert.doesNotMatch((await readLabels()).join(), /damaged/));
   });
 
-  it('show a set whose manifest exceeds a limit as not verified @full', async () => {
+  it('show a set whose manifest exceeds a limit as not verified', async () => {
     const manifest = join(await createOrdersSet(), 'manifest.json');
     writeFileSync(manifest, `{"extra":"${'x'.repeat(5_000_000)}",${readFileSync(manifest, 'utf8').slice(1)}`);
     await eventually(async () => {

@@ -38,7 +38,7 @@ describe('the bucket commands with options', () => {
     assert.equal((await run('getEntry', { source: savedIn, ...keys, name: 'mode' })).text, 'bad');
   });
 
-  it('list, compare and trace keys on the server and in backups @full', async () => {
+  it('list, compare and trace keys on the server and in backups', async () => {
     await cli().putKeys({ a: '1', b: '1', c: '1' });
     const source = await backUp();
     await cli().putKeys({ a: '2', d: '1' });
@@ -66,7 +66,7 @@ describe('the bucket commands with options', () => {
     );
   });
 
-  it('return a binary object without text, and replace a file only on request @full', async () => {
+  it('return a binary object without text, and replace a file only on request', async () => {
     const content = randomBytes(300_000);
     await cli().putObject('logo', content);
     const entry = { source: await backUp(), ...objects, name: 'logo' };
@@ -81,7 +81,7 @@ describe('the bucket commands with options', () => {
     assert.ok(readFileSync(target).equals(content));
   });
 
-  it('name the option that is invalid @full', async () => {
+  it('name the option that is invalid', async () => {
     const pair = { context, source: temp(), ...keys };
     const calls: [ApiCommandName, object, string][] = [
       ['listEntries', { context, stream: 'config' }, 'stream'],

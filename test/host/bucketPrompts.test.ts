@@ -15,7 +15,7 @@ const rowOf = (entry: EntryTarget) => ({ entries: [entry] });
 const activeDocument = () => window.activeTextEditor?.document ?? assert.fail('no text editor is active');
 const expectText = (text: RegExp) => eventually(() => assert.match(activeDocument().getText(), text));
 
-describe('the prompts and documents of keys and objects @full', () => {
+describe('the prompts and documents of keys and objects', () => {
   const prompts = useScriptedPrompts();
   const { url, cli, backUp } = useBucketServer(context);
   const setContexts = (setting: string, value?: string[]) =>

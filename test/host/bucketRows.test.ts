@@ -25,7 +25,7 @@ async function readRows(tree: RowTree, ...path: RegExp[]): Promise<string[]> {
   return (await readRowTexts(tree, ...path)).map((text) => text.replace(/ · \d{4}-[\d-]+ [\d:]+/, ''));
 }
 
-describe('the rows of buckets @full', () => {
+describe('the rows of buckets', () => {
   let disposables: Disposables;
   afterEach(() => disposables.dispose());
   const { url, cli, backUp } = useBucketServer(context);

@@ -59,7 +59,7 @@ describe('Contexts tree rows of a cluster', () => {
     assert.deepEqual(await tree.rows(), [`${context} | ${cluster.url}`]);
   });
 
-  it('show the replica warning instead of the drift decoration if a stream has both @full', async () => {
+  it('show the replica warning instead of the drift decoration if a stream has both', async () => {
     const leader = await createReplicatedStreams();
     const expectDecoration = (kind: RegExp, ...path: string[]) =>
       eventually(async () => assert.match(await tree.readDecoration(context, ...path), kind));
@@ -82,7 +82,7 @@ describe('Contexts tree rows of a cluster', () => {
     });
   });
 
-  it('explain the leftovers of a failed restore @full', async () => {
+  it('explain the leftovers of a failed restore', async () => {
     const restoring = cleanUp(await connect({ servers: cluster.url }), (nc) => nc.close());
     await createInterruptedRestores(cluster.url, restoring, temp('backups'));
     const expectNote = (stream: string, note: RegExp) =>

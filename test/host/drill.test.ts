@@ -14,7 +14,7 @@ import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const context = 'drill-host';
 
-describe('a drill in VS Code @full', () => {
+describe('a drill in VS Code', () => {
   const sample = useSampleContext(context);
   const cleanUp = useCleanUp();
   const prompts = useScriptedPrompts();

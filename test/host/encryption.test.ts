@@ -67,7 +67,7 @@ describe('encryption in VS Code', () => {
     assert.ok(await isDecrypted(source));
   });
 
-  it('reports in the notification whether a backup is encrypted @full', async () => {
+  it('reports in the notification whether a backup is encrypted', async () => {
     const expectNotification = async (command: 'backupAccount' | 'backupAccountConfiguration', text: RegExp) => {
       const running = prompts.run(command, { context });
       await prompts.notification(text);
@@ -79,7 +79,7 @@ describe('encryption in VS Code', () => {
     await expectNotification('backupAccountConfiguration', /^Saved the configuration (?!.*is encrypted)/);
   });
 
-  describe('with several keys @full', () => {
+  describe('with several keys', () => {
     it('keeps the older private key until the user forgets it', async () => {
       const keys = [await generateKey(workerFile), await generateKey(workerFile)];
       const sets: string[] = [];
@@ -119,7 +119,7 @@ describe('encryption in VS Code', () => {
     });
   });
 
-  describe('without a usable key @full', () => {
+  describe('without a usable key', () => {
     it('fails a backup instead of writing plaintext if a recipient is invalid', async () => {
       const { recipient } = await generateKey(workerFile);
       for (const value of [[recipient.slice(0, -1)], [recipient, 7], [''], recipient]) {

@@ -83,7 +83,7 @@ describe('the Backups view with many streams or sets', () => {
     assert.match(String(problem?.item().description), /SHA-256 differs/);
   });
 
-  it('lists 1,000 backup sets without reading any archive @full', async () => {
+  it('lists 1,000 backup sets without reading any archive', async () => {
     const paths = Array.from({ length: 1000 }, (_, index) => temp('location', 'local', `set-${index}`));
     for (const path of paths) await writeUnflushedSet(path, ['ORDERS']);
     // Add an unexpected file to each set. The background check reports these files, which shows that it has checked

@@ -18,7 +18,7 @@ const version = natsServerVersions.at(-1) ?? '';
 const contextFolder = () => join(process.env['XDG_CONFIG_HOME'] ?? '', 'nats', 'context');
 const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
 
-describe('live updates of the Contexts tree @full', () => {
+describe('live updates of the Contexts tree', () => {
   const disposables = new Disposables();
   let server: NatsServer;
   /**

@@ -17,7 +17,7 @@ import { natsServerVersions } from '../support/servers/tools';
 const version = natsServerVersions.at(-1) ?? '';
 const context = 'live-host';
 
-describe('a live document @full', () => {
+describe('a live document', () => {
   let server: NatsServer;
   let folder: string;
   before(async () => {

@@ -14,7 +14,7 @@ import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const context = 'paths';
 
-describe('paths with ~ or variables @full', () => {
+describe('paths with ~ or variables', () => {
   const temp = useTempDir();
   const prompts = useScriptedPrompts();
   const root = workspace.workspaceFolders?.[0]?.uri.fsPath ?? '';

@@ -72,7 +72,7 @@ describe('the buttons of a plan', () => {
     await waitForDiff(plan);
   });
 
-  it('still apply the plan after one of its two editors is closed @full', async () => {
+  it('still apply the plan after one of its two editors is closed', async () => {
     sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
     const plan = await openPlanOfOrders();
     await waitForDiff(plan);

@@ -20,7 +20,7 @@ describe('the document of an applied plan', () => {
     return plan as ConfigurationPlan;
   };
 
-  it('is not evicted while it is open, even if more plans are opened than the cache holds @full', async () => {
+  it('is not evicted while it is open, even if more plans are opened than the cache holds', async () => {
     const { page } = await pages.open(planFrom('/first'));
     pages.markApplied(page, { applied: [], failed: [], plan: [], problems: [] } satisfies RestoreConfigurationResult);
     for (let number = 0; number < 3; number += 1) {

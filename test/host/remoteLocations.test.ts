@@ -68,7 +68,7 @@ describe('a remote backup location', () => {
     assert.deepEqual(await Promise.all([first, second, newest].map(hasManifest)), [false, false, true]);
   });
 
-  describe('in the settings @full', () => {
+  describe('in the settings', () => {
     it('is saved only after a passed test, without its access keys', async () => {
       const command = prompts.run('addBackupLocation');
       await prompts.typeInvalid(/Address of the bucket/, 'https://bucket', /must start with s3:\/\//);
@@ -177,7 +177,7 @@ describe('a remote backup location', () => {
     });
   });
 
-  describe('with backups @full', () => {
+  describe('with backups', () => {
     beforeEach(() => addLocation(prompts, url, s3));
 
     it('is offered as the destination of a backup and as the source of a restore', async () => {
@@ -270,7 +270,7 @@ describe('a remote backup location', () => {
     });
   });
 
-  it('is reported by Recovery and the restore picker if it is unreachable, next to the local backups @full', async () => {
+  it('is reported by Recovery and the restore picker if it is unreachable, next to the local backups', async () => {
     const { relay, endpoint } = await startBucketRelay();
     await addLocation(prompts, url, { endpoint, credentials: s3.credentials });
     const [local, remote] = [await backUp(), await backUp(url)];

@@ -13,7 +13,7 @@ import { useSampleContext } from '../support/vscode/sampleContext';
 
 const context = 'remote-rows';
 
-describe('the rows of a remote location @full', () => {
+describe('the rows of a remote location', () => {
   const s3 = useS3Server();
   const sample = useSampleContext(context);
   const temp = useTempDir();

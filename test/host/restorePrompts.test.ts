@@ -83,7 +83,7 @@ describe('the prompts of a restore', () => {
     assert.deepEqual(await readStream(origin, 'CACHE'), backedUp);
   });
 
-  it('replace nothing if the screen is closed while the name is typed @full', async () => {
+  it('replace nothing if the screen is closed while the name is typed', async () => {
     const { created } = await streamInfo(origin, 'CACHE');
     const { command, review } = await openReview('origin', streamRow(older, 'CACHE'));
     review.choose('CACHE', 'Replace');
@@ -105,7 +105,7 @@ describe('the prompts of a restore', () => {
     assert.deepEqual(await readStream(origin, 'BEFORE'), await readStream(origin, 'CACHE'));
   });
 
-  it('restore a bucket under a new name that a client can open @full', async () => {
+  it('restore a bucket under a new name that a client can open', async () => {
     await withClient(origin, async (nc) => (await nc.jetstream().views.kv('FLAGS')).put('color', 'blue'));
     const saved = await commands.executeCommand<{ directory: string }>('jetstream.backupStream', {
       context: 'origin',
@@ -160,7 +160,7 @@ describe('the prompts of a restore', () => {
     assert.equal((await streamInfo(spare, 'CACHE')).config.max_msgs, 1000);
   });
 
-  it('restore one stream up to a sequence, and another one completely @full', async () => {
+  it('restore one stream up to a sequence, and another one completely', async () => {
     const { command, review } = await openReview('spare', streamRow(newer, 'CACHE'), streamRow(newer, 'KV_CONF'));
     await review.settled();
     review.edit('CACHE', 'until', '3');

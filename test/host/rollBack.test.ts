@@ -42,7 +42,7 @@ describe('Roll Back Stream', () => {
     assert.deepEqual(await readSequences(), [1, 5, 7, 9]);
   });
 
-  it('changes nothing if an option is invalid or more messages would be dropped than allowed @full', async () => {
+  it('changes nothing if an option is invalid or more messages would be dropped than allowed', async () => {
     const options = { context, stream, until: '10', confirm: stream };
     for (const [option, value] of [
       ['until', undefined],
@@ -60,7 +60,7 @@ describe('Roll Back Stream', () => {
     assert.equal((await readSequences()).length, 14);
   });
 
-  it('starts from a message, and prompts again if another message arrives after the plan @full', async () => {
+  it('starts from a message, and prompts again if another message arrives after the plan', async () => {
     await run('showMessages', { context, stream });
     await pressPageButton('Roll Back…');
     await prompts.pick('11');
@@ -75,7 +75,7 @@ describe('Roll Back Stream', () => {
     await eventually(() => assert.equal(window.activeTextEditor?.document.getText().match(/^\d+/m)?.[0], '10'));
   });
 
-  it('offers to restore keys instead of rolling back a bucket @full', async () => {
+  it('offers to restore keys instead of rolling back a bucket', async () => {
     await withClient(server.url, (nc) => nc.jetstream().views.kv('settings'));
     await run('backupStream', { context, streams: 'KV_settings' });
     await prompts.run('rollBackStream', { context, stream: 'KV_settings' });

@@ -32,7 +32,7 @@ const liveStreamCount = 2500;
 const restoredStreamCount = 600;
 const allStreamNames = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}`);
 
-describe('the extension host thread @full', () => {
+describe('the extension host thread', () => {
   let folder: string;
   let server: NatsServer;
   const owned = new Disposables();

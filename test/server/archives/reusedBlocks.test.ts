@@ -20,7 +20,7 @@ async function createLargeStream(url: string): Promise<void> {
 for (const origin of natsServerVersions.filter((version) => !hasArchiveV2(version))) {
   for (const keys of [[], [testKey]]) {
     const kind = keys.length > 0 ? 'an encrypted' : 'a';
-    describe(`${kind} backup with several full blocks from nats-server ${origin} @full`, () => {
+    describe(`${kind} backup with several full blocks from nats-server ${origin}`, () => {
       const temp = useSuiteTempDir();
       useKeys(keys, keys);
 

@@ -124,31 +124,31 @@ for (const origin of natsServerVersions) {
       }
 
       if (hasArchiveV2(origin) && !hasArchiveV2(version)) {
-        it(`restores every message to nats-server ${version} @full`, () => assertRestores(undefined, () => true));
+        it(`restores every message to nats-server ${version}`, () => assertRestores(undefined, () => true));
       }
 
-      it(`restores the messages of selected subjects to nats-server ${version} @full`, async () => {
+      it(`restores the messages of selected subjects to nats-server ${version}`, async () => {
         await assertRestores({ subjects }, matchesSubjects);
       });
 
       // The remaining cases depend on the server that loads the copy, and hardly on the one that wrote the original.
       if (origin !== natsServerVersions.at(-1)) continue;
 
-      it(`restores the messages up to a sequence to nats-server ${version} @full`, async () => {
+      it(`restores the messages up to a sequence to nats-server ${version}`, async () => {
         await assertRestores({ until: { seq: 30n } }, ({ seq }) => seq <= 30);
       });
 
-      it(`restores the messages up to a time to nats-server ${version} @full`, async () => {
+      it(`restores the messages up to a time to nats-server ${version}`, async () => {
         const time = original.get('EVENTS')?.messages.get(20)?.time ?? '';
         const last = parseTimeToNanoseconds(time);
         await assertRestores({ until: { time } }, (message) => parseTimeToNanoseconds(message.time) <= last);
       });
 
-      it(`keeps the last sequence on nats-server ${version} if every message is dropped @full`, async () => {
+      it(`keeps the last sequence on nats-server ${version} if every message is dropped`, async () => {
         await assertRestores({ subjects: ['none'] }, () => false);
       });
 
-      it(`restores selected subjects to three replicas on nats-server ${version} @full`, async () => {
+      it(`restores selected subjects to three replicas on nats-server ${version}`, async () => {
         const cluster = await startCluster({ version });
         try {
           await restore(cluster.url, { subjects }, 3);

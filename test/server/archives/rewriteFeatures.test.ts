@@ -25,7 +25,7 @@ import { waitTimeoutMs } from '../../support/waitTimeout';
 const newestVersion = natsServerVersions.at(-1) ?? '';
 
 for (const version of natsServerVersions) {
-  describe(`a rewritten archive on nats-server ${version} @full`, () => {
+  describe(`a rewritten archive on nats-server ${version}`, () => {
     const temp = useTempDir();
 
     /** Fills a new server with `create`, and returns the folder of its backup. */

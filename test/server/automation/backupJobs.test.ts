@@ -39,7 +39,7 @@ describe('backup jobs of the command-line tool', () => {
     await run(1, 'backup', '--server', relay.url, ...args);
   }
 
-  it("report a stream as missing once, and only after its own job's backup @full", async () => {
+  it("report a stream as missing once, and only after its own job's backup", async () => {
     const first = await backUp('--stream', 'EU_*');
     assert.deepEqual(
       first.streams.map(({ name }) => name),
@@ -54,7 +54,7 @@ describe('backup jobs of the command-line tool', () => {
     assert.match((await run(0, 'status')).out, /^EU_USERS: The stream no longer exists.*\n.*good \(2 streams,/);
   });
 
-  it("do not let one job's success hide another job's failure @full", async () => {
+  it("do not let one job's success hide another job's failure", async () => {
     await backUp('--stream', 'EU_*');
     await failBackup('--stream', 'US_*');
     await backUp('--stream', 'EU_*');
@@ -65,7 +65,7 @@ describe('backup jobs of the command-line tool', () => {
     await run(0, 'status');
   });
 
-  it('clear a failed account backup once other jobs have covered every name @full', async () => {
+  it('clear a failed account backup once other jobs have covered every name', async () => {
     await backUp();
     await failBackup();
     await backUp('--stream', 'EU_*');
@@ -75,7 +75,7 @@ describe('backup jobs of the command-line tool', () => {
     await run(0, 'status');
   });
 
-  it('name a stream that does not exist, and a selection that matches nothing @full', async () => {
+  it('name a stream that does not exist, and a selection that matches nothing', async () => {
     const { out, log } = await run(3, 'backup', '--stream', 'US_*', '--stream', 'NOPE', '--stream', 'X*');
     assert.match(out, /^NOPE: the stream does not exist\. Check its name/);
     assert.match(log, /--stream X\* selects no stream/);
@@ -83,7 +83,7 @@ describe('backup jobs of the command-line tool', () => {
     assert.match((await run(1, 'backup', '--stream', 'X*')).out, /^No stream matches/);
   });
 
-  it('treat the loss of all streams of a job as a reset, which prune respects until it is accepted @full', async () => {
+  it('treat the loss of all streams of a job as a reset, which prune respects until it is accepted', async () => {
     const { directory } = await backUp('--stream', 'US_*');
     await backUp('--stream', 'EU_*');
     await deleteStream(server.url, 'US_ORDERS');
@@ -101,7 +101,7 @@ describe('backup jobs of the command-line tool', () => {
     assert.ok(!existsSync(directory));
   });
 
-  it("are pruned only with approval, and each keeps its streams' last backup @full", async () => {
+  it("are pruned only with approval, and each keeps its streams' last backup", async () => {
     const us = await backUp('--stream', 'US_*');
     const [old, recent] = [await backUp('--stream', 'EU_*'), await backUp('--stream', 'EU_*')];
     const plan = new RegExp(`^delete  ${basename(old.directory)} `, 'm');
@@ -120,7 +120,7 @@ describe('backup jobs of the command-line tool', () => {
     );
   });
 
-  it('are reported as damaged if the newest set lacks an archive or its manifest @full', async () => {
+  it('are reported as damaged if the newest set lacks an archive or its manifest', async () => {
     await backUp();
     const { directory } = await backUp('--window-size', '256KiB', '--check');
     const streamFolder = join(directory, 'data', 'EU_USERS');
@@ -136,7 +136,7 @@ describe('backup jobs of the command-line tool', () => {
     await run(0, 'status');
   });
 
-  it('have sets that can be copied to another location @full', async () => {
+  it('have sets that can be copied to another location', async () => {
     const { directory } = await backUp('--stream', 'EU_*');
     const copy = await runForResult<CopyBackupResult>(0, 'copy', directory, 'offsite');
     assert.equal(basename(copy.directory), basename(directory));
@@ -144,7 +144,7 @@ describe('backup jobs of the command-line tool', () => {
     assert.match((await run(1, 'copy', 'backups/prod', 'offsite')).log, /is not a backup set.*\[notABackup\]/);
   });
 
-  describe('with --metrics-file @full', () => {
+  describe('with --metrics-file', () => {
     const readGauge = (name: string, file = 'job.prom') =>
       Number(new RegExp(`^jetstream_backup_${name}\\S*.*} (\\S+)$`, 'm').exec(readFileSync(folder(file), 'utf8'))?.[1]);
 

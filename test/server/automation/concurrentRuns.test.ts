@@ -9,7 +9,7 @@ import { startRelay } from '../../support/servers/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams } from '../../support/streams/sampleStreams';
 
-describe('unattended runs into one location @full', () => {
+describe('unattended runs into one location', () => {
   const folder = useTempDir();
   let server: NatsServer;
   const { start, run, runForResult } = useLocationTool(folder, () => server.url);

@@ -44,7 +44,7 @@ describe('the export, apply and assess commands', () => {
     assert.ok(result.saved?.startsWith(folder('jetstream-backups', 'prod', 'undo')));
   });
 
-  it('exports the streams that the patterns select, and creates them on another server @full', async () => {
+  it('exports the streams that the patterns select, and creates them on another server', async () => {
     await run(0, 'export', 'git', '--exclude', 'TMP_*');
     assert.deepEqual(
       readdirSync(folder('git')).filter((name) => name.endsWith('.json')),
@@ -64,14 +64,14 @@ describe('the export, apply and assess commands', () => {
     });
   });
 
-  it('does not succeed if a file cannot be read or the default source is missing @full', async () => {
+  it('does not succeed if a file cannot be read or the default source is missing', async () => {
     assert.match((await run(1, 'apply')).log, /default source .* Run export/);
     await run(0, 'export', 'git');
     writeFileSync(folder('git', 'stream_BROKEN.json'), '{');
     assert.match((await run(3, 'apply', 'git', '--yes')).out, /stream_BROKEN\.json/);
   });
 
-  it('reports a single copy, and a stream that lost its messages @full', async () => {
+  it('reports a single copy, and a stream that lost its messages', async () => {
     assert.match((await run(0, 'assess')).out, /ORDERS +healthy \(single copy\)[^]*Back up ORDERS/);
     await run(0, 'backup');
     await withClient(server.url, async (_, jsm) => {
@@ -83,7 +83,7 @@ describe('the export, apply and assess commands', () => {
   });
 });
 
-describe('the connection of the command-line tool @full', () => {
+describe('the connection of the command-line tool', () => {
   const { folder, env, run } = useTool();
   let server: NatsServer;
   before(async () => {

@@ -12,7 +12,7 @@ import { createOperatorSetup } from '../../support/servers/operator';
 import { connectTestClient } from '../../support/servers/testClient';
 import { natsServerVersions, repositoryRoot } from '../../support/servers/tools';
 
-describe('the deployment examples @full', () => {
+describe('the deployment examples', () => {
   const folder = useTempDir();
   const cleanUp = useCleanUp();
   const operator = createOperatorSetup();

@@ -77,7 +77,7 @@ describe('the installed command-line tool', () => {
     await assertBacksUpAndRestores();
   });
 
-  it('backs up and restores after an install from a git URL @full', async function () {
+  it('backs up and restores after an install from a git URL', async function () {
     this.timeout(10 * 60_000);
     await install('--prefer-offline', `git+${pathToFileURL(await createRepository()).href}`);
     await assertBacksUpAndRestores();

@@ -11,7 +11,7 @@ import { natsServerPath, natsServerVersions, repositoryRoot } from '../../suppor
 import { createSampleStreams, readStream, withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
-describe('the manual of the command-line tool @full', () => {
+describe('the manual of the command-line tool', () => {
   const folder = useTempDir();
   const cleanUp = useCleanUp();
   const startServer = async () =>

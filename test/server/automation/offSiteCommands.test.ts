@@ -43,7 +43,7 @@ describe('the command-line tool with an encrypted location in a bucket', () => {
     assert.ok(!existsSync(folder('s3:')) && !existsSync(folder('jetstream-backups')));
   });
 
-  it('needs a local folder for a safety backup, and encrypts it to the private key @full', async () => {
+  it('needs a local folder for a safety backup, and encrypts it to the private key', async () => {
     await backUp();
     const replace = ['restore', ...where, '--identity', 'key.txt', '--existing', 'replace', '--confirm', 'ORDERS'];
     assert.match((await runWithJson(2, ...replace, '--yes')).summary, /--safety-directory/);
@@ -55,7 +55,7 @@ describe('the command-line tool with an encrypted location in a bucket', () => {
     );
   });
 
-  it('records an unreadable recipients file as a failed run, and writes no set @full', async () => {
+  it('records an unreadable recipients file as a failed run, and writes no set', async () => {
     await backUp();
     await run(
       1,
@@ -73,14 +73,14 @@ describe('the command-line tool with an encrypted location in a bucket', () => {
     assert.match((await run(0, 'list', ...where)).out, /^1 backup set/m);
   });
 
-  it('warns once if a backup is no longer encrypted @full', async () => {
+  it('warns once if a backup is no longer encrypted', async () => {
     await backUp();
     const backUpPlain = async () => (await run(0, 'backup', ...where, '--stream', 'ORDERS', '--quiet')).out;
     assert.match(await backUpPlain(), /not encrypted, although the previous one is/);
     assert.doesNotMatch(await backUpPlain(), /encrypted/);
   });
 
-  it('reports an unreadable copy that may hold streams without a later backup @full', async () => {
+  it('reports an unreadable copy that may hold streams without a later backup', async () => {
     const [, location = ''] = where;
     const { result } = await runWithJson<Required<BackupResult>>(0, 'backup', '--name', 'prod', '--stream', 'ORDERS');
     await run(0, 'copy', result.directory, location);
@@ -89,12 +89,12 @@ describe('the command-line tool with an encrypted location in a bucket', () => {
     await run(4, 'status', ...where);
   });
 
-  it("points to the parent of a context's prefix @full", async () => {
+  it("points to the parent of a context's prefix", async () => {
     const contextFolder = dirname(await backUp());
     assert.match((await runWithJson(1, 'list', '--name', 'prod', '--directory', contextFolder)).summary, /its parent/);
   });
 
-  it('keeps configuration files out of the bucket, and creates no folder named s3: @full', async () => {
+  it('keeps configuration files out of the bucket, and creates no folder named s3:', async () => {
     for (const command of ['export', 'drift', 'apply'])
       assert.match((await runWithJson(2, command, ...where)).summary, /not kept in object storage/);
     assert.ok(!existsSync(folder('s3:')));

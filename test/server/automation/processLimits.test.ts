@@ -64,7 +64,7 @@ describe('a process that runs out of resources', () => {
     assert.deepEqual(await readFailures(), []);
   });
 
-  it('does not report damage at any limit on open files @full', async () => {
+  it('does not report damage at any limit on open files', async () => {
     let output = '';
     for (let limit = 21; limit <= 32; limit++) {
       const run = await runCli(`-n ${limit}`, [], 'verify', set);
@@ -75,7 +75,7 @@ describe('a process that runs out of resources', () => {
     assert.deepEqual(await readFailures(), []);
   });
 
-  it('backs up and verifies under a limit on virtual memory @full', async () => {
+  it('backs up and verifies under a limit on virtual memory', async () => {
     for (const args of [['backup'], ['verify']]) {
       const { code, output } = await runCli('-v 8000000', [], ...args);
       assert.equal(code, 0, output);

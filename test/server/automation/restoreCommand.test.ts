@@ -56,7 +56,7 @@ describe('the restore command', () => {
     assert.equal(existsSync(folder('jetstream-backups')), false);
   });
 
-  it("restores each stream's latest good restore point into another server, origins first @full", async () => {
+  it("restores each stream's latest good restore point into another server, origins first", async () => {
     await createStream('DELETED', 'old');
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));
     await backUp();
@@ -81,7 +81,7 @@ describe('the restore command', () => {
     });
   });
 
-  it('has no default while a stream has backups from before and after a reset @full', async () => {
+  it('has no default while a stream has backups from before and after a reset', async () => {
     await publish('ORDERS', 'second');
     const before = await backUp();
     await deleteStream('ORDERS');
@@ -91,7 +91,7 @@ describe('the restore command', () => {
     assert.ok(log.includes(`Before the reset: ${before}`) && log.includes(`After it: ${after}`), log);
   });
 
-  it('does not succeed if a stream exists, has no messages in any backup, or nothing is found @full', async () => {
+  it('does not succeed if a stream exists, has no messages in any backup, or nothing is found', async () => {
     assert.match((await run(1, 'restore', '--yes')).log, /has no backups of prod/);
     await backUp('--stream', 'ORDERS');
     assert.match((await run(1, 'restore', '--yes')).out, /ORDERS already exists[^]*--existing/);
@@ -105,7 +105,7 @@ describe('the restore command', () => {
     );
   });
 
-  it('is incomplete if a set that it ignores or a mistyped pattern may stand for another stream @full', async () => {
+  it('is incomplete if a set that it ignores or a mistyped pattern may stand for another stream', async () => {
     await backUp('--stream', 'ORD*');
     const manifest = join(await backUp('--exclude', 'ORD*'), 'manifest.json');
     await deleteStream('ORDERS');
@@ -119,7 +119,7 @@ describe('the restore command', () => {
     );
   });
 
-  it('is incomplete if the backup of a stream failed @full', async () => {
+  it('is incomplete if the backup of a stream failed', async () => {
     const permissions = '{ publish: { deny: "$JS.API.STREAM.SNAPSHOT.PAY" } }';
     const config = `authorization { users: [{ user: app, password: app, permissions: ${permissions} }] }\nno_auth_user: app`;
     const set = await withNatsServer({ version, config }, async ({ url }) => {
@@ -130,7 +130,7 @@ describe('the restore command', () => {
     assert.match((await run(3, 'restore', '--yes')).out, /stream PAY (failed|was backed up)[^]*Restored 1 stream/);
   });
 
-  it('keeps its exit code if the reader of its output stops early @full', async () => {
+  it('keeps its exit code if the reader of its output stops early', async () => {
     await backUp();
     const { child, ended } = start('restore', '--existing', 'skip');
     child.stdout.destroy();
@@ -138,7 +138,7 @@ describe('the restore command', () => {
     assert.equal(child.exitCode, 0);
   });
 
-  it('exits with 4 and deletes nothing if the archive is damaged @full', async () => {
+  it('exits with 4 and deletes nothing if the archive is damaged', async () => {
     const set = await backUp();
     const data = join(set, 'data', 'ORDERS');
     truncateSync(join(data, readdirSync(data).find((file) => file.endsWith('.s2')) ?? ''), 10);
@@ -146,7 +146,7 @@ describe('the restore command', () => {
     assert.deepEqual(await readPayloads(server.url, 'ORDERS'), ['old']);
   });
 
-  it('restores a copy under a new name with changed fields @full', async () => {
+  it('restores a copy under a new name with changed fields', async () => {
     await backUp();
     writeFileSync(folder('fields.json'), '{"subjects": ["copy"]}');
     await run(2, 'restore', '--rename-to', 'COPY', '--yes');
@@ -154,7 +154,7 @@ describe('the restore command', () => {
     assert.deepEqual(await readPayloads(server.url, 'COPY'), ['old']);
   });
 
-  it('replaces a stream that started again empty from its mirror, with the command line that assess prints @full', async () => {
+  it('replaces a stream that started again empty from its mirror, with the command line that assess prints', async () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));
     await backUp();
     await publish('ORDERS', 'new');
@@ -168,7 +168,7 @@ describe('the restore command', () => {
     assert.doesNotMatch((await run(0, 'assess', '--name', 'other')).out, /--context other/);
   });
 
-  it('requires another safety directory if the safety backup cannot be written @full', async () => {
+  it('requires another safety directory if the safety backup cannot be written', async () => {
     await backUp();
     writeFileSync(folder('file'), '');
     const replace = [...replaceOrders, '--yes', '--confirm', 'ORDERS', '--safety-directory'];
@@ -177,7 +177,7 @@ describe('the restore command', () => {
     assert.ok(readdirSync(folder('safety', 'prod')).some((name) => /^\d{4}-/.test(name)));
   });
 
-  it('rolls back a replace that was killed after the deletion @full', async () => {
+  it('rolls back a replace that was killed after the deletion', async () => {
     await backUp();
     await publish('ORDERS', 'new');
     const relay = await startRelay({ target: new URL(server.url).host });
@@ -200,7 +200,7 @@ describe('the restore command', () => {
     await run(1, 'restore', '--resolve', 'roll-back', '--yes');
   });
 
-  it('prompts on a terminal, and replaces only after the name is typed @full', async function () {
+  it('prompts on a terminal, and replaces only after the name is typed', async function () {
     if (process.platform !== 'linux') this.skip();
     await backUp();
     await publish('ORDERS', 'new');

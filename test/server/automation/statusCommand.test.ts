@@ -11,7 +11,7 @@ import { startNatsServer, type NatsServer } from '../../support/servers/natsServ
 import { natsServerVersions, repositoryRoot } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
-describe('the commands that read a backup location @full', () => {
+describe('the commands that read a backup location', () => {
   const folder = useTempDir();
   let server: NatsServer;
   const { run, runForResult } = useLocationTool(folder, () => server.url);

@@ -14,7 +14,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const backupCount = Number(process.env['JETSTREAM_TEST_BUSY_BACKUPS'] ?? 3);
 
-eachServer('backups of a bucket that is written all the time @full', (server, version) => {
+eachServer('backups of a bucket that is written all the time', (server, version) => {
   const folder = useTempDir();
 
   /**

@@ -104,7 +104,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     await assertRestoresLiveStream(result, 'KV_B', 'engine');
   });
 
-  it('applies the history limit and does not restore the old values of a purged key @full', async () => {
+  it('applies the history limit and does not restore the old values of a purged key', async () => {
     const kv = await createBucket(nc, { history: 2 });
     const duringSnapshot = async () => {
       for (const value of ['2', '3', '4']) await overwriteHotKeys(kv, value);
@@ -115,7 +115,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     await assertRestoresLiveStream((await backUpWithPauses(request(), { duringSnapshot })).result);
   });
 
-  it('includes the overwritten keys of a bucket with memory storage @full', async () => {
+  it('includes the overwritten keys of a bucket with memory storage', async () => {
     const kv = await createBucket(nc, { storage: StorageType.Memory });
     const { result } = await backUpWithPauses(request(), { duringSnapshot: () => overwriteHotKeys(kv, 'new') });
     assert.equal(result.streams[0]?.messages, fillerCount + 5);
@@ -126,7 +126,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     });
   });
 
-  it('omits all messages that precede a rollup of the entire stream @full', async () => {
+  it('omits all messages that precede a rollup of the entire stream', async () => {
     await (await nc.jetstreamManager()).streams.add({ name: 'S', subjects: ['s.>'], allow_rollup_hdrs: true });
     for (let id = 0; id < fillerCount; id += 1) await nc.jetstream().publish(`s.${id}`, createFillerBody());
     const rollup = headers();
@@ -135,7 +135,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     await assertRestoresLiveStream((await backUpWithPauses(request(), { duringSnapshot })).result, 'S');
   });
 
-  it('keeps metadata and chunks consistent when objects are replaced, deleted and renamed @full', async () => {
+  it('keeps metadata and chunks consistent when objects are replaced, deleted and renamed', async () => {
     const store = await nc.jetstream().views.os('O');
     for (const name of ['early', 'renamed', 'deleted']) await store.putBlob({ name }, createFillerBody());
     await store.putBlob({ name: 'half read' }, randomBytes(fillerCount * 400_000));
@@ -151,7 +151,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     await assertRestoresLiveStream((await backUpWithPauses(request(), { duringSnapshot })).result, 'OBJ_O');
   });
 
-  it('treats missing messages as expired only if they are at the start of the stream and older than max_age @full', async () => {
+  it('treats missing messages as expired only if they are at the start of the stream and older than max_age', async () => {
     const kv = await nc.jetstream().views.kv('B', { ttl: 3_600_000 });
     for (let id = 0; id < fillerCount; id += 1) await kv.put(`key.${id}`, 'value');
     const { config, state } = await (await nc.jetstreamManager()).streams.info('KV_B');
@@ -172,7 +172,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     );
   });
 
-  it('is reported as complete and stays within max_msgs if jobs are consumed from a full work queue @full', async () => {
+  it('is reported as complete and stays within max_msgs if jobs are consumed from a full work queue', async () => {
     const jsm = await nc.jetstreamManager();
     const limits = { max_msgs: fillerCount, max_msgs_per_subject: 1, discard: DiscardPolicy.New };
     await jsm.streams.add({ name: 'S', subjects: ['s.*'], retention: RetentionPolicy.Workqueue, ...limits });
@@ -199,7 +199,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     assert.deepEqual([...(await readRestorePoints(result.directory)).keys()], []);
   });
 
-  it('adds no messages from a recreated stream with the same name @full', async () => {
+  it('adds no messages from a recreated stream with the same name', async () => {
     const kv = await createBucket(nc);
     const beforeTail = async () => {
       await kv.destroy();
@@ -212,7 +212,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     assertIncomplete(result, /recreated during the backup/);
   });
 
-  it('leaves no files if it is canceled while the tail of the stream is read @full', async () => {
+  it('leaves no files if it is canceled while the tail of the stream is read', async () => {
     const kv = await createBucket(nc);
     const abort = new AbortController();
     const actions = {
@@ -224,7 +224,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
   });
 });
 
-describe('a busy bucket behind a leaf node @full', () => {
+describe('a busy bucket behind a leaf node', () => {
   const folder = useTempDir();
 
   async function backUpThroughLeaf(options: Partial<KvOptions>): Promise<BackupResult> {
@@ -250,7 +250,7 @@ describe('a busy bucket behind a leaf node @full', () => {
   });
 });
 
-describe('a V1 snapshot during which objects are replaced @full', () => {
+describe('a V1 snapshot during which objects are replaced', () => {
   const folder = useTempDir();
 
   it('is incomplete on nats-server 2.9.10, which omits the replaced objects', async () => {

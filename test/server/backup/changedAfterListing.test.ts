@@ -8,14 +8,14 @@ import { readRestorePoints } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backUpWithPauses } from '../../support/engine/backUpWithPauses';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
 function readFolderFiles(folder: string): Record<string, string> {
   return Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
 }
 
-eachServerTiered('a stream that changes between the listing and its snapshot', (server) => {
+eachServer('a stream that changes between the listing and its snapshot', (server) => {
   const folder = useTempDir();
   const request = () => backupRequest(plainSettings(server().url), folder('backups'));
   const removeStream = () => withClient(server().url, (_, jsm) => jsm.streams.delete('S'));

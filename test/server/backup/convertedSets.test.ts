@@ -112,7 +112,7 @@ describe('a backup set that other software has touched', () => {
     assert.match((await listProblems(folder)).join(), /Backup\.JSON must be named backup\.json/);
   });
 
-  it('restores with an unreadable manifest, and reports that it was not checked against it @full', async () => {
+  it('restores with an unreadable manifest, and reports that it was not checked against it', async () => {
     writeFileSync(temp('set', 'manifest.json'), '{');
     const restored = await restoreOrders(temp('set'));
     assert.match(restored?.warnings?.join() ?? '', /could not be checked against its manifest/);

@@ -18,7 +18,7 @@ const modifyingCalls = [
   ...['open', 'writeFile', 'sync', 'mkdir', 'rename', 'rm', 'rmdir'],
 ];
 
-describe('a backup with a fault injected at one file system call @full', () => {
+describe('a backup with a fault injected at one file system call', () => {
   const folder = useTempDir();
   let server: NatsServer;
 

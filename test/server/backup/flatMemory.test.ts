@@ -24,7 +24,7 @@ const maxFrozenGrowthMiB = 24;
 const newestV1 = natsServerVersions.filter((version) => !hasArchiveV2(version)).at(-1);
 const newestV2 = natsServerVersions.filter(hasArchiveV2).at(-1);
 
-describe('memory usage of a transfer @full', () => {
+describe('memory usage of a transfer', () => {
   const temp = useSuiteTempDir();
 
   for (const [version, megabytes] of [

@@ -23,7 +23,7 @@ const newestVersionPerFormat = [
   natsServerVersions.filter(hasArchiveV2).at(-1),
 ].filter((version) => version !== undefined);
 
-describe('a backup to a frozen disk @full', () => {
+describe('a backup to a frozen disk', () => {
   const servers: NatsServer[] = [];
 
   before(async function () {

@@ -4,11 +4,11 @@ import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
 import { PlainClient } from '../../model/plainClient';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
-eachServerTiered('a consumer whose ack floor has passed a pending message', (server, version) => {
+eachServer('a consumer whose ack floor has passed a pending message', (server, version) => {
   const folder = useTempDir();
   before(function () {
     // On 2.9.10, a purge also clears the pending messages.
@@ -79,7 +79,7 @@ eachServerTiered('a consumer whose ack floor has passed a pending message', (ser
     assertIncomplete(result);
   });
 
-  it('keeps its unacknowledged messages if a V1 archive is rewritten @full', async function () {
+  it('keeps its unacknowledged messages if a V1 archive is rewritten', async function () {
     await createConsumer();
     if (hasArchiveV2(version)) this.skip();
     assert.equal(await restore(await backUp(), { filter: { subjects: ['s.*'] } }), 3);

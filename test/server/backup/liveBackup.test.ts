@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamConfig } from 'nats';
 import { createBigStream } from '../../support/streams/bigStream';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withNatsServer } from '../../support/servers/natsServer';
@@ -43,7 +43,7 @@ async function startPublisher(url: string, subject: string): Promise<Publisher> 
   };
 }
 
-eachServerTiered('the backup of a stream in use', (server, version) => {
+eachServer('the backup of a stream in use', (server, version) => {
   const folder = useTempDir();
 
   /**

@@ -24,7 +24,7 @@ const streamCountsByVersion = new Map([
   [natsServerVersions.at(-1), 320],
 ]);
 
-describe('many small streams in one account @full', () => {
+describe('many small streams in one account', () => {
   const folder = useTempDir();
 
   for (const [version, count] of streamCountsByVersion) {

@@ -12,7 +12,7 @@ import {
   runRestore,
   workerFile,
 } from '../../support/engine/engineRun';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import type { NatsServer } from '../../support/servers/natsServer';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -37,7 +37,7 @@ async function publishMalformedHeaders({ host, port, url }: NatsServer): Promise
   });
 }
 
-eachServerTiered('messages with malformed headers', (server) => {
+eachServer('messages with malformed headers', (server) => {
   const temp = useTempDir();
   const verify = async (source: string) =>
     (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, new AbortController().signal))).result;

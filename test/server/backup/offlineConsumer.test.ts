@@ -19,7 +19,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
 
-eachCluster('the backup of a stream with a consumer whose only server is down @full', (cluster, version) => {
+eachCluster('the backup of a stream with a consumer whose only server is down', (cluster, version) => {
   const folder = useSuiteTempDir();
   const settings = () => plainSettings(cluster().url);
   const backUp = async (stream: string, data: boolean) =>

@@ -38,7 +38,7 @@ const oldestVersion = natsServerVersions[0] ?? '';
  */
 const archivedStreams = ['EVENTS', 'ORDERS'];
 
-describe('old backups @full', () => {
+describe('old backups', () => {
   const fixtureDir = useSuiteTempDir();
   const original = new Map<string, RestorableStreamState>();
   /** Folder that contains a backup of the oldest server version, written by the legacy NATS CLI. */

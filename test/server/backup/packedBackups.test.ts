@@ -72,7 +72,7 @@ describe('a backup that was packed with tar', () => {
     assert.deepEqual(listCopies(), []);
   });
 
-  it('restores a stream folder of the NATS CLI @full', async () => {
+  it('restores a stream folder of the NATS CLI', async () => {
     const original = await readStream(server.url, 'ORDERS');
     await runNatsCliOrThrow(['--server', server.url, 'stream', 'backup', 'ORDERS', temp('orders')]);
     const source = pack(temp(), 'orders');

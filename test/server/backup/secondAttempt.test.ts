@@ -14,7 +14,7 @@ const megabyte = 1024 * 1024;
  */
 const consumerCount = 120;
 
-describe('a snapshot that the server aborts @full', () => {
+describe('a snapshot that the server aborts', () => {
   const folder = useTempDir();
 
   it('is retried with a notice if the cause is a deleted consumer', async () => {

@@ -6,7 +6,7 @@ import { startRelay } from '../../support/servers/relay';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 import { createBigStream } from '../../support/streams/bigStream';
 
-describe('a backup of a stream that is already being backed up @full', () => {
+describe('a backup of a stream that is already being backed up', () => {
   const temp = useTempDir();
   const version = natsServerVersions.findLast((each) => !hasArchiveV2(each)) ?? '';
 

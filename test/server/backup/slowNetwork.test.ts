@@ -13,7 +13,7 @@ const megabits = Number(process.env['JETSTREAM_TEST_MBIT'] ?? 8);
 const config = `write_deadline: "${Math.max(2, 10 / megabits)}s"`;
 const messageCount = 140;
 
-describe('the backup of a large stream over a slow network @full', function () {
+describe('the backup of a large stream over a slow network', function () {
   this.timeout(15 * 60_000);
   const folder = useTempDir();
 

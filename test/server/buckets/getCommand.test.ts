@@ -8,7 +8,7 @@ import { toolFile, useTool } from '../../support/engine/useTool';
 import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-eachServer('the get command @full', (server) => {
+eachServer('the get command', (server) => {
   const { nats, create, backUp, putObject } = useBuckets(() => server().url);
   const { folder, env, start, run, runWithJson } = useTool();
 

@@ -15,7 +15,7 @@ import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay, type Relay, type RelayOptions } from '../../support/servers/relay';
 import { withClient } from '../../support/streams/sampleStreams';
 
-eachServer('restoring entries under difficult conditions @full', (server, version) => {
+eachServer('restoring entries under difficult conditions', (server, version) => {
   const url = () => server().url;
   const {
     client,

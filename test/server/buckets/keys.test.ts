@@ -36,7 +36,7 @@ function defineTests(url: () => string, replicas: number): void {
     assert.equal(await getKey(bucket, 'db.url'), 'bad');
   });
 
-  it('gives each selected key its own result @full', async () => {
+  it('gives each selected key its own result', async () => {
     const { bucket, put, remove } = await createBucket({
       same: '1',
       deleted: '2',
@@ -76,7 +76,7 @@ function defineTests(url: () => string, replicas: number): void {
     assert.deepEqual((await nats('kv', 'history', bucket.name, 'same')).match(/PUT/g), ['PUT']);
   });
 
-  it('restores an earlier revision only over the revision that the user saw @full', async () => {
+  it('restores an earlier revision only over the revision that the user saw', async () => {
     const { bucket, put } = await createBucket({ a: 'first' });
     await put('a', 'second');
     const source = await backUp(bucket);
@@ -87,7 +87,7 @@ function defineTests(url: () => string, replicas: number): void {
     assert.equal(await getKey(bucket, 'a'), 'first');
   });
 
-  it('lists and reads the same keys live and in a backup, with read-only requests @full', async () => {
+  it('lists and reads the same keys live and in a backup, with read-only requests', async () => {
     const { bucket, put, remove } = await createBucket({
       'u.2.mail': 'two',
       'u.1.mail': 'one',
@@ -130,7 +130,7 @@ function defineTests(url: () => string, replicas: number): void {
     }
   });
 
-  it('lists added, changed and deleted keys by value @full', async () => {
+  it('lists added, changed and deleted keys by value', async () => {
     const { bucket, put, remove } = await createBucket({
       same: '1',
       rewritten: '2',
@@ -160,7 +160,7 @@ function defineTests(url: () => string, replicas: number): void {
     assert.deepEqual((await compare({ filter: 'CHANG' })).differences, differences.slice(1, 2));
   });
 
-  it('lists each revision once across backups and overwritten values @full', async () => {
+  it('lists each revision once across backups and overwritten values', async () => {
     const { bucket, put } = await createBucket({ a: '1' }, 2);
     await put('a', '2');
     const older = await backUp(bucket);

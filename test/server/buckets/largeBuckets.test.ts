@@ -6,7 +6,7 @@ import { eachServer } from '../../support/servers/eachServer';
 import { watchRequests } from '../../support/servers/watchRequests';
 import { withClient } from '../../support/streams/sampleStreams';
 
-eachServer('large buckets @full', (server) => {
+eachServer('large buckets', (server) => {
   const { client, signal, nats, create, backUp, live, list } = useBuckets(() => server().url);
   const keyOf = (index: number) => `k${String(index).padStart(6, '0')}`;
   const fill = ({ name }: Bucket, count: number, value: string) =>

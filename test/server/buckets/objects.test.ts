@@ -37,7 +37,7 @@ function defineTests(url: () => string, replicas: number): void {
     assert.ok(bad.equals(await getObject(bucket, 'report.pdf')));
   });
 
-  it('restores deleted objects with any name, size and metadata @full', async () => {
+  it('restores deleted objects with any name, size and metadata', async () => {
     const bucket = await create('object');
     const objects = Object.entries({
       'a/b c.*>?ü😀~~~': randomBytes(200_000),
@@ -81,7 +81,7 @@ function defineTests(url: () => string, replicas: number): void {
     );
   });
 
-  it('follows and restores links @full', async () => {
+  it('follows and restores links', async () => {
     const [bucket, other] = [await create('object'), await create('object')];
     await putObject(bucket, 'near', 'here');
     await putObject(other, 'far', 'there');
@@ -112,7 +112,7 @@ function defineTests(url: () => string, replicas: number): void {
     assert.deepEqual(await countChunks(bucket), [1]);
   });
 
-  it('repairs an object that lost a chunk, and never delivers it from a backup @full', async () => {
+  it('repairs an object that lost a chunk, and never delivers it from a backup', async () => {
     const [bucket, content] = [await create('object'), randomBytes(300_000)];
     await putObject(bucket, 'a', content);
     const intact = await backUp(bucket);
@@ -131,7 +131,7 @@ function defineTests(url: () => string, replicas: number): void {
     assert.ok(content.equals(readFileSync(folder('upload'))));
   });
 
-  it('saves overwritten objects whose chunks are interleaved @full', async () => {
+  it('saves overwritten objects whose chunks are interleaved', async () => {
     const [bucket, names] = [await create('object'), ['a', 'b', 'c']];
     for (const name of names) await putObject(bucket, name, name);
     const source = await backUp(bucket);
@@ -147,7 +147,7 @@ function defineTests(url: () => string, replicas: number): void {
       assert.ok(contents[at]?.equals(await read({ source: savedIn, bucket }, name)));
   });
 
-  it('keeps the current object and purges its own chunks if the bucket is full @full', async () => {
+  it('keeps the current object and purges its own chunks if the bucket is full', async () => {
     const bucket = await create('object');
     await putObject(bucket, 'a', randomBytes(900_000));
     const source = await backUp(bucket);

@@ -8,7 +8,7 @@ import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { natsServerVersions } from '../../support/servers/tools';
 
 for (const version of natsServerVersions) {
-  describe(`buckets behind a leaf node on nats-server ${version} @full`, () => {
+  describe(`buckets behind a leaf node on nats-server ${version}`, () => {
     let farUrl = '';
     const { nats, create, backUp, list, getKey, putObject, getObject, plan, restore } = useBuckets(() => farUrl);
 
@@ -69,7 +69,7 @@ const accounts = `
   no_auth_user: owner`;
 
 eachServer(
-  'buckets and restricted users @full',
+  'buckets and restricted users',
   (server) => {
     const { nats, create, backUp, getKey, putObject, getObject, plan, restore } = useBuckets(() => server().url);
 

@@ -27,7 +27,7 @@ const { signal } = new AbortController();
 const scope = { data: true, consumers: true };
 const hourMs = 3_600_000;
 
-describe('jobs and schedules in a bucket @full', () => {
+describe('jobs and schedules in a bucket', () => {
   const s3 = useS3Server();
   const proxy = useFaultyProxy(s3);
   const temp = useTempDir();

@@ -67,7 +67,7 @@ describe('deleting and pruning in a bucket', () => {
     assert.equal(describePruneExtent(sets), '1 of 2 backup sets');
   });
 
-  it('fails instead of misreading the location, whichever request is denied @full', async function () {
+  it('fails instead of misreading the location, whichever request is denied', async function () {
     this.timeout(0);
     const [oldest] = [await write(), await write({ recipients: ['age1a'] })];
     await new VerificationLog().record(oldest, [{ file: archive }]);
@@ -95,7 +95,7 @@ describe('deleting and pruning in a bucket', () => {
     assert.deepEqual(await s3.keys(location), keys);
   });
 
-  it('leaves an intact set or none, wherever a deletion is interrupted @full', async function () {
+  it('leaves an intact set or none, wherever a deletion is interrupted', async function () {
     this.timeout(0);
     const outcomes = new Set<number>();
     for (let allowed = 0, isDone = false; !isDone; allowed++) {
@@ -116,7 +116,7 @@ describe('deleting and pruning in a bucket', () => {
     assert.equal(outcomes.size, 2);
   });
 
-  it('leaves a set and its marker unchanged if the credentials cannot delete @full', async () => {
+  it('leaves a set and its marker unchanged if the credentials cannot delete', async () => {
     const [unmarked, marked, newest] = [await write(), await write(), await write()];
     await s3.delete(`${unmarked}/.upload.json`);
     const [keys, marker] = [await s3.keys(location), await readMarker(marked)];
@@ -132,7 +132,7 @@ describe('deleting and pruning in a bucket', () => {
     );
   });
 
-  it('keeps older sets while an object of the newest has another ETag, and finds the damage with a rehash @full', async () => {
+  it('keeps older sets while an object of the newest has another ETag, and finds the damage with a rehash', async () => {
     const [oldest, older, newest] = [await write(), await write(), await write({ archive: largeArchive })];
     await s3.put(`${newest}/${archive}`, Buffer.alloc(largeArchive.length));
     const sets = await prune();
@@ -142,7 +142,7 @@ describe('deleting and pruning in a bucket', () => {
     assert.equal((await readRestorePoints(location)).get('A')?.directory, older);
   });
 
-  it('trusts a set without an upload record once a rehash has recorded its ETags @full', async () => {
+  it('trusts a set without an upload record once a rehash has recorded its ETags', async () => {
     const [oldest, older, newest] = [await write(), await write(), await write({ archive: largeArchive })];
     await s3.delete(`${newest}/.upload.json`);
     assert.match((await prune())[1]?.why ?? '', /has no record of its upload/);
@@ -152,7 +152,7 @@ describe('deleting and pruning in a bucket', () => {
     assert.deepEqual(proxy().requests.filter(isArchiveDownload), []);
   });
 
-  it('does not remove an unrecorded set that the rule keeps @full', async () => {
+  it('does not remove an unrecorded set that the rule keeps', async () => {
     const [oldest, unrecorded] = [await write(), await write(), await write()];
     await s3.delete(`${unrecorded}/.upload.json`);
     assert.deepEqual(deletedSetDirectories(await runPrune(location, { keepLast: 2 })), []);
@@ -165,7 +165,7 @@ describe('deleting and pruning in a bucket', () => {
     'fails a verification': (set: string) => new VerificationLog().record(set, [{ file: archive, problem: 'Bad.' }]),
   };
   for (const [event, interfere] of Object.entries(interferences)) {
-    it(`stops removing sets if the one that it relies on ${event} during the prune @full`, async () => {
+    it(`stops removing sets if the one that it relies on ${event} during the prune`, async () => {
       const [oldest, older, newest] = [await write(), await write(), await write()];
       const remove = async (set: string) => {
         await deleteSet(set);
@@ -178,7 +178,7 @@ describe('deleting and pruning in a bucket', () => {
     });
   }
 
-  it('keeps the latest backup, at whichever request a prune with another rule intervenes @full', async function () {
+  it('keeps the latest backup, at whichever request a prune with another rule intervenes', async function () {
     this.timeout(0);
     for (let at = 1, hasIntervened = true; hasIntervened; at += 19) {
       [location, day] = [await s3.newLocation(), 0];
@@ -199,7 +199,7 @@ describe('deleting and pruning in a bucket', () => {
     }
   });
 
-  it('ends with only the latest backup after concurrent prunes @full', async () => {
+  it('ends with only the latest backup after concurrent prunes', async () => {
     let newest = '';
     for (let count = 0; count < 6; count++) newest = await write();
     const results = await Promise.all([1, 1, 3, 5].map((keepLast) => runPrune(location, { keepLast })));
@@ -215,7 +215,7 @@ describe('deleting and pruning in a bucket', () => {
     );
   });
 
-  it('removes nothing in favor of a backup whose upload is not confirmed yet @full', async () => {
+  it('removes nothing in favor of a backup whose upload is not confirmed yet', async () => {
     const older = await write();
     let sets: ReturnType<typeof prune> | undefined;
     proxy().inject(({ method, key }) => {
@@ -227,7 +227,7 @@ describe('deleting and pruning in a bucket', () => {
     assert.deepEqual(deletedSetDirectories(await prune()), [older]);
   });
 
-  it("finishes an interrupted deletion after ten minutes by the store's clock @full", async () => {
+  it("finishes an interrupted deletion after ten minutes by the store's clock", async () => {
     const [oldest] = [await write(), await write()];
     await writeUploadMarker(oldest, { state: 'incomplete', objects: new Map() });
     assert.deepEqual(deletedSetDirectories(await prune()), []);
@@ -235,7 +235,7 @@ describe('deleting and pruning in a bucket', () => {
     assert.deepEqual(deletedSetDirectories(await prune()), [oldest]);
   });
 
-  it('keeps the source of an unfinished operation that a local location records @full', async () => {
+  it('keeps the source of an unfinished operation that a local location records', async () => {
     const [source] = [await write(), await write()];
     const server = { apiPrefix: '$JS.API', serverId: 'N', addresses: [], created: new Map<string, string>() };
     const replacement = { source, stream: 'A', overrides: {} };
@@ -249,7 +249,7 @@ describe('deleting and pruning in a bucket', () => {
     assert.match(sets[1]?.why ?? '', /unfinished operation on stream A/);
   });
 
-  it('refuses to rename a set @full', async () => {
+  it('refuses to rename a set', async () => {
     await assert.rejects(resolveRenameTarget(await write(), 'kept'), {
       code: 'notSupported',
       message: /cannot be renamed/,

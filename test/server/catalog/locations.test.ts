@@ -34,8 +34,8 @@ const archive = 'data/A/stream.tar.s2';
 const { signal } = new AbortController();
 
 for (const [kind, useAccess] of [
-  ['a local folder @full', useLocalFolder],
-  ['a bucket @full', useS3Server],
+  ['a local folder', useLocalFolder],
+  ['a bucket', useS3Server],
 ] as const) {
   describe(`the catalog in ${kind}`, () => {
     const plain: PlainAccess = useAccess();

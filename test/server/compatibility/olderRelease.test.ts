@@ -14,7 +14,7 @@ import { createSampleStreams } from '../../support/streams/sampleStreams';
 const commit = 'fcc6d35';
 const neverAborted = new AbortController().signal;
 
-describe(`release ${commit} @full`, () => {
+describe(`release ${commit} @quick`, () => {
   const [buildFolder, folder] = [useSuiteTempDir(), useTempDir()];
   let release: Release;
   let server: NatsServer | undefined;

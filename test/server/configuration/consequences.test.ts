@@ -6,11 +6,11 @@ import { useConfigurationRuns } from '../../support/engine/configurationRun';
 import { plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { backUpStream } from '../../support/engine/replaceRun';
 import { eventually } from '../../support/eventually';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 /** Each test checks a warning of the plan, and then that the server behaves as the warning states. */
-eachServerTiered('the consequences in a configuration plan', (server, version) => {
+eachServer('the consequences in a configuration plan', (server, version) => {
   const runs = useConfigurationRuns(() => plainSettings(server().url));
   const temp = useTempDir();
   const isLegacy = !isServerVersionAtLeast(version, 10);

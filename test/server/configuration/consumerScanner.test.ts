@@ -49,7 +49,7 @@ describe('ConsumerScanner', () => {
     assert.deepEqual(Object.fromEntries(recorded), { EMPTY: [], S0: ['C'], S2: ['C'] });
   });
 
-  it('notices added and updated consumers after later stream listings @full', async () => {
+  it('notices added and updated consumers after later stream listings', async () => {
     const { api, recorded, listAndScan } = await setUp(2);
     await listAndScan();
     await api.createConsumer('S0', { durable_name: 'D', ack_policy: 'explicit' });

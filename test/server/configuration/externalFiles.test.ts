@@ -10,13 +10,13 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
 
-eachServerTiered('configuration files written by a user or another tool', (server, version) => {
+eachServer('configuration files written by a user or another tool', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const writeConfigFile = (name: string, text: string | object) => {

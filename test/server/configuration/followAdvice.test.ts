@@ -10,7 +10,7 @@ import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
 /** Each test provokes a rejection, checks the plan's advice, and follows it. */
-eachServer('the advice of a configuration plan @full', (server, version) => {
+eachServer('the advice of a configuration plan', (server, version) => {
   const temp = useTempDir();
   const runs = useConfigurationRuns(() => plainSettings(server().url));
   const isAtLeast = (minor: number, patch = 0) => isServerVersionAtLeast(version, minor, patch);

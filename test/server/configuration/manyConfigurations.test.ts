@@ -18,7 +18,7 @@ const streamCount = 2000;
 /** Total number of durable consumers: one on every tenth stream. */
 const consumerCount = streamCount / 10;
 
-eachServer(`the configuration of ${streamCount} streams @full`, (server) => {
+eachServer(`the configuration of ${streamCount} streams`, (server) => {
   const temp = useTempDir();
 
   it('exports to identical files after all streams are deleted and restored', async () => {

@@ -7,7 +7,7 @@ import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { useTempDir } from '../../support/disk/tempDir';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 
 const neverAborted = new AbortController().signal;
 const accounts = `accounts {
@@ -15,7 +15,7 @@ const accounts = `accounts {
   MANY: { jetstream: enabled, users: [{ user: MANY, password: "x" }] }
 }`;
 
-eachServerTiered(
+eachServer(
   'plans that exceed the consumer limit',
   (server, version) => {
     const temp = useTempDir();

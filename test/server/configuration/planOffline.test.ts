@@ -17,7 +17,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 const neverAborted = new AbortController().signal;
 const version = natsServerVersions.at(-1) ?? '';
 
-describe(`configuration plans while one server of a nats-server ${version} cluster is down @full`, () => {
+describe(`configuration plans while one server of a nats-server ${version} cluster is down`, () => {
   const temp = useSuiteTempDir();
   let cluster: Cluster | undefined;
   let settings: ConnectionSettings;

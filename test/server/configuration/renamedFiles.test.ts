@@ -10,14 +10,14 @@ import {
 import { compareConfiguration } from '../../../src/engine/jobs/configuration/compare/compareLive';
 import { expandStreamSelection } from '../../../src/engine/jobs/configuration/read/expandStreamSelection';
 import { reportDrift } from '../../../src/engine/jobs/report/reportDrift';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const neverAborted = new AbortController().signal;
 
-eachServerTiered('renamed and moved configuration files', (server) => {
+eachServer('renamed and moved configuration files', (server) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const pathOf = (name: string) => temp('config', name);

@@ -9,12 +9,12 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { useConfigurationRuns } from '../../support/engine/configurationRun';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { MqttClient, mqttConfig } from '../../support/servers/mqttClient';
 
 const neverAborted = new AbortController().signal;
 
-eachServerTiered('consumers that the server creates for sources and mirrors', (server, version) => {
+eachServer('consumers that the server creates for sources and mirrors', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const runs = useConfigurationRuns(settings);
@@ -83,7 +83,7 @@ eachServerTiered('consumers that the server creates for sources and mirrors', (s
   });
 });
 
-eachServerTiered(
+eachServer(
   'consumers that the server creates for MQTT',
   (server) => {
     const temp = useTempDir();

@@ -5,14 +5,14 @@ import type { StreamConfig } from '../../../src/engine/model';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { withUpdateStreams, type ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const neverAborted = new AbortController().signal;
 
-eachServerTiered('moving subjects between streams or consumers', (server) => {
+eachServer('moving subjects between streams or consumers', (server) => {
   const temp = useTempDir();
   const chainNumbers = Array.from({ length: 12 }, (_, index) => index + 10);
   const settings = () => plainSettings(server().url);

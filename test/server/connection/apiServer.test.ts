@@ -27,7 +27,7 @@ const neverAborted = new AbortController().signal;
 const [oldestVersion, hubVersion, newestVersion] = ['2.9.10', '2.14.9', '2.15.2'];
 
 if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVersions.includes(version))) {
-  describe('a JetStream API that is handled by a server other than the connected one @full', () => {
+  describe('a JetStream API that is handled by a server other than the connected one', () => {
     const temp = useTempDir();
     let hub: Cluster;
     const leaves: NatsServer[] = [];

@@ -23,7 +23,7 @@ import {
 } from '../../support/engine/engineRun';
 import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
 import { useBuckets } from '../../support/engine/useBuckets';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { repositoryRoot } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -71,7 +71,7 @@ describe('docs/permissions.md', () => {
   });
 });
 
-eachServerTiered(
+eachServer(
   'a user with only the documented permissions',
   (server) => {
     const tempDir = useTempDir();

@@ -6,7 +6,7 @@ import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { restoreStream } from '../../../src/engine/nats/stream/restoreStream';
 import type { ServerConnection } from '../../../src/engine/nats/connection/serverConnection';
 import { takeSnapshot } from '../../../src/engine/nats/stream/snapshot';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { plainSettings } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -18,7 +18,7 @@ const deleteCommandSubject = '$JS.API.STREAM.DELETE.1';
  * Tests replies from a JetStream API that is imported from another account. The responder in that account must not be
  * able to act with this user's permissions.
  */
-eachServerTiered('a reply that names an API command as the data subject', (server) => {
+eachServer('a reply that names an API command as the data subject', (server) => {
   const settings = (): ConnectionSettings => ({ ...plainSettings(server().url), apiPrefix: 'theirs' });
 
   /** Runs `operation` while `respond` simulates another account's API, and asserts that the stream still exists afterward. */

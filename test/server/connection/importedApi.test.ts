@@ -7,7 +7,7 @@ import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -44,7 +44,7 @@ async function checkIsApiImported(settings: ConnectionSettings): Promise<boolean
   }
 }
 
-eachServerTiered(
+eachServer(
   'a JetStream API imported from another account',
   (server, version) => {
     const folder = useTempDir();

@@ -62,7 +62,7 @@ eachServerTiered(
       await runRestore(restoreRequest(settingsOf(server().url), source));
     beforeEach(() => createOrders(server().url));
 
-    it('can back up and restore with the NATS CLI @full', async () => {
+    it('can back up and restore with the NATS CLI', async () => {
       const login = ['--server', server().url, '--user', 'minimal', '--password', 'secret'];
       await runNatsCliOrThrow([...login, 'backup', 'stream', 'ORDERS', temp('cli'), '--no-progress']);
       await deleteStream(server().url, 'ORDERS');
@@ -125,7 +125,7 @@ eachServerTiered(
   { config },
 );
 
-describe('a user with only the permissions that the NATS CLI needs, in a cluster @full', () => {
+describe('a user with only the permissions that the NATS CLI needs, in a cluster', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 

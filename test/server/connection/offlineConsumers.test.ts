@@ -6,7 +6,7 @@ import { plainSettings } from '../../support/engine/engineRun';
 import { startCluster } from '../../support/servers/cluster';
 import { withClient } from '../../support/streams/sampleStreams';
 
-describe('a consumer whose only server is offline @full', () => {
+describe('a consumer whose only server is offline', () => {
   it('is reported once as missing, even though the server response also has an unnamed entry for it', async () => {
     const cluster = await startCluster({ version: '2.14.9' });
     try {

@@ -5,7 +5,7 @@ import { readReply } from '../../../src/engine/nats/api/apiRequest';
 import { toNatsError } from '../../../src/engine/nats/connection/requestErrors';
 import type { ServerConnection, ConnectionStatus } from '../../../src/engine/nats/connection/serverConnection';
 import { parseSubject } from '../../../src/engine/nats/connection/subject';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import type { NatsServer } from '../../support/servers/natsServer';
 
 const operation = 'Listing streams of context "test"';
@@ -41,7 +41,7 @@ async function captureRequestError(connection: ServerConnection, subject: string
   );
 }
 
-eachServerTiered('a request of a canceled operation', (server) => {
+eachServer('a request of a canceled operation', (server) => {
   it('fails with "cancelled" instead of a lost connection', async () => {
     const cancel = new AbortController();
     const connection = await connectServer(settingsOf(server()), { purpose: 'shared', signal: cancel.signal });
@@ -55,7 +55,7 @@ eachServerTiered('a request of a canceled operation', (server) => {
   });
 });
 
-eachServerTiered(
+eachServer(
   'a request to a server without JetStream',
   (server) => {
     it('reports that JetStream is not enabled', async () => {
@@ -82,7 +82,7 @@ const users = `
       subscribe: { allow: ["_INBOX_reader.>", "slow"] } } }
   ] }`;
 
-eachServerTiered(
+eachServer(
   'a request by a user with limited permissions',
   (server) => {
     const credentials = { user: 'reader', password: 'x' };
@@ -136,7 +136,7 @@ eachServerTiered(
   { config: users },
 );
 
-eachServerTiered('a request on a lost connection', (server) => {
+eachServer('a request on a lost connection', (server) => {
   it('reports the lost connection instead of a timeout', async () => {
     const connection = await connectServer(settingsOf(server()), { purpose: 'transfer' });
     connection.subscribe(parseSubject('slow'), () => undefined);
@@ -165,7 +165,7 @@ function withResolvers<T>(): { promise: Promise<T>; resolve: (value: T) => void 
   return { promise, resolve };
 }
 
-eachServerTiered('a connection of a canceled operation', (server) => {
+eachServer('a connection of a canceled operation', (server) => {
   it('throws "cancelled" when its server info is read', async () => {
     await withConnection(settingsOf(server()), async (connection) => {
       await connection.cancel();

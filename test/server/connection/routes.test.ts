@@ -55,8 +55,7 @@ describe('operations over WebSocket and SOCKS', () => {
   for (const [scheme, hasProxy] of cases) {
     const route = `${scheme}://${hasProxy ? ' through a proxy' : ''}`;
     for (const version of natsServerVersions) {
-      const tier = version === newestVersion && scheme === 'wss' && hasProxy ? '' : ' @full';
-      it(`restores an identical stream from a backup over ${route} on nats-server ${version}${tier}`, async () => {
+      it(`restores an identical stream from a backup over ${route} on nats-server ${version}`, async () => {
         const { server, relay, file, settings } = await startRoute(scheme, hasProxy, version);
         await createData(server.url, 30);
         const original = await readStream(server.url, 'DATA');
@@ -72,7 +71,7 @@ describe('operations over WebSocket and SOCKS', () => {
       });
     }
 
-    it(`reconnects over ${route} after the connection is dropped @full`, async () => {
+    it(`reconnects over ${route} after the connection is dropped`, async () => {
       const { relay, file } = await startRoute(scheme, hasProxy);
       const statuses: ConnectionStatus['kind'][] = [];
       const connection = await routes.connect(file, { onStatus: ({ kind }) => statuses.push(kind) });
@@ -83,7 +82,7 @@ describe('operations over WebSocket and SOCKS', () => {
       assert.ok(relay.received > receivedBefore);
     });
 
-    it(`cancels a backup over ${route} that is stalled @full`, async () => {
+    it(`cancels a backup over ${route} that is stalled`, async () => {
       const { server, relay, settings } = await startRoute(scheme, hasProxy, newestVersion, 1_000_000);
       await createData(server.url, 50);
       const controller = new AbortController();
@@ -93,7 +92,7 @@ describe('operations over WebSocket and SOCKS', () => {
     });
   }
 
-  it('backs up over a WebSocket on a network that needs longer for one frame than the server waits @full', async () => {
+  it('backs up over a WebSocket on a network that needs longer for one frame than the server waits', async () => {
     const { server, settings } = await startRoute('ws', false, newestVersion, 400_000);
     await createData(server.url, 100);
     const { result } = await runBackup(
@@ -106,7 +105,7 @@ describe('operations over WebSocket and SOCKS', () => {
   });
 
   for (const scheme of ['nats', 'wss']) {
-    it(`fails over through the proxy to a ${scheme}:// server that the cluster advertises by IP address @full`, async () => {
+    it(`fails over through the proxy to a ${scheme}:// server that the cluster advertises by IP address`, async () => {
       const tls = routes.createTls(['localhost']);
       const config = webSocketConfig(scheme === 'wss' ? tls.config : undefined);
       const cluster = routes.cleanUp(await startCluster({ version: newestVersion, config }), (each) => each.stop());
@@ -126,7 +125,7 @@ describe('operations over WebSocket and SOCKS', () => {
     });
   }
 
-  it('plans a replace with three replicas if only two of the three servers have a WebSocket port @full', async () => {
+  it('plans a replace with three replicas if only two of the three servers have a WebSocket port', async () => {
     const config = (server: string) => (server === 'n3' ? '' : webSocketConfig());
     const { servers, url } = routes.cleanUp(await startCluster({ version: newestVersion, config }), (each) =>
       each.stop(),

@@ -3,7 +3,7 @@ import type { ConnectionSettings } from '../../../src/engine/model';
 import { subscribeToStreamAdvisories } from '../../../src/engine/nats/api/streamAdvisories';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { eventually } from '../../support/eventually';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { startRelay } from '../../support/servers/relay';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -13,7 +13,7 @@ const users = `
     { user: deaf, password: x, permissions: { subscribe: { allow: ["_INBOX.>"] } } }
   ] }`;
 
-eachServerTiered(
+eachServer(
   'stream advisories',
   (server) => {
     const settingsForUser = (user: string, host = `${server().host}:${server().port}`): ConnectionSettings => ({

@@ -92,7 +92,7 @@ describe("the system's certificate authorities", () => {
   });
 
   for (const variable of ['SSL_CERT_FILE', 'NODE_EXTRA_CA_CERTS']) {
-    it(`include ${variable} in the workers of the command-line tool @full`, async () => {
+    it(`include ${variable} in the workers of the command-line tool`, async () => {
       const { ca, config } = routes.createTls();
       const server = await routes.startServer(webSocketConfig(config));
       await withClient(server.url, async (nc, jsm) => {

@@ -20,7 +20,7 @@ function acceptUpgrade(socket: Socket, frames: Buffer): void {
 describe('a WebSocket connection', () => {
   const routes = useRoutes();
 
-  it('uses the path and query of each address, also on reconnect @full', async () => {
+  it('uses the path and query of each address, also on reconnect', async () => {
     const port = webSocketPortOf(await routes.startServer(webSocketConfig()));
     const targets: string[] = [];
     const clients: Socket[] = [];

@@ -9,7 +9,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { createRichStreams } from '../../support/streams/richStreams';
 import { createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 
-eachCluster('a drill of replicated streams @full', (cluster, version) => {
+eachCluster('a drill of replicated streams', (cluster, version) => {
   const folder = useTempDir();
 
   it('passes on a standalone server, with the consumers that the snapshot may omit', async () => {
@@ -37,7 +37,7 @@ eachCluster('a drill of replicated streams @full', (cluster, version) => {
   });
 });
 
-eachServer('a drill of streams that use every setting @full', (server, version) => {
+eachServer('a drill of streams that use every setting', (server, version) => {
   const folder = useTempDir();
 
   it('passes on their own version and on the newest', async () => {

@@ -26,7 +26,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 const { signal } = new AbortController();
 const bytesOf = (text: string) => Buffer.from(text);
 
-eachServer('the comparison of a drill @full', (server, version) => {
+eachServer('the comparison of a drill', (server, version) => {
   const folder = useSuiteTempDir();
   let [set, laterSet] = ['', ''];
 

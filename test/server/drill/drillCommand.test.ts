@@ -11,7 +11,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('a drill with the command-line tool @full', () => {
+describe('a drill with the command-line tool', () => {
   const { folder, env, start, run, runWithJson } = useTool();
   const releases = useReleaseServer(version);
   let server: NatsServer;

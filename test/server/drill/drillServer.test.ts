@@ -43,7 +43,7 @@ describe("a drill's server", () => {
   }
 
   for (const version of natsServerVersions) {
-    it(`listens only on loopback, requires its hidden password and is removed on ${version} @full`, async () => {
+    it(`listens only on loopback, requires its hidden password and is removed on ${version}`, async () => {
       const [folder, pid] = await withDrillServer(natsServerPath(version), signal, async ({ settings, folder }) => {
         const { servers, credentials } = settings;
         const pid = readPid(folder);
@@ -69,7 +69,7 @@ describe("a drill's server", () => {
     await eventually(() => assert.deepEqual([isRunning(pid), readdirSync(temp())], [false, []]));
   });
 
-  it('ends and is removed by the next drill if its supervisor was killed too @full', async () => {
+  it('ends and is removed by the next drill if its supervisor was killed too', async () => {
     const { owner, folder, pid, exited } = await startOwner();
     process.kill(Number(readStat(pid)[1]), 'SIGKILL');
     owner.kill('SIGKILL');
@@ -79,7 +79,7 @@ describe("a drill's server", () => {
     assert.deepEqual([isRunning(pid), readdirSync(temp())], [false, []]);
   });
 
-  it('is left alone by another drill while its owner runs @full', async () => {
+  it('is left alone by another drill while its owner runs', async () => {
     const { owner, folder, pid, exited } = await startOwner();
     await runAnotherDrill();
     const state = [isRunning(pid), existsSync(folder)];
@@ -88,7 +88,7 @@ describe("a drill's server", () => {
     assert.deepEqual(state, [true, true]);
   });
 
-  it('does not signal another process that has the ID of an earlier server @full', async () => {
+  it('does not signal another process that has the ID of an earlier server', async () => {
     const other = spawn(process.execPath, ['-e', 'process.stdin.resume()']);
     try {
       const folder = temp('jetstream-backup-drill-old');

@@ -14,7 +14,7 @@ import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 const hourNs = 3600e9;
 
 for (const version of natsServerVersions) {
-  describe(`a drill of an old backup on nats-server ${version} @full`, () => {
+  describe(`a drill of an old backup on nats-server ${version}`, () => {
     const folder = useTempDir();
     const isV2 = hasArchiveV2(version);
 

@@ -16,7 +16,7 @@ const windowsRelease = Buffer.from(
   'base64',
 );
 
-describe('finding the server for a drill @full', () => {
+describe('finding the server for a drill', () => {
   const folder = useTempDir();
   const releases = useReleaseServer(newest);
   const originalPath = process.env['PATH'];

@@ -68,7 +68,7 @@ describe('the outcome of a drill', () => {
     );
   });
 
-  it('clears a mark only when a drill passes on the version that wrote the backup @full', async () => {
+  it('clears a mark only when a drill passes on the version that wrote the backup', async () => {
     const [good, bad] = await createGoodAndBadSet();
     await runDrill(bad, newest);
     const renamed = join(dirname(bad), 'before-upgrade');
@@ -85,7 +85,7 @@ describe('the outcome of a drill', () => {
     assert.deepEqual([await findLatestSet('ORDERS'), await findLatestSet('OTHER')], [good, renamed]);
   });
 
-  it('only reports a failure on another server version @full', async () => {
+  it('only reports a failure on another server version', async () => {
     // nats-server 2.9 rejects a consumer whose filter matches no subject of its stream.
     await withClient(server.url, (_, jsm) =>
       jsm.consumers.add('ORDERS', {
@@ -102,7 +102,7 @@ describe('the outcome of a drill', () => {
     assert.equal((await checkStatus(latestOf())).status, 'ok');
   });
 
-  it('reports a substitute server version @full', async () => {
+  it('reports a substitute server version', async () => {
     const { notes, backups } = await runDrill(await backUpAll(server.url, folder()), oldest);
     assert.deepEqual(notes, [
       `The drill uses nats-server ${oldest} as a substitute for ${newest}, which wrote the backup.`,
@@ -115,7 +115,7 @@ describe('the outcome of a drill', () => {
     'cannot write its files': [`ulimit -f 8; trap '' XFSZ; exec "$server" "$@"`, /file too large/],
   } as const;
   for (const [failure, [script, message]] of Object.entries(machineFailures)) {
-    it(`does not blame the backup if the server ${failure} @full`, async function () {
+    it(`does not blame the backup if the server ${failure}`, async function () {
       if (process.platform === 'win32') this.skip();
       await withClient(server.url, (nc) => nc.jetstream().publish('ORDERS', Buffer.alloc(500_000, 'x')));
       const set = await backUpAll(server.url, folder());
@@ -131,7 +131,7 @@ describe('the outcome of a drill', () => {
     });
   }
 
-  it('fails for a damaged archive on any server version @full', async () => {
+  it('fails for a damaged archive on any server version', async () => {
     const set = await backUpAll(server.url, folder());
     const { archivePath = '' } = (await inspectSource(set)).streams.find(({ name }) => name === 'ORDERS') ?? {};
     const bytes = readFileSync(archivePath);
@@ -141,7 +141,7 @@ describe('the outcome of a drill', () => {
     assert.deepEqual([streamOf(result, 'ORDERS').outcome, streamOf(result, 'OTHER').outcome], ['failed', 'passed']);
   });
 
-  it('is incomplete if a named stream has no backup @full', async () => {
+  it('is incomplete if a named stream has no backup', async () => {
     const result = await runDrill(await backUpAll(server.url, folder()), newest, { streams: ['ORD*', 'ABSENT'] });
     assert.deepEqual(
       result.streams.map(({ name, outcome }) => `${name} ${outcome}`),
@@ -150,7 +150,7 @@ describe('the outcome of a drill', () => {
     assert.equal(reportDrill(result).status, 'incomplete');
   });
 
-  it('passes for a packed backup of the NATS CLI @full', async () => {
+  it('passes for a packed backup of the NATS CLI', async () => {
     const env = { HOME: folder(), XDG_CONFIG_HOME: folder() };
     execFileSync(natsCliPath(), ['--server', server.url, 'stream', 'backup', 'ORDERS', folder('cli')], {
       env,
@@ -161,7 +161,7 @@ describe('the outcome of a drill', () => {
     assert.deepEqual([streamOf(result, 'ORDERS').outcome, streamOf(result, 'ORDERS').comparedMessages], ['passed', 20]);
   });
 
-  it('is reported as Markdown in which names are only text @full', async () => {
+  it('is reported as Markdown in which names are only text', async () => {
     await withClient(server.url, (nc) =>
       nc.request('$JS.API.STREAM.CREATE.<b|[x](y)', '{"name":"<b|[x](y)","subjects":["x"]}'),
     );
@@ -172,7 +172,7 @@ describe('the outcome of a drill', () => {
     assert.doesNotMatch(report, /secret content/);
   });
 
-  describe('of an encrypted set in object storage @full', () => {
+  describe('of an encrypted set in object storage', () => {
     const s3 = useS3Server();
     useKeys([testKey], [testKey]);
 

@@ -12,7 +12,7 @@ import { eachServer } from '../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-eachServer('a drill of messages that no consumer needs @full', (server, version) => {
+eachServer('a drill of messages that no consumer needs', (server, version) => {
   const folder = useTempDir();
 
   it('passes for an interest stream whose consumers start later or have a filter', async () => {

@@ -57,7 +57,7 @@ async function createStreams(nc: NatsConnection, minor: number): Promise<void> {
 }
 
 eachServer(
-  'a drill of every kind of stream @full',
+  'a drill of every kind of stream',
   (server, version) => {
     const folder = useSuiteTempDir();
     let result: DrillResult;

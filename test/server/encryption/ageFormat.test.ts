@@ -22,7 +22,7 @@ const boundarySizes = [0, 1, 2, 4, 16, 17]
   .flatMap((chunks) => [-1, 0, 1].map((more) => chunks * chunkBytes + more))
   .slice(1);
 
-eachCipher('an age file @full', () => {
+eachCipher('an age file', () => {
   const [folder, age] = [useTempDir(), useAgeCommand()];
   useKeys([], [testKey]);
 

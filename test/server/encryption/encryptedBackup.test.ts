@@ -71,10 +71,10 @@ eachServerTiered('an encrypted backup', (server, version) => {
     });
   });
 
-  eachCipher('@full', () => {
+  eachCipher('that is handled', () => {
     const age = useAgeCommand();
 
-    it('is restored with only age and the NATS CLI', async () => {
+    it('is restored with only age and the NATS CLI @quick', async () => {
       const set = await backUp();
       await withNatsServer({ version }, async ({ url }) => {
         for (const { name, archiveBytes } of readManifestFile(set).streams) {
@@ -105,114 +105,112 @@ eachServerTiered('an encrypted backup', (server, version) => {
     });
   });
 
-  describe('@full', () => {
-    it('is browsed without reading the whole archive for each page', async () => {
-      const backedUp = { source: await backUp(), stream: 'LARGE' };
-      const reader = new BackupMessageReader(workerFile);
-      const read = async (from: bigint) =>
-        (await finishRun(reader.read(backedUp, { from, limit: 1 }, neverAborted))).result;
-      try {
-        await assert.rejects(read(1n), { code: 'keyRequired', message: new RegExp(testKeyHint) });
-        setKeys([], [testKey]);
-        await read(1n);
-        const { page, bytesRead } = await read(17n);
-        assert.deepEqual(
-          page.messages.map(({ seq, subject }) => [seq, subject]),
-          [[17n, 'LARGE.1']],
-        );
-        assert.ok(bytesRead < statSync(archivePathOf(backedUp.source, 'LARGE')).size, `${bytesRead} bytes were read`);
-        setKeys([], []);
-        await assert.rejects(read(1n), { code: 'keyRequired' });
-      } finally {
-        await reader.dispose();
-      }
-    });
-
-    it('is extracted to a data directory, and exported as plaintext', async () => {
-      const request = { source: await backUp(), parallel: 2, workerFile };
-      setKeys([testKey], [testKey]);
-      const storeDirectory = folder('store');
-      await withNatsServer({ version, storeDirectory }, () => Promise.resolve());
-      await finishRun(extractToStore({ ...request, storeDirectory, account: '$G', confirm: 'stopped' }, neverAborted));
-      await withNatsServer({ version, storeDirectory }, ({ url }) => assertHasStreams(url));
-      const { files } = (await finishRun(exportTgz({ ...request, target: folder('exported') }, neverAborted))).result;
-      setKeys([], []);
-      assert.equal(files.length, 2);
-      for (const file of files) assert.equal((await verify(file)).archives[0]?.messages, 20);
-    });
-
-    it('is not restored without a key, and is not reported as damaged', async () => {
-      const set = await backUp();
-      await withNatsServer({ version }, async ({ url }) => {
-        const { result } = await runRestore(restoreRequest(plainSettings(url), set));
-        assert.deepEqual(
-          result.streams.map(({ error }) => error?.code),
-          ['keyRequired', 'keyRequired'],
-        );
-        setKeys([], [testKey]);
-        await runRestore(restoreRequest(plainSettings(url), set));
-        await assertHasStreams(url);
-      });
-    });
-
-    it('stays damaged after a verification without a key, if only decryption reveals the damage @full', async () => {
-      setKeys([testKey], [testKey]);
-      const set = await backUp();
-      const [archive, manifest] = [archivePathOf(set, 'SMALL'), join(set, 'manifest.json')];
-      const contents = readFileSync(archive);
-      const originalHash = sha256Of(contents);
-      contents.writeUInt8(contents.readUInt8(contents.length - 1) ^ 1, contents.length - 1);
-      writeFileSync(archive, contents);
-      writeFileSync(manifest, readFileSync(manifest, 'utf8').replace(originalHash, sha256Of(contents)));
-      assert.equal((await verify(set)).whole, false);
-      setKeys([], []);
-      await verify(set);
-      const failures = await new VerificationLog().read(set, 'failures');
+  it('is browsed without reading the whole archive for each page', async () => {
+    const backedUp = { source: await backUp(), stream: 'LARGE' };
+    const reader = new BackupMessageReader(workerFile);
+    const read = async (from: bigint) =>
+      (await finishRun(reader.read(backedUp, { from, limit: 1 }, neverAborted))).result;
+    try {
+      await assert.rejects(read(1n), { code: 'keyRequired', message: new RegExp(testKeyHint) });
+      setKeys([], [testKey]);
+      await read(1n);
+      const { page, bytesRead } = await read(17n);
       assert.deepEqual(
-        failures.map(({ file }) => join(set, file)),
-        [archive],
+        page.messages.map(({ seq, subject }) => [seq, subject]),
+        [[17n, 'LARGE.1']],
       );
-    });
-
-    it('is damaged if a changed header no longer matches the key', async () => {
-      setKeys([testKey], [testKey]);
-      const set = await backUp();
-      const contents = readFileSync(archivePathOf(set, 'SMALL'));
-      contents.write('Y', contents.indexOf('X25519'));
-      writeFileSync(archivePathOf(set, 'SMALL'), contents);
-      const { whole, archives } = await verify(set);
-      const codes = archives.map(({ problems }) => problems.map(({ code }) => code));
-      assert.deepEqual([whole, codes], [false, [[], ['archiveDamaged']]]);
-    });
-
-    it('fails before it writes anything if a recipient is invalid', async () => {
-      for (const recipient of [testKey.recipient.slice(0, -1), '', testKey.identity]) {
-        setKeys([{ ...testKey, recipient }], []);
-        await assert.rejects(backUp(), { code: 'invalidOption' });
-      }
-      assert.ok(!existsSync(folder('backups')));
-    });
-
-    it('reads the recipients once, and never reads private keys', async () => {
-      const calls: string[] = [];
-      const provide = (name: string, key: string) => () => (calls.push(name), Promise.resolve([key]));
-      const [recipients, identities] = [
-        provide('recipients', testKey.recipient),
-        provide('identities', testKey.identity),
-      ];
-      configureKeyring({ ...createKeyring(), recipients, identities });
-      await backUp();
-      assert.deepEqual(calls, ['recipients']);
-    });
-
-    it('keeps manifest version 1 without archives or without recipients', async () => {
-      const configurationOnly = await backUp(false);
+      assert.ok(bytesRead < statSync(archivePathOf(backedUp.source, 'LARGE')).size, `${bytesRead} bytes were read`);
       setKeys([], []);
-      const plain = await backUp();
-      for (const set of [configurationOnly, plain])
-        assert.deepEqual([readManifestFile(set).version, readManifestFile(set).encryption], [1, undefined]);
-      const archive = hasArchiveV2(version) ? 'stream.arc.s2' : 'stream.tar.s2';
-      assert.deepEqual(readdirSync(join(plain, 'data', 'SMALL')), ['backup.json', archive]);
+      await assert.rejects(read(1n), { code: 'keyRequired' });
+    } finally {
+      await reader.dispose();
+    }
+  });
+
+  it('is extracted to a data directory, and exported as plaintext', async () => {
+    const request = { source: await backUp(), parallel: 2, workerFile };
+    setKeys([testKey], [testKey]);
+    const storeDirectory = folder('store');
+    await withNatsServer({ version, storeDirectory }, () => Promise.resolve());
+    await finishRun(extractToStore({ ...request, storeDirectory, account: '$G', confirm: 'stopped' }, neverAborted));
+    await withNatsServer({ version, storeDirectory }, ({ url }) => assertHasStreams(url));
+    const { files } = (await finishRun(exportTgz({ ...request, target: folder('exported') }, neverAborted))).result;
+    setKeys([], []);
+    assert.equal(files.length, 2);
+    for (const file of files) assert.equal((await verify(file)).archives[0]?.messages, 20);
+  });
+
+  it('is not restored without a key, and is not reported as damaged', async () => {
+    const set = await backUp();
+    await withNatsServer({ version }, async ({ url }) => {
+      const { result } = await runRestore(restoreRequest(plainSettings(url), set));
+      assert.deepEqual(
+        result.streams.map(({ error }) => error?.code),
+        ['keyRequired', 'keyRequired'],
+      );
+      setKeys([], [testKey]);
+      await runRestore(restoreRequest(plainSettings(url), set));
+      await assertHasStreams(url);
     });
+  });
+
+  it('stays damaged after a verification without a key, if only decryption reveals the damage', async () => {
+    setKeys([testKey], [testKey]);
+    const set = await backUp();
+    const [archive, manifest] = [archivePathOf(set, 'SMALL'), join(set, 'manifest.json')];
+    const contents = readFileSync(archive);
+    const originalHash = sha256Of(contents);
+    contents.writeUInt8(contents.readUInt8(contents.length - 1) ^ 1, contents.length - 1);
+    writeFileSync(archive, contents);
+    writeFileSync(manifest, readFileSync(manifest, 'utf8').replace(originalHash, sha256Of(contents)));
+    assert.equal((await verify(set)).whole, false);
+    setKeys([], []);
+    await verify(set);
+    const failures = await new VerificationLog().read(set, 'failures');
+    assert.deepEqual(
+      failures.map(({ file }) => join(set, file)),
+      [archive],
+    );
+  });
+
+  it('is damaged if a changed header no longer matches the key', async () => {
+    setKeys([testKey], [testKey]);
+    const set = await backUp();
+    const contents = readFileSync(archivePathOf(set, 'SMALL'));
+    contents.write('Y', contents.indexOf('X25519'));
+    writeFileSync(archivePathOf(set, 'SMALL'), contents);
+    const { whole, archives } = await verify(set);
+    const codes = archives.map(({ problems }) => problems.map(({ code }) => code));
+    assert.deepEqual([whole, codes], [false, [[], ['archiveDamaged']]]);
+  });
+
+  it('fails before it writes anything if a recipient is invalid', async () => {
+    for (const recipient of [testKey.recipient.slice(0, -1), '', testKey.identity]) {
+      setKeys([{ ...testKey, recipient }], []);
+      await assert.rejects(backUp(), { code: 'invalidOption' });
+    }
+    assert.ok(!existsSync(folder('backups')));
+  });
+
+  it('reads the recipients once, and never reads private keys', async () => {
+    const calls: string[] = [];
+    const provide = (name: string, key: string) => () => (calls.push(name), Promise.resolve([key]));
+    const [recipients, identities] = [
+      provide('recipients', testKey.recipient),
+      provide('identities', testKey.identity),
+    ];
+    configureKeyring({ ...createKeyring(), recipients, identities });
+    await backUp();
+    assert.deepEqual(calls, ['recipients']);
+  });
+
+  it('keeps manifest version 1 without archives or without recipients', async () => {
+    const configurationOnly = await backUp(false);
+    setKeys([], []);
+    const plain = await backUp();
+    for (const set of [configurationOnly, plain])
+      assert.deepEqual([readManifestFile(set).version, readManifestFile(set).encryption], [1, undefined]);
+    const archive = hasArchiveV2(version) ? 'stream.arc.s2' : 'stream.tar.s2';
+    assert.deepEqual(readdirSync(join(plain, 'data', 'SMALL')), ['backup.json', archive]);
   });
 });

@@ -11,7 +11,7 @@ import { createSecretStream, usePlaintextSpy } from './secretStreams';
 
 const neverAborted = new AbortController().signal;
 
-eachServer('promoting a mirror with encryption @full', (server) => {
+eachServer('promoting a mirror with encryption', (server) => {
   const [folder, wrotePlaintext] = [useTempDir(), usePlaintextSpy()];
   let [origin, streamCount] = ['', 0];
   useKeys([testKey], []);

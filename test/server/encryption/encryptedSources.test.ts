@@ -20,7 +20,7 @@ import { archivePathOf, createSecretBody, createSecretStream, usePlaintextSpy } 
 
 const neverAborted = new AbortController().signal;
 
-eachServer('an encrypted source @full', (server, version) => {
+eachServer('an encrypted source', (server, version) => {
   const [buckets, age, wrotePlaintext] = [useBuckets(() => server().url), useAgeCommand(), usePlaintextSpy()];
   const { folder, run } = useTool();
   useKeys([testKey], [testKey]);

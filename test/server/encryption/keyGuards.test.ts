@@ -49,7 +49,7 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
     contents: await readStream(server().url, stream),
   });
 
-  it('encrypts only the safety backup if there is a private key but no recipient @full', async () => {
+  it('encrypts only the safety backup if there is a private key but no recipient', async () => {
     setKeys([], [testKey]);
     const source = await backUpStream(server().url, stream, folder('sets'));
     const safetyBackup = (await remove({ kind: 'stream' }))?.savedIn ?? '';
@@ -73,10 +73,10 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
       assert.ok(!existsSync(folder('safety', 'test')));
     });
 
-    it(`stops a ${name} if the private key belongs to another recipient @full`, () =>
+    it(`stops a ${name} if the private key belongs to another recipient`, () =>
       assertStops(() => setKeys([testKey], [otherTestKey])));
 
-    it(`stops a ${name} if the key decrypts a sample but not the safety backup @full`, () =>
+    it(`stops a ${name} if the key decrypts a sample but not the safety backup`, () =>
       assertStops(() => {
         let reads = 0;
         configureKeyring({
@@ -86,7 +86,7 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
         });
       }));
 
-    it(`runs a ${name} with the private key @full`, async () => {
+    it(`runs a ${name} with the private key`, async () => {
       setKeys([testKey], [testKey]);
       const result = await run(await backUpStream(server().url, stream, folder('sets')));
       assert.deepEqual([result === undefined, result?.error], [false, undefined]);
@@ -114,37 +114,34 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
     }
   });
 
-  describe('@full', () => {
-    const age = useAgeCommand();
+  const age = useAgeCommand();
 
-    it("leaves a temporary backup that opens with the user's key", async () => {
-      setKeys([testKey], []);
-      const options = { streams: [stream], ...temporaryBackupOptions };
-      const { directory = '' } = (await runBackup(backupRequest(plainSettings(server().url), folder(), options)))
-        .result;
-      assert.ok(age.decrypt(archivePathOf(directory, stream)).includes('S2sTwO'));
-    });
+  it("leaves a temporary backup that opens with the user's key", async () => {
+    setKeys([testKey], []);
+    const options = { streams: [stream], ...temporaryBackupOptions };
+    const { directory = '' } = (await runBackup(backupRequest(plainSettings(server().url), folder(), options))).result;
+    assert.ok(age.decrypt(archivePathOf(directory, stream)).includes('S2sTwO'));
+  });
 
-    it('creates no stream if decryption fails during the upload', async () => {
-      setKeys([testKey], [testKey]);
-      // The archive must exceed the read-ahead buffer, so that the upload has started when the damage is found.
-      await createSecretStream(server().url, 'LARGE', 900_000);
-      const set = await backUpStream(server().url, 'LARGE', folder());
-      const path = archivePathOf(set, 'LARGE');
+  it('creates no stream if decryption fails during the upload', async () => {
+    setKeys([testKey], [testKey]);
+    // The archive must exceed the read-ahead buffer, so that the upload has started when the damage is found.
+    await createSecretStream(server().url, 'LARGE', 900_000);
+    const set = await backUpStream(server().url, 'LARGE', folder());
+    const path = archivePathOf(set, 'LARGE');
+    utimesSync(path, 1, 1);
+    await withNatsServer({ version }, async ({ url }) => {
+      const request = {
+        ...restoreRequest(plainSettings(url), set, { cleanUp: ['LARGE'] }),
+        ...{ safetyFolder: folder(), toolVersion: '0.0.0' },
+      };
+      const plan = (await finishRun(planRestore(request, neverAborted))).result;
+      const contents = readFileSync(path);
+      writeFileSync(path, contents.fill(0, statSync(path).size - 100));
       utimesSync(path, 1, 1);
-      await withNatsServer({ version }, async ({ url }) => {
-        const request = {
-          ...restoreRequest(plainSettings(url), set, { cleanUp: ['LARGE'] }),
-          ...{ safetyFolder: folder(), toolVersion: '0.0.0' },
-        };
-        const plan = (await finishRun(planRestore(request, neverAborted))).result;
-        const contents = readFileSync(path);
-        writeFileSync(path, contents.fill(0, statSync(path).size - 100));
-        utimesSync(path, 1, 1);
-        const [result] = (await finishRun(restore(request, plan, neverAborted))).result.streams;
-        assert.deepEqual([result?.outcome, result?.error?.code], ['failed', 'archiveDamaged'], result?.error?.message);
-        assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), []);
-      });
+      const [result] = (await finishRun(restore(request, plan, neverAborted))).result.streams;
+      assert.deepEqual([result?.outcome, result?.error?.code], ['failed', 'archiveDamaged'], result?.error?.message);
+      assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), []);
     });
   });
 });

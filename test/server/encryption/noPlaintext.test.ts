@@ -26,7 +26,7 @@ import { archivePathOf, createSecretBody, createSecretStream, usePlaintextSpy } 
 
 const neverAborted = new AbortController().signal;
 
-eachServer('plaintext on disk @full', (server, version) => {
+eachServer('plaintext on disk', (server, version) => {
   const [folder, wrotePlaintext] = [useTempDir(), usePlaintextSpy()];
   const buckets = useBuckets(() => server().url);
   const runOptions = () => ({ safetyFolder: folder(), toolVersion: '0.0.0', parallel: 2, workerFile });

@@ -82,7 +82,7 @@ eachServerTiered('a run with the incremental option', (server, version) => {
     await assertFullBackup(hasArchiveV2(version) ? /creation time/ : /was replaced/);
   });
 
-  it('does not mix in the messages of an abandoned history @full', async () => {
+  it('does not mix in the messages of an abandoned history', async () => {
     const { set: common } = await backUp({ incremental: false });
     await publish(3);
     const { set: abandoned } = await backUp({ incremental: false });
@@ -97,7 +97,7 @@ eachServerTiered('a run with the incremental option', (server, version) => {
     assert.deepEqual((await replaceFrom(set)).messages, state.messages);
   });
 
-  it('takes a snapshot if a deleted message is back @full', async () => {
+  it('takes a snapshot if a deleted message is back', async () => {
     const { set } = await backUp({ incremental: false });
     await request('STREAM.MSG.DELETE.LOG', { seq: 5 });
     await backUp();
@@ -146,7 +146,7 @@ eachServerTiered('a run with the incremental option', (server, version) => {
     });
   }
 
-  it('continues a modified base only after it was verified @full', async () => {
+  it('continues a modified base only after it was verified', async () => {
     await withServer(async (nc) => {
       for (let count = 0; count < 3; count++) await nc.jetstream().publish('log.big', randomBytes(500_000));
     });
@@ -170,7 +170,7 @@ eachServerTiered('a run with the incremental option', (server, version) => {
     await assertFullBackup(/keys have changed/);
   });
 
-  it('starts a new chain for all streams after 30 runs @full', async () => {
+  it('starts a new chain for all streams after 30 runs', async () => {
     await backUp();
     await create('LATE');
     await publish(10, 'late.a');

@@ -7,7 +7,7 @@ import { natsServerPath } from '../../support/servers/tools';
 import { useS3Tool } from '../../support/storage/useS3Tool';
 import { deleteStream, readStream, withClient } from '../../support/streams/sampleStreams';
 
-describe('the command-line tool with increments in a bucket @full', () => {
+describe('the command-line tool with increments in a bucket', () => {
   const { s3, folder, version, url, run, succeed } = useS3Tool();
   const put = (...keys: string[]) =>
     withClient(url(), async (nc) => {

@@ -78,7 +78,7 @@ eachServer('an incremental backup', (server, version) => {
     assert.ok((consumers.get('NEW')?.num_pending ?? 0) >= 3);
   });
 
-  it('continues a bucket whose newest keys were overwritten @full', async () => {
+  it('continues a bucket whose newest keys were overwritten', async () => {
     await create('KV', { max_msgs_per_subject: 1 });
     const put = async (...keys: number[]) => {
       for (const key of keys) await publish(1, `kv.${key}`);
@@ -91,7 +91,7 @@ eachServer('an incremental backup', (server, version) => {
     assert.deepEqual(await replaceFrom(set, 'KV'), state);
   });
 
-  it('restores a mirror and a sourcing stream, which continue without duplicates @full', async () => {
+  it('restores a mirror and a sourcing stream, which continue without duplicates', async () => {
     await create('COPY', { mirror: { name: 'LOG' } });
     await create('SUM', { sources: [{ name: 'LOG' }] });
     const waitForCopies = (count: number) =>
@@ -115,7 +115,7 @@ eachServer('an incremental backup', (server, version) => {
     await waitForCopies(106);
   });
 
-  it('restores counters and schedules, which continue to work @full', async function () {
+  it('restores counters and schedules, which continue to work', async function () {
     if (minorVersionOf(version) < 12) this.skip();
     await create('COUNT', { allow_msg_counter: true });
     await create('PLAN', { allow_msg_schedules: true, allow_msg_ttl: true });
@@ -140,7 +140,7 @@ eachServer('an incremental backup', (server, version) => {
     });
   });
 
-  it('saves messages of the maximum size @full', async () => {
+  it('saves messages of the maximum size', async () => {
     await backUp();
     await withServer(async (nc) => {
       for (let count = 0; count < 12; count++)
@@ -169,7 +169,7 @@ eachServer('an incremental backup', (server, version) => {
   });
 });
 
-describe('replicated streams @full', () => {
+describe('replicated streams', () => {
   eachCluster('an incremental backup', (cluster) => {
     const { request, create, publish, backUp, observe, replaceFrom } = useChain(() => cluster().servers[0]?.url ?? '');
 

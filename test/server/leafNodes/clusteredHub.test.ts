@@ -14,7 +14,7 @@ const version = '2.15.2';
 const metadata = { text: 'x'.repeat(100_000) };
 const sharedAccounts = 'accounts { SYS { users [{ user: sys, password: sys }] } }\nsystem_account: SYS';
 
-describe('a clustered hub behind a leaf node @full', () => {
+describe('a clustered hub behind a leaf node', () => {
   const folder = useTempDir();
 
   for (const [kind, isExtension] of [

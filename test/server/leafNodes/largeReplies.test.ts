@@ -46,7 +46,7 @@ for (const [version, streamsOn] of [
   ['2.15.2', 'hub'],
   ['2.14.9', 'leaf'],
 ] as const) {
-  describe(`streams on a ${version} ${streamsOn} across a leaf node connection @full`, () => {
+  describe(`streams on a ${version} ${streamsOn} across a leaf node connection`, () => {
     const folder = useTempDir();
     const route = { version, streamsOn };
 
@@ -239,7 +239,7 @@ for (const [version, streamsOn] of [
   });
 }
 
-describe('a cluster without leaf nodes @full', () => {
+describe('a cluster without leaf nodes', () => {
   it('shows a 900 kB message on every server', async () => {
     const cluster = await startCluster({ version: '2.15.2' });
     try {

@@ -21,7 +21,7 @@ async function assertShowsLargeMessage(settings: ConnectionSettings): Promise<vo
   }
 }
 
-describe('a 900 kB message on a route that it cannot close @full', () => {
+describe('a 900 kB message on a route that it cannot close', () => {
   it('is shown from another cluster of a supercluster without leaf nodes', async () => {
     const clusters = { east: ['n1', 'n2'], west: ['n3', 'n4'] };
     const deployment = await Deployment.start({ version: '2.15.2', clusters });

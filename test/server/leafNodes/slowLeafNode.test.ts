@@ -7,7 +7,7 @@ import { acrossLeafNode, type LeafRoute } from '../../support/servers/acrossLeaf
 const messageCount = 140;
 
 for (const version of ['2.14.9', '2.15.2']) {
-  describe(`the backup of a large stream across a leaf node connection on nats-server ${version} @full`, () => {
+  describe(`the backup of a large stream across a leaf node connection on nats-server ${version}`, () => {
     const folder = useTempDir();
 
     async function backUpAcross(route: Pick<LeafRoute, 'network' | 'hubConfig'>): Promise<string> {

@@ -11,7 +11,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 
 const neverAborted = new AbortController().signal;
 
-describe('peer removal in a five-server cluster @full', () => {
+describe('peer removal in a five-server cluster', () => {
   let cluster: AccountCluster;
   before(async () => {
     cluster = await AccountCluster.start(natsServerVersions[1] ?? '', 5);

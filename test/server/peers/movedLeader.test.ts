@@ -9,7 +9,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const megabytes = 12;
 
-eachCluster('a leader change during a transfer @full', (cluster) => {
+eachCluster('a leader change during a transfer', (cluster) => {
   const temp = useTempDir();
   let relay: Relay;
   before(async () => {

@@ -8,7 +8,7 @@ import { Deployment } from '../../support/servers/deployment';
 import { natsServerVersions } from '../../support/servers/tools';
 
 for (const version of natsServerVersions) {
-  describe(`peer removal with unique_tag on nats-server ${version} @full`, () => {
+  describe(`peer removal with unique_tag on nats-server ${version}`, () => {
     let deployment: Deployment;
     before(async () => {
       const tags = { n1: ['az:1'], n2: ['az:2'], n3: ['az:3'] };

@@ -4,7 +4,7 @@ import type { ConnectionSettings } from '../../../src/engine/model';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { startNatsServer, type NatsServer, type NatsServerOptions } from '../../support/servers/natsServer';
 import { createOperatorSetup, type OperatorUser } from '../../support/servers/operator';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -39,7 +39,7 @@ function settingsOf({ url }: NatsServer, user: string, apiPrefix = '$JS.API'): C
   return { ...plainSettings(url, user), credentials: { user, password: user }, apiPrefix };
 }
 
-eachServerTiered(
+eachServer(
   'pairing a context with a system context',
   (server, version) => {
     const cleanUp = useCleanUp();
@@ -85,30 +85,30 @@ eachServerTiered(
       assert.equal((await readPairedAccounts(settingsOf(server(), 'billing', 'JS.app.API'))).account, undefined);
     });
 
-    it('identifies the account on the hub for a context behind a leaf node @full', async () => {
+    it('identifies the account on the hub for a context behind a leaf node', async () => {
       const leaf = await startLeaf(false);
       assert.equal((await readPairedAccounts(settingsOf(leaf, 'app', '$JS.hub.API'))).account, 'APP');
     });
 
-    it('rejects another hub with the same domain for a context behind a leaf node @full', async () => {
+    it('rejects another hub with the same domain for a context behind a leaf node', async () => {
       const [leaf, otherHub] = [await startLeaf(false), await startServer({ config, domain: 'hub' })];
       for (const user of ['app', 'restricted']) {
         await assert.rejects(readPairedAccounts(settingsOf(leaf, user, '$JS.hub.API'), otherHub), serverMismatchError);
       }
     });
 
-    it("rejects the hub's system context for the leaf node's own JetStream @full", async () => {
+    it("rejects the hub's system context for the leaf node's own JetStream", async () => {
       await assert.rejects(readPairedAccounts(settingsOf(await startLeaf(false), 'app')), serverMismatchError);
     });
 
-    it('accepts a restricted user behind a leaf node that shares the system account @full', async () => {
+    it('accepts a restricted user behind a leaf node that shares the system account', async () => {
       const leaf = await startLeaf(true);
       await eventually(() => readPairedAccounts(settingsOf(leaf, 'app')));
       const { accounts, account } = await readPairedAccounts(settingsOf(leaf, 'restricted', '$JS.hub.API'));
       assert.deepEqual([accounts, account], [['APP', 'BILLING'], undefined]);
     });
 
-    it('identifies an account by its public key in operator mode @full', async () => {
+    it('identifies an account by its public key in operator mode', async () => {
       const operator = createOperatorSetup();
       const { url } = await startServer({ config: operator.config });
       const settingsForUser = ({ jwt, seed }: OperatorUser) => ({ ...plainSettings(url), credentials: { jwt, seed } });

@@ -21,7 +21,7 @@ const toAccountContexts = (...settingsList: ConnectionSettings[]) =>
   settingsList.map((settings) => ({ settings, backups: new Map() }));
 
 for (const version of natsServerVersions) {
-  describe(`two clusters of nats-server ${version} with the same server and account names @full`, () => {
+  describe(`two clusters of nats-server ${version} with the same server and account names`, () => {
     let prod: AccountCluster;
     let staging: AccountCluster;
     before(async () => {

@@ -37,7 +37,7 @@ const buildServerConfig = (server: string) => `
 
 /** Skips the oldest version, whose clusters take 30 seconds longer for each stream that moves. */
 for (const version of natsServerVersions.slice(1)) {
-  describe(`recovery assessment of a nats-server ${version} cluster @full`, () => {
+  describe(`recovery assessment of a nats-server ${version} cluster`, () => {
     const folder = useTempDir();
     let cluster: Cluster;
     const restartedServers: NatsServer[] = [];

@@ -49,7 +49,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
     runClusterScenario(older, 'MIRROR'));
 
   // Run the scenarios concurrently, because they mostly wait for unresponsive servers.
-  it('replaces the origin without losing messages, in a cluster and across domains @full', async () => {
+  it('replaces the origin without losing messages, in a cluster and across domains', async () => {
     await Promise.all([
       runClusterScenario(oldest, 'ORDERS'),
       runClusterScenario(newest, 'ORDERS'),

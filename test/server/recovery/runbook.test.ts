@@ -32,7 +32,7 @@ const buildServerConfig = (server: string) => `
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe(`runbook for a nats-server ${version} cluster @full`, () => {
+describe(`runbook for a nats-server ${version} cluster`, () => {
   const folder = useTempDir();
   let cluster: Cluster;
   let runbook: Runbook | undefined;

@@ -20,7 +20,7 @@ const withDeployment = async (
 };
 
 for (const version of natsServerVersions) {
-  describe(`server reports of nats-server ${version} @full`, () => {
+  describe(`server reports of nats-server ${version}`, () => {
     it('lists more accounts than one reply holds', async () => {
       const names = Array.from({ length: 1100 }, (_, index) => `A${index}`);
       const accounts = names.map((name) => `${name} { jetstream: enabled, users: [{ user: ${name}, password: p }] }`);

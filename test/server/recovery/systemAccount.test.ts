@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const config = `
@@ -18,7 +18,7 @@ const config = `
   system_account: SYS
   no_auth_user: app`;
 
-eachServerTiered(
+eachServer(
   'recovery assessment with a system context',
   (server) => {
     const settingsForUser = (user: string): ConnectionSettings => ({

@@ -28,7 +28,7 @@ const hasFullMatrix = process.env['JETSTREAM_TEST_ALL_TOPOLOGIES'] !== undefined
 
 for (const [index, [topology, options]] of Object.entries(topologies).entries()) {
   for (const version of hasFullMatrix || index === 0 ? natsServerVersions : natsServerVersions.slice(-1)) {
-    describe(`recovery advice for ${topology}, nats-server ${version} @full`, () => {
+    describe(`recovery advice for ${topology}, nats-server ${version}`, () => {
       const folder = useSuiteTempDir();
       const isSupercluster = 'west' in options.clusters;
       /** Server of the R1 stream that stays available. */

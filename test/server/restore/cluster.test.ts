@@ -41,7 +41,7 @@ eachCluster('backup and restore', (cluster, version) => {
     }),
   );
 
-  it('reports consumers that a snapshot omits, stores them in the manifest and recreates them @full', async () => {
+  it('reports consumers that a snapshot omits, stores them in the manifest and recreates them', async () => {
     const remoteConsumers = await withClusterClient(async (nc, jsm) => {
       await createStream(nc, jsm, 'SHARED', 3);
       return await createSingleReplicaConsumers(nc, jsm);
@@ -161,7 +161,7 @@ eachCluster('backup and restore', (cluster, version) => {
     await eventually(async () => assert.deepEqual(await readStream(cluster().url, 'BESIDE'), saved));
   });
 
-  it('warns in the plan that only the cluster can determine whether a placement is satisfiable @full', async () => {
+  it('warns in the plan that only the cluster can determine whether a placement is satisfiable', async () => {
     await withClusterClient((nc, jsm) => createStream(nc, jsm, 'PLACED', 1));
     const { set } = await backUp('PLACED');
     await withClusterClient((_, jsm) => jsm.streams.delete('PLACED'));

@@ -21,7 +21,7 @@ import {
 } from '../../support/engine/engineRun';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
@@ -29,7 +29,7 @@ const noop: (js: JetStreamClient) => Promise<void> = () => Promise.resolve();
 const messageCount = 100;
 const subjectCount = 5;
 
-eachServerTiered('a restore that the server reported as successful', (server, version) => {
+eachServer('a restore that the server reported as successful', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
 

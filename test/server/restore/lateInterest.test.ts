@@ -10,7 +10,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 const interestPattern = /RS\+ \S+ \$JS\.SNAPSHOT\.RESTORE\.(\w+)\.\w/;
 
 for (const version of natsServerVersions) {
-  describe(`a restore whose subject interest reaches the connected server late, on nats-server ${version} @full`, () => {
+  describe(`a restore whose subject interest reaches the connected server late, on nats-server ${version}`, () => {
     const folder = useTempDir();
     const relays: Relay[] = [];
     let cluster: Cluster;

@@ -26,10 +26,9 @@ import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { startNatsServer, type NatsServer, type NatsServerOptions } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
-import { tierSuffixFor } from '../../support/tiers';
 
 for (const version of natsServerVersions.filter((each) => isServerVersionAtLeast(each, 14))) {
-  describe(`restoring sourcing consumers on nats-server ${version}${tierSuffixFor(version)}`, () => {
+  describe(`restoring sourcing consumers on nats-server ${version}`, () => {
     const cleanUp = useCleanUp();
     const temp = useTempDir();
     const start = async (options: Partial<NatsServerOptions> = {}) =>
@@ -69,8 +68,8 @@ for (const version of natsServerVersions.filter((each) => isServerVersionAtLeast
     const otherAccount = 'accounts { B: { jetstream: enabled, users: [{ user: b, password: b }] } }\nno_auth_user: b';
     const moves: [string, Partial<NatsServerOptions>, Partial<StreamConfig>?][] = [
       ['another domain', { domain: 'other' }],
-      ['another domain with a mirror @full', { domain: 'other' }, { mirror: { name: 'QUEUE' } }],
-      ['another account @full', { config: otherAccount }],
+      ['another domain with a mirror', { domain: 'other' }, { mirror: { name: 'QUEUE' } }],
+      ['another account', { config: otherAccount }],
     ];
     for (const [title, options, reader] of moves) {
       it(`lets a work queue empty in ${title}`, async () => {
@@ -84,7 +83,7 @@ for (const version of natsServerVersions.filter((each) => isServerVersionAtLeast
       });
     }
 
-    it('lets a work queue empty in a cluster of another domain @full', async () => {
+    it('lets a work queue empty in a cluster of another domain', async () => {
       const startOne = async (domain: string) =>
         cleanUp(await startCluster({ version, domain }), (each) => each.stop()).url;
       const set = await backUpQueue(await startOne('old'), { num_replicas: 3 });
@@ -95,7 +94,7 @@ for (const version of natsServerVersions.filter((each) => isServerVersionAtLeast
       await waitForCounts(target, [0, 2]);
     });
 
-    it('keeps the consumer in the same domain, without a file or a difference @full', async () => {
+    it('keeps the consumer in the same domain, without a file or a difference', async () => {
       const source = await start();
       const set = await backUpQueue(source);
       assert.deepEqual(readdirSync(join(set, 'config')).sort(), ['stream_QUEUE.json', 'stream_READER.json']);
@@ -105,7 +104,7 @@ for (const version of natsServerVersions.filter((each) => isServerVersionAtLeast
       assert.deepEqual(await listConsumers(target), await listConsumers(source));
     });
 
-    it('keeps the consumer of a reader that is not in the account, and says when to delete it @full', async () => {
+    it('keeps the consumer of a reader that is not in the account, and says when to delete it', async () => {
       const set = await backUpQueue(await start());
       const target = await start({ domain: 'other' });
       const [queue] = await restore(target, set, { streams: ['QUEUE'] });
@@ -113,14 +112,14 @@ for (const version of natsServerVersions.filter((each) => isServerVersionAtLeast
       assert.equal((await listConsumers(target)).length, 1);
     });
 
-    it('deletes the consumer from a renamed copy of a work queue @full', async () => {
+    it('deletes the consumer from a renamed copy of a work queue', async () => {
       const url = await start();
       const options = { streams: ['QUEUE'], renameTo: 'COPY', overrides: { config: { subjects: ['copy'] } } };
       await restore(url, await backUpQueue(url), { ...options, inactive: true });
       assert.deepEqual([(await listConsumers(url, 'COPY')).length, (await listConsumers(url)).length], [0, 1]);
     });
 
-    it('keeps the consumer of an interest stream until the user deletes it as advised @full', async () => {
+    it('keeps the consumer of an interest stream until the user deletes it as advised', async () => {
       const source = await start();
       const set = await backUpQueue(source, { retention: RetentionPolicy.Interest });
       const [stale = ''] = await listConsumers(source);
@@ -133,7 +132,7 @@ for (const version of natsServerVersions.filter((each) => isServerVersionAtLeast
       await waitForCounts(target, [0, 2]);
     });
 
-    it('does not report the consumer that an existing reader creates as a difference @full', async () => {
+    it('does not report the consumer that an existing reader creates as a difference', async () => {
       const url = await start();
       await withClient(url, async (_, jsm) => {
         await jsm.streams.add({ name: 'QUEUE', subjects: ['job'], retention: RetentionPolicy.Workqueue });
@@ -162,7 +161,7 @@ for (const version of natsServerVersions.filter((each) => isServerVersionAtLeast
 }
 
 for (const version of natsServerVersions) {
-  describe(`the MQTT streams of nats-server ${version}${tierSuffixFor(version)}`, () => {
+  describe(`the MQTT streams of nats-server ${version}`, () => {
     const cleanUp = useCleanUp();
     const temp = useTempDir();
     let server: NatsServer;
@@ -195,7 +194,7 @@ for (const version of natsServerVersions) {
       );
     });
 
-    it('deliver the restored retained message after the restart that the plan and the result ask for @full', async () => {
+    it('deliver the restored retained message after the restart that the plan and the result ask for', async () => {
       const planReplace = await backUpForReplace(server.url, '$MQTT_rmsgs', temp());
       await restart();
       await (await connect('sensor')).publish('state', 'newer', { retain: true });
@@ -208,7 +207,7 @@ for (const version of natsServerVersions) {
       await eventually(() => assert.deepEqual(client.received, ['backed up']));
     });
 
-    it('get a warning if sessions are replaced without their consumers @full', async () => {
+    it('get a warning if sessions are replaced without their consumers', async () => {
       const { planned } = await (await backUpForReplace(server.url, '$MQTT_sess', temp()))();
       assert.match(planned.nextSteps?.join() ?? '', /may disconnect.*Restore \$MQTT_msgs.* from the same backup/);
     });

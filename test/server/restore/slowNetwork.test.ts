@@ -7,7 +7,7 @@ import { startRelay } from '../../support/servers/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-describe('many small streams over a slow network @full', () => {
+describe('many small streams over a slow network', () => {
   const folder = useTempDir();
 
   it('are requested no faster than they arrive, so that the server does not drop a slow consumer', async () => {

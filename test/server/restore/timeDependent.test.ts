@@ -13,7 +13,7 @@ const cases: { name: string; config?: Partial<StreamConfig>; extraHeaders?: Reco
   { name: 'UNREAD', config: { retention: RetentionPolicy.Interest } },
 ];
 
-eachServer('message schedules that became due after the backup @full', (server, version) => {
+eachServer('message schedules that became due after the backup', (server, version) => {
   const temp = useTempDir();
 
   it('are announced by the plan, and do not fail the restore when they fire', async function () {

@@ -7,7 +7,7 @@ import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { plainSettings } from '../../support/engine/engineRun';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const config = `
@@ -17,7 +17,7 @@ const config = `
   ] }
   no_auth_user: admin`;
 
-eachServerTiered(
+eachServer(
   'comparing a restored stream that lacks messages',
   (server) => {
     const cleanUp = useCleanUp();

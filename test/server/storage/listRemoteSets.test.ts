@@ -17,7 +17,7 @@ import { useRemoteBackups } from '../../support/storage/useRemoteBackups';
 import { createBigStream } from '../../support/streams/bigStream';
 import { deleteStream } from '../../support/streams/sampleStreams';
 
-describe('listing and inspecting sets in object storage @full', () => {
+describe('listing and inspecting sets in object storage', () => {
   const { s3, proxy, temp, url, backUp, archiveOf, copyIn, flipBit, verify, downloadedStreams } = useRemoteBackups();
 
   /** Counts distinct requests, because each listing is repeated without TLS. */

@@ -52,7 +52,7 @@ describe('restoring and browsing a set in object storage', () => {
         assert.equal((await readDecryptions(dirname(set))).length, keys.length);
       });
 
-      it('restores the messages up to a sequence under a new name @full', async () => {
+      it('restores the messages up to a sequence under a new name', async () => {
         const [set, original] = [await backUp(), await readStream(url(), 'ORDERS')];
         const overrides = { config: { subjects: ['cut'] } };
         const planned = await plan(set, {
@@ -67,7 +67,7 @@ describe('restoring and browsing a set in object storage', () => {
         await deleteStream(url(), 'CUT');
       });
 
-      it('reads concurrent pages of messages from one download @full', async () => {
+      it('reads concurrent pages of messages from one download', async () => {
         const set = await backUp();
         const pages = await Promise.all([readPage(set, 7n), readPage(set, 400n)]);
         assert.deepEqual(
@@ -78,7 +78,7 @@ describe('restoring and browsing a set in object storage', () => {
         assert.deepEqual([downloadedStreams(), listScratchFolders()], [['ORDERS'], []]);
       });
 
-      it('reads a key, and its history across sets, keeping only the browsed copy @full', async () => {
+      it('reads a key, and its history across sets, keeping only the browsed copy', async () => {
         const location = await s3.newLocation();
         const [older, source] = [await backUp(location), await backUp(location)];
         const { value } = (await finishRun(buckets.read({ source, bucket }, { name: 'colour' }, signal))).result;
@@ -93,7 +93,7 @@ describe('restoring and browsing a set in object storage', () => {
         assert.deepEqual([downloadedStreams(), listScratchFolders()], [['KV_settings', 'KV_settings'], []]);
       });
 
-      it('exports a stream as a tgz file @full', async () => {
+      it('exports a stream as a tgz file', async () => {
         const request = { source: await backUp(), streams: ['ORDERS'], target: temp('out'), parallel: 2, workerFile };
         const [file = ''] = (await finishRun(exportTgz(request, signal))).result.files;
         assert.match(execFileSync('tar', ['tzf', file]).toString(), /msgs\/1\.blk/);
@@ -101,7 +101,7 @@ describe('restoring and browsing a set in object storage', () => {
         assert.deepEqual([downloadedStreams(), listScratchFolders()], [['ORDERS'], []]);
       });
 
-      it('reports and reverts drift without a download or a key @full', async () => {
+      it('reports and reverts drift without a download or a key', async () => {
         const request = { settings: plainSettings(url()), source: await backUp(), workerFile };
         setKeys([], []);
         const readDrift = async () =>
@@ -126,14 +126,14 @@ describe('restoring and browsing a set in object storage', () => {
     assert.deepEqual([await readStream(url(), 'ORDERS'), listScratchFolders()], [original, []]);
   });
 
-  it('finishes a restore from its copy if the set is pruned after the plan @full', async () => {
+  it('finishes a restore from its copy if the set is pruned after the plan', async () => {
     const set = await backUp();
     const planned = await plan(set);
     await remote.deleteSet(set);
     assert.equal((await runReplace(planned)).replaced?.now, 'replaced');
   });
 
-  it('downloads again if the temporary folder was cleaned after the plan @full', async () => {
+  it('downloads again if the temporary folder was cleaned after the plan', async () => {
     const set = await backUp();
     const planned = await plan(set);
     await plan(set, { streams: ['EVENTS'] });
@@ -143,7 +143,7 @@ describe('restoring and browsing a set in object storage', () => {
     await remote.discardDownloads();
   });
 
-  it('rejects and records a damaged archive under its address @full', async () => {
+  it('rejects and records a damaged archive under its address', async () => {
     const set = await backUp();
     const archive = await archiveOf(set, 'ORDERS');
     await flipBit(archive);
@@ -154,14 +154,14 @@ describe('restoring and browsing a set in object storage', () => {
     assert.deepEqual(listScratchFolders(), []);
   });
 
-  it('creates no plan and records no damage if the store denies a download @full', async () => {
+  it('creates no plan and records no damage if the store denies a download', async () => {
     const set = await backUp();
     proxy().inject((request) => (isArchiveDownload(request) ? 'denied' : undefined));
     await assert.rejects(plan(set), { code: 'storageDenied' });
     assert.deepEqual([await new VerificationLog().read(set), listScratchFolders()], [[], []]);
   });
 
-  describe('with the wrong key @full', () => {
+  describe('with the wrong key', () => {
     useKeys([testKey], []);
 
     it('names the address, records no damage, and downloads nothing without any key', async () => {
@@ -178,7 +178,7 @@ describe('restoring and browsing a set in object storage', () => {
     });
   });
 
-  it('restores and compares a backup of the NATS CLI that was copied into the bucket @full', async () => {
+  it('restores and compares a backup of the NATS CLI that was copied into the bucket', async () => {
     const [source, original] = [await s3.newLocation(), await readStream(url(), 'ORDERS')];
     await runNatsCliOrThrow(['--server', url(), 'stream', 'backup', 'ORDERS', temp('account', 'ORDERS')]);
     await remote.copyIn(temp('account'), source);
@@ -197,7 +197,7 @@ describe('restoring and browsing a set in object storage', () => {
   });
 
   if (canMount()) {
-    it('downloads nothing unless all selected archives fit, and frees idle copies first @full', async () => {
+    it('downloads nothing unless all selected archives fit, and frees idle copies first', async () => {
       const streams = ['BIG1', 'BIG2'];
       for (const name of streams) await createBigStream(url(), { name, megabytes: 3 });
       const set = await backUp();

@@ -18,7 +18,7 @@ import { useS3Server } from '../../support/storage/s3Server';
 
 const workerFile = require.resolve('../../support/storage/loopbackWorker');
 
-describe('access to S3 @full', () => {
+describe('access to S3', () => {
   const s3 = useS3Server();
   const proxy = useFaultyProxy(s3);
   const home = useTempDir();

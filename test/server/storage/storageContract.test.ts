@@ -71,7 +71,7 @@ function itBehavesAsStorage(newLocation: () => Promise<string>): void {
   });
 
   for (const size of [0, 1, 8 * mebibyte, 8 * mebibyte + 1, 48 * mebibyte]) {
-    it(`uploads and downloads ${size} bytes${size > 1 ? ' @full' : ''}`, async () => {
+    it(`uploads and downloads ${size} bytes`, async () => {
       const content = randomBytes(size);
       writeFileSync(local('source'), content);
       const progress = [0];
@@ -111,7 +111,7 @@ function itBehavesAsStorage(newLocation: () => Promise<string>): void {
     if (!isRemote(root)) assert.deepEqual((await namesIn(root)).folders, ['set-2']);
   });
 
-  it('keeps awkward names of files and folders @full', async () => {
+  it('keeps awkward names of files and folders', async () => {
     const paths = awkwardNames.map((name) => `${name}/${name}`);
     await writeAll(paths);
     assert.deepEqual((await namesIn(root)).folders, [...awkwardNames].sort());
@@ -125,7 +125,7 @@ function itBehavesAsStorage(newLocation: () => Promise<string>): void {
     assert.deepEqual((await namesIn(root, true)).files, []);
   });
 
-  it('lists and removes more than 1,000 files and folders @full', async () => {
+  it('lists and removes more than 1,000 files and folders', async () => {
     const names = Array.from({ length: 1100 }, (_, index) => `n +%${index}`).sort();
     const paths = names.flatMap((name) => [`${name}.json`, `${name}/file`]).sort();
     await writeAll(paths);

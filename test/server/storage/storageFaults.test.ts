@@ -18,7 +18,7 @@ const editBody = (edit: (text: string) => string) => (reply: Reply) => ({
   body: Buffer.from(edit(String(reply.body))),
 });
 
-describe('S3 storage behind a faulty proxy @full', () => {
+describe('S3 storage behind a faulty proxy', () => {
   const s3 = useS3Server();
   const proxy = useFaultyProxy(s3);
   const local = useTempDir();
@@ -156,7 +156,7 @@ describe('S3 storage behind a faulty proxy @full', () => {
     assert.deepEqual([await s3.keys(root), await s3.unfinishedUploads(root)], [[], []]);
   });
 
-  it('fails and stores nothing if the upload ID is changed in transit @full', async () => {
+  it('fails and stores nothing if the upload ID is changed in transit', async () => {
     const changeId = (body: Buffer) =>
       Buffer.from(String(body).replace(/(?<=<UploadId>)./, (c) => (c === '0' ? '1' : '0')));
     proxy().inject(({ query }) =>

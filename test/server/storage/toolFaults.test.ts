@@ -9,7 +9,7 @@ import { readStream, withClient } from '../../support/streams/sampleStreams';
 type NamedFault = (typeof namedFaults)[number];
 type Hook = NonNullable<ToolOptions['hook']>;
 
-describe('the command-line tool with a faulty object storage @full', () => {
+describe('the command-line tool with a faulty object storage', () => {
   const { s3, version, url, run, succeed, intactSets, snapshot } = useS3Tool();
   /** A location with one set, which the commands only read. */
   let [source, set] = ['', ''];

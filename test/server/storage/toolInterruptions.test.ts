@@ -48,7 +48,7 @@ function assertNoDamageReported({ code, out }: ToolRun): void {
   assert.doesNotMatch(out, /is damaged|"code": ?"(archive|internal|notABackup|fileAccess)/);
 }
 
-describe('the command-line tool, interrupted at each step in object storage @full', () => {
+describe('the command-line tool, interrupted at each step in object storage', () => {
   const { s3, version, url, run, succeed, intactSets, snapshot } = useS3Tool();
   const backUp = async (location: string) => (await succeed<BackupResult>(location, backUpSmall)).directory ?? '';
   const prefixesIn = async (location: string) => {

@@ -19,7 +19,7 @@ async function createStreams(url: string, names: string[]): Promise<void> {
   );
 }
 
-describe('the command-line tool with an unusual bucket @full', () => {
+describe('the command-line tool with an unusual bucket', () => {
   const { s3, version, url, run, succeed, intactSets } = useS3Tool();
   const backUp = async (...[location, options]: [string, Parameters<typeof run>[2]?]) =>
     (await succeed<BackupResult>(location, ['backup'], options)).directory ?? '';

@@ -63,7 +63,7 @@ describe('writing a set to a bucket', () => {
       assert.ok(await isIntact(set));
     });
 
-    it('frees the temporary file of an archive before the set is finished @full', async () => {
+    it('frees the temporary file of an archive before the set is finished', async () => {
       const previous = process.env['TMPDIR'];
       process.env['TMPDIR'] = folder();
       try {
@@ -78,7 +78,7 @@ describe('writing a set to a bucket', () => {
       }
     });
 
-    it('keeps the other streams, and no object of a stream whose upload failed @full', async () => {
+    it('keeps the other streams, and no object of a stream whose upload failed', async () => {
       let resolve: () => void;
       const isFirstStored = new Promise<void>((each) => (resolve = each));
       let filesOfA = 0;
@@ -100,7 +100,7 @@ describe('writing a set to a bucket', () => {
     });
 
     for (const trigger of ['.gitattributes', 'manifest.json']) {
-      it(`fails and leaves no set if an object disappears while ${trigger} is stored @full`, async () => {
+      it(`fails and leaves no set if an object disappears while ${trigger} is stored`, async () => {
         const deleteObject: FaultHook = async ({ key }) =>
           void (await s3.delete(`s3://backups/${key.replace(trigger, 'data/A/backup.json')}`));
         proxy().inject(onPut(new RegExp(`/${trigger}$`), deleteObject));
@@ -109,7 +109,7 @@ describe('writing a set to a bucket', () => {
       });
     }
 
-    it('removes its objects after a cancellation @full', async () => {
+    it('removes its objects after a cancellation', async () => {
       const controller = new AbortController();
       proxy().inject(onPut(/\.s2$/, () => (controller.abort(), 'stall')));
       const { directory, streams } = await backUp(location, { keepPartial: false }, controller.signal);
@@ -117,7 +117,7 @@ describe('writing a set to a bucket', () => {
       assert.deepEqual(await s3.keys(location), []);
     });
 
-    it('reports a cancellation during the last step as canceled streams @full', async () => {
+    it('reports a cancellation during the last step as canceled streams', async () => {
       const controller = new AbortController();
       proxy().inject(onPut(/\.gitignore$/, () => (controller.abort(), 'stall')));
       const { directory, streams } = await backUp(location, { keepPartial: false }, controller.signal);
@@ -125,14 +125,14 @@ describe('writing a set to a bucket', () => {
       assert.deepEqual(await manifests(), []);
     });
 
-    it('keeps the uploaded streams after a cancellation during the last step with keepPartial @full', async () => {
+    it('keeps the uploaded streams after a cancellation during the last step with keepPartial', async () => {
       const controller = new AbortController();
       proxy().inject(onPut(/\.gitattributes$/, () => void controller.abort()));
       const { directory } = await backUp(location, { keepPartial: true }, controller.signal);
       assert.ok(await isIntact(directory ?? assert.fail('no set was kept')));
     });
 
-    it('keeps the other streams if the objects of a failed stream cannot be deleted @full', async () => {
+    it('keeps the other streams if the objects of a failed stream cannot be deleted', async () => {
       let resolve: () => void;
       const isFirstStored = new Promise<void>((each) => (resolve = each));
       const fileCounts = { A: 0, B: 0 };
@@ -162,7 +162,7 @@ describe('writing a set to a bucket', () => {
       assert.deepEqual(readFiles(directory), readFiles(original));
     });
 
-    it('completes an interrupted copy, and then verifies it instead of replacing it @full', async () => {
+    it('completes an interrupted copy, and then verifies it instead of replacing it', async () => {
       const original = await backUpSet(folder());
       proxy().inject(onPut(/data\/B\//, () => 'denied'));
       await assert.rejects(copy(original, location), { code: 'storageDenied' });
@@ -174,21 +174,21 @@ describe('writing a set to a bucket', () => {
       await assert.rejects(copy(original, location), /not an intact copy/);
     });
 
-    it('copies a set again after its first copy was deleted @full', async () => {
+    it('copies a set again after its first copy was deleted', async () => {
       const original = await backUpSet(folder());
       const { directory } = await copy(original, location);
       for (const key of await s3.keys(directory)) await s3.delete(`${directory}/${key}`);
       assert.ok(await isIntact((await copy(original, location)).directory));
     });
 
-    it('does not complete the copy of a damaged set @full', async () => {
+    it('does not complete the copy of a damaged set', async () => {
       const original = await backUpSet(folder());
       flipBit(original, 'A');
       await assert.rejects(copy(original, location), { code: 'archiveMismatch' });
       assert.deepEqual(await manifests(), []);
     });
 
-    it('rejects an added object whose name would lead out of the copy on Windows @full', async () => {
+    it('rejects an added object whose name would lead out of the copy on Windows', async () => {
       const original = await backUpSet();
       await s3.put(`${original}/note.txt`, 'text');
       // SeaweedFS replaces backslashes in keys, but Amazon S3 keeps them.
@@ -197,7 +197,7 @@ describe('writing a set to a bucket', () => {
       await assert.rejects(copy(original, folder('copies')), /has a backslash in its name/);
     });
 
-    it('accepts a configuration file with converted line endings between two buckets @full', async () => {
+    it('accepts a configuration file with converted line endings between two buckets', async () => {
       const original = await backUpSet();
       const path = `${original}/${(await s3.keys(original)).find((key) => key.startsWith('config/'))}`;
       await s3.put(path, String(await s3.get(path)).replaceAll('\n', '\r\n'));
@@ -209,7 +209,7 @@ describe('writing a set to a bucket', () => {
       'first archive': /\.s2$/,
       manifest: /manifest/,
     })) {
-      it(`keeps one set intact if another of the same name is copied before its ${step} @full`, async () => {
+      it(`keeps one set intact if another of the same name is copied before its ${step}`, async () => {
         const [first, other] = [await backUpSet(folder('first')), await backUpSet(folder('second'))];
         const second = join(dirname(other), basename(first));
         renameSync(other, second);
@@ -229,7 +229,7 @@ describe('writing a set to a bucket', () => {
       });
     }
 
-    it('does not write into a prefix that another tool is filling @full', async () => {
+    it('does not write into a prefix that another tool is filling', async () => {
       const original = await backUpSet(folder());
       await s3.put(`${location}/test/${basename(original)}/data/A/backup.json`, 'theirs');
       await assert.rejects(copy(original, location), /another tool may be copying/);
@@ -237,7 +237,7 @@ describe('writing a set to a bucket', () => {
     });
   });
 
-  it('keeps an abandoned upload that was completed while another one was removed @full', async () => {
+  it('keeps an abandoned upload that was completed while another one was removed', async () => {
     const sets = [await backUpSet(folder()), await backUpSet(folder())];
     proxy().inject(onPut(/manifest/, () => 'denied'));
     for (const set of sets) await assert.rejects(copy(set, location), { code: 'storageDenied' });
@@ -251,7 +251,7 @@ describe('writing a set to a bucket', () => {
     assert.deepEqual(await manifests(), [`test/${basename((await resumed)?.directory ?? '')}/manifest.json`]);
   });
 
-  it('removes the claim of a copy that failed before it wrote its marker, after 24 hours @full', async () => {
+  it('removes the claim of a copy that failed before it wrote its marker, after 24 hours', async () => {
     const set = await backUpSet(folder());
     proxy().inject(onPut(/\.upload\.json$/, () => 'denied'));
     await assert.rejects(copy(set, location), { code: 'storageDenied' });

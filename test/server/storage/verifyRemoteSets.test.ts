@@ -31,7 +31,7 @@ function corruptUndetectably({ status, body }: Reply, position: number): Reply {
   return { status, headers: { etag: '"0123-2"' }, body };
 }
 
-describe('verifying a set in object storage @full', () => {
+describe('verifying a set in object storage', () => {
   const remote = useRemoteBackups();
   const { s3, proxy, temp, url, backUp, archiveOf, flipBit, verify, downloadedStreams, listScratchFolders } = remote;
   afterEach(() => assert.deepEqual(listScratchFolders(), []));

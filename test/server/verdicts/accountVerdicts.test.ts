@@ -15,7 +15,7 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engine/model';
 import { dryRunConsumer } from '../../../src/engine/nats/api/dryRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { useTempDir } from '../../support/disk/tempDir';
 
@@ -44,7 +44,7 @@ const accounts = Object.entries(limits).map(
 );
 
 /** Each validation result is compared with the server's actual response. */
-eachServerTiered(
+eachServer(
   'configuration validation in an account with limits',
   (server, version) => {
     let api: JetStreamApi;

@@ -9,7 +9,7 @@ import {
   findSchemaProblems,
   type ConfigurationKind,
 } from '../../support/verdicts/configurationSchemas';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { sendRawApiRequest, createRichStreams } from '../../support/streams/richStreams';
 import { createSampleStreams, withClient } from '../../support/streams/sampleStreams';
@@ -19,7 +19,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 const subjectMismatchCodes = [10056, 10060, 10094, 10131];
 const invalidJsonCode = 10025;
 
-eachServerTiered('configuration schemas', (server, version) => {
+eachServer('configuration schemas', (server, version) => {
   const minor = Number(version.split('.')[1]);
   const temp = useTempDir();
 

@@ -11,14 +11,13 @@ import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { connectTestClient } from '../../support/servers/testClient';
 import { natsServerVersions } from '../../support/servers/tools';
-import { tierSuffixFor } from '../../support/tiers';
 
 const neverAborted = new AbortController().signal;
 
 /** nats-server 2.9 does not support `consumer_limits`. */
 for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.'))) {
   for (const kind of ['server', 'cluster'] as const) {
-    describe(`planning lower consumer_limits on a ${kind} of nats-server ${version}${tierSuffixFor(version)}`, () => {
+    describe(`planning lower consumer_limits on a ${kind} of nats-server ${version}`, () => {
       let stop: () => Promise<void> = () => Promise.resolve();
       let settings = plainSettings('nats://127.0.0.1:1');
       let api: JetStreamApi;

@@ -5,14 +5,14 @@ import { fieldsOf } from '../../../src/engine/config/fields/knownFields';
 import { isFieldSupported } from '../../../src/engine/config/fields/serverFields';
 import type { StreamConfig } from '../../../src/engine/model';
 import { plainSettings } from '../../support/engine/engineRun';
-import { eachServerTiered } from '../../support/servers/eachServer';
+import { eachServer } from '../../support/servers/eachServer';
 import { itChecksPredictions, verdictCases } from '../../support/verdicts/itChecksPredictions';
 import type { StoredConfig } from '../../support/verdicts/predictionChecker';
 
 /** The configuration that each server version stored for each case, for comparing versions. */
 const storedConfigsByVersion = new Map<string, Map<number, StoredConfig>>();
 
-eachServerTiered('configuration validation results', (runningServer) => {
+eachServer('configuration validation results', (runningServer) => {
   itChecksPredictions(
     () => plainSettings(runningServer().url),
     ({ server: { version }, storedConfigs: kept }) => storedConfigsByVersion.set(version, kept),

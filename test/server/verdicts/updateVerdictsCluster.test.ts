@@ -18,7 +18,6 @@ import { startCluster, type Cluster } from '../../support/servers/cluster';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { natsServerVersions } from '../../support/servers/tools';
-import { tierSuffixFor } from '../../support/tiers';
 
 const neverAborted = new AbortController().signal;
 
@@ -27,7 +26,7 @@ const neverAborted = new AbortController().signal;
  * requests strictly.
  */
 for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.'))) {
-  describe(`configuration validation in a cluster of nats-server ${version}${tierSuffixFor(version)}`, () => {
+  describe(`configuration validation in a cluster of nats-server ${version}`, () => {
     const temp = useTempDir();
     let cluster: Cluster | undefined;
     let api: JetStreamApi;

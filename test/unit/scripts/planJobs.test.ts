@@ -47,14 +47,16 @@ describe('the plan of a test run', () => {
     assert.deepEqual(await select('--full', 'server'), [true, true, true]);
   });
 
-  it('has a quick test in every file of compatibility tests', async () => {
+  it('has every compatibility test in the quick tier, on at least one server version', async () => {
     const { listTests } = await scriptModule<typeof ListTests>('testRun/listTests.mjs');
-    const jobs = await plan('server/compatibility');
-    const quickTests = (await listTests('server/compatibility')).filter(({ fullTitle }) =>
-      new RegExp(jobs[0]?.grep ?? '').test(fullTitle),
-    );
+    const [job] = await plan('server/compatibility');
+    const titles = (await listTests('server/compatibility')).map(({ fullTitle }) => fullTitle);
+    const generalize = (title: string) => title.replace(/nats-server [\d.]+|@quick|@full/g, '');
 
-    assert.equal(new Set(quickTests.map(({ file }) => file)).size, jobs.length);
+    const quickTitles = new Set(titles.filter((title) => new RegExp(job?.grep ?? '').test(title)).map(generalize));
+
+    assert.ok(quickTitles.size > 0);
+    assert.deepEqual(new Set(titles.map(generalize)), quickTitles);
   });
 
   it('has recorded durations only for files that exist', async () => {

@@ -14,7 +14,7 @@ const neverAborted = new AbortController().signal;
 /** Transfer rate at which the archive's only chunk takes one second. */
 const bytesPerSecond = 200 * 1024;
 
-describe('a restore with a brief connection loss @full', () => {
+describe('a restore with a brief connection loss', () => {
   const folder = useSuiteTempDir();
   let server: NatsServer;
   let set: string;

@@ -144,13 +144,13 @@ eachCluster('a restore that fails', (cluster, version) => {
 
   // 2.9.10 sometimes stops responding for tens of seconds after these failures.
   if (version !== natsServerVersions[0]) {
-    it('because it stalled reports its leftovers and can be repeated after a delete @full', () =>
+    it('because it stalled reports its leftovers and can be repeated after a delete', () =>
       assertReportsLeftovers(stallUpload, 'stalled'));
 
-    it('because the connection was lost reports its leftovers and can be repeated after a delete @full', () =>
+    it('because the connection was lost reports its leftovers and can be repeated after a delete', () =>
       assertReportsLeftovers(disconnectMidUpload, 'connectionLost'));
 
-    it('because the connection was lost is cleaned up if requested @full', () =>
+    it('because the connection was lost is cleaned up if requested', () =>
       assertCleanedUp(disconnectMidUpload, 'connectionLost'));
   }
 

@@ -10,7 +10,7 @@ import { readStream, withClient, type RestorableStreamState } from '../../../sup
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('a restore whose connection fails @full', () => {
+describe('a restore whose connection fails', () => {
   const folder = useSuiteTempDir();
   let server: NatsServer;
   let set: string;

@@ -10,7 +10,7 @@ import { withClient } from '../../../support/streams/sampleStreams';
 
 const newestVersion = natsServerVersions.at(-1) ?? '';
 
-describe('an interest stream with a consumer that starts after its last message @full', () => {
+describe('an interest stream with a consumer that starts after its last message', () => {
   const folder = useTempDir();
 
   const backUp = (version: string) =>

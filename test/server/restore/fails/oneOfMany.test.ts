@@ -5,7 +5,7 @@ import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import { inParallel } from '../../../../src/engine/util/inParallel';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
-import { eachServerTiered } from '../../../support/servers/eachServer';
+import { eachServer } from '../../../support/servers/eachServer';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const admin = { user: 'admin', pass: 'secret' };
@@ -14,7 +14,7 @@ const config = `authorization { users = [
   { user: some, password: secret, permissions: { publish: { deny: ["$JS.API.STREAM.RESTORE.S07", "$JS.SNAPSHOT.RESTORE.S11.>"] } } }
 ] }`;
 
-eachServerTiered(
+eachServer(
   'a restore of many streams',
   (server) => {
     const folder = useTempDir();

@@ -78,7 +78,7 @@ describe('a stream that the server does not restore identically', () => {
     const reason = 'no consumer needs the removed messages';
     assert.deepEqual(explained?.[0], { what: 'messages', expected: '4', actual: '2', because: reason });
   });
-  it(`equals its backup on nats-server ${newestVersion} if a consumer starts after the last message @full`, async () => {
+  it(`equals its backup on nats-server ${newestVersion} if a consumer starts after the last message`, async () => {
     const start = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 100 };
     await runRoundTrip(
       newestVersion,

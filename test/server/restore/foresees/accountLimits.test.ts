@@ -12,7 +12,7 @@ import {
   runBackup,
   runRestore,
 } from '../../../support/engine/engineRun';
-import { eachServerTiered } from '../../../support/servers/eachServer';
+import { eachServer } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
@@ -35,7 +35,7 @@ const accounts = Object.entries(limits).map(
 );
 
 /** Each restore that the plan rejects is also forced, to confirm that the server rejects it too. */
-eachServerTiered(
+eachServer(
   'a restore into an account with limits',
   (server, version) => {
     const folder = useTempDir();

@@ -8,7 +8,7 @@ import { eachCluster } from '../../../support/servers/cluster';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-eachCluster('a consumer with its own replica count @full', (cluster, version) => {
+eachCluster('a consumer with its own replica count', (cluster, version) => {
   const temp = useTempDir();
   const runs = useConfigurationRuns(() => plainSettings(cluster().url));
 

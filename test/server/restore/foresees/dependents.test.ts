@@ -13,13 +13,13 @@ import {
 } from '../../../support/engine/engineRun';
 import { backUpForReplace } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
-import { eachServerTiered } from '../../../support/servers/eachServer';
+import { eachServer } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
 
-eachServerTiered('the restore of a stream that is mirrored or sourced @full', (server, version) => {
+eachServer('the restore of a stream that is mirrored or sourced', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   /**

@@ -35,7 +35,7 @@ async function assertEachMessageOnce(url: string, last: number): Promise<void> {
   assert.deepEqual(found, expected);
 }
 
-describe('a restored stream that sources another domain @full', () => {
+describe('a restored stream that sources another domain', () => {
   const folder = useTempDir();
 
   for (const version of v2Versions) {

@@ -8,11 +8,11 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { useConfigurationRuns } from '../../../support/engine/configurationRun';
 import { plainSettings, restoreRequest, runRestore } from '../../../support/engine/engineRun';
 import { backUpStream } from '../../../support/engine/replaceRun';
-import { eachServerTiered } from '../../../support/servers/eachServer';
+import { eachServer } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-eachServerTiered('a restore plan', (server, version) => {
+eachServer('a restore plan', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const runs = useConfigurationRuns(settings);
@@ -42,7 +42,7 @@ eachServerTiered('a restore plan', (server, version) => {
     };
   }
 
-  describe('gives advice that works @full', () => {
+  describe('gives advice that works', () => {
     async function assertAdvice(name: string, failing: JsonObject, advice: RegExp, followed: JsonObject) {
       const restore = await backUpAndDelete(name, {}, [consumer, { ...consumer, durable_name: 'D' }]);
       // Lets the message exceed the shortest max_age.

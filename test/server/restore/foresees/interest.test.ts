@@ -4,12 +4,12 @@ import type { BackupRequest } from '../../../../src/engine/jobs/backup/common/ba
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { waitTimeoutMs } from '../../../support/waitTimeout';
-import { eachServerTiered } from '../../../support/servers/eachServer';
+import { eachServer } from '../../../support/servers/eachServer';
 import { runNatsCliOrThrow } from '../../../support/servers/natsCli';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-eachServerTiered('the restore of an interest stream', (server, version) => {
+eachServer('the restore of an interest stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   const withServerClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
-import { eachServerTiered } from '../../../support/servers/eachServer';
+import { eachServer } from '../../../support/servers/eachServer';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-eachServerTiered('the warning about forgotten message IDs', (server) => {
+eachServer('the warning about forgotten message IDs', (server) => {
   const temp = useTempDir();
   afterEach(() => deleteStream(server().url, 'ORDERS'));
   const publish = (options: { msgID?: string }) =>

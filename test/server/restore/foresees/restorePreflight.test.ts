@@ -28,7 +28,7 @@ const createMaxAgeOverride = (nanoseconds: number) => ({
   overrides: { config: { max_age: nanoseconds, duplicate_window: 1e8 } },
 });
 
-eachServer('a restore plan @full', (server, version) => {
+eachServer('a restore plan', (server, version) => {
   const folder = useTempDir();
   let set: string;
 

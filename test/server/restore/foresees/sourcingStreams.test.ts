@@ -13,13 +13,13 @@ import {
 } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
 import { waitTimeoutMs } from '../../../support/waitTimeout';
-import { eachServerTiered } from '../../../support/servers/eachServer';
+import { eachServer } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
 
-eachServerTiered('a restored sourcing stream', (server, version) => {
+eachServer('a restored sourcing stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   const withServerClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);

@@ -22,7 +22,7 @@ import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersio
 const tier = (diskBytes: number) => ({ mem_storage: 0, disk_storage: diskBytes, streams: -1, consumer: -1 });
 
 /** Backups come from the suite's own server, and are restored to a cluster in operator mode. */
-eachServer('a restore into an account with tiered limits @full', (server, version) => {
+eachServer('a restore into an account with tiered limits', (server, version) => {
   const temp = useTempDir();
   const source = useConfigurationRuns(() => plainSettings(server().url));
   let cluster: Cluster | undefined;

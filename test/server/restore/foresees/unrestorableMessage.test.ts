@@ -26,7 +26,7 @@ const version = natsServerVersions.at(-1) ?? '';
  * Tests archives with a message that the server rejects. The server restores a V2 archive message by message, so a
  * rejection leaves the earlier messages in a live stream.
  */
-describe(`a single message that nats-server ${version} does not restore @full`, () => {
+describe(`a single message that nats-server ${version} does not restore`, () => {
   const folder = useTempDir();
   let server: NatsServer;
   before(async () => {

@@ -47,7 +47,7 @@ eachServerTiered('a filtered restore', (server) => {
     assert.equal(after.lastSeq, 15);
   });
 
-  it('counts the dropped and the newer messages as lost in a replace @full', async () => {
+  it('counts the dropped and the newer messages as lost in a replace', async () => {
     await runNatsCliOrThrow(['-s', server().url, 'request', 'orders.eu', 'newer']);
     const replace = await planReplace(
       server().url,
@@ -63,7 +63,7 @@ eachServerTiered('a filtered restore', (server) => {
     assert.ok(!existsSync(temporaryFolder));
   });
 
-  it('removes the temporary archive of a discarded plan @full', async () => {
+  it('removes the temporary archive of a discarded plan', async () => {
     await deleteStream(server().url, 'ORDERS');
     const { result: plan } = await finishRun(planRestore(request({ filter: { subjects: ['none'] } }), neverAborted));
     assert.match(
@@ -76,7 +76,7 @@ eachServerTiered('a filtered restore', (server) => {
     assert.ok(!existsSync(temporaryFolder));
   });
 
-  it('reports a damaged archive even if the filter drops the damaged part @full', async () => {
+  it('reports a damaged archive even if the filter drops the damaged part', async () => {
     await deleteStream(server().url, 'ORDERS');
     const streamFolder = join(source, 'data', 'ORDERS');
     const archive = join(streamFolder, readdirSync(streamFolder).find((name) => name.endsWith('.s2')) ?? '');
@@ -86,7 +86,7 @@ eachServerTiered('a filtered restore', (server) => {
     assert.equal(result.streams[0]?.error?.code, 'archiveDamaged');
   });
 
-  it('rejects invalid filters before it connects @full', async () => {
+  it('rejects invalid filters before it connects', async () => {
     for (const [expected, ...args] of [
       [/"--until" must be a sequence, or a time/, '--until', 'yesterday'],
       [/"--until" must be/, '--until', '2026-02-30'],
@@ -98,7 +98,7 @@ eachServerTiered('a filtered restore', (server) => {
   });
 });
 
-eachServerTiered('restoring a bucket under a new name @full', (server) => {
+eachServerTiered('restoring a bucket under a new name', (server) => {
   const { folder, runWithJson } = useTool();
   const nats = (...args: string[]) => runNatsCliOrThrow(['-s', server().url, ...args]);
   const restoreAs = async (stream: string, name: string) => {

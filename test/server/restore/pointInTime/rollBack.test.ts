@@ -86,7 +86,7 @@ eachServerTiered('rolling a stream back', (server) => {
   const { temp, start, plan, run, publish, listSets } = rollback;
   itRollsBack(url, 1, rollback);
 
-  describe('in detail @full', () => {
+  describe('in detail', () => {
     beforeEach(() => createOrdersWithGarbage(url()));
 
     it('plans without changing the stream or keeping a backup', async () => {

@@ -15,7 +15,6 @@ import { startNatsServer, type NatsServer } from '../../../support/servers/natsS
 import { natsServerVersions } from '../../../support/servers/tools';
 import { markStreamAsRequiringNewerServer } from '../../../support/streams/requireNewerServer';
 import { withClient } from '../../../support/streams/sampleStreams';
-import { tierSuffixFor } from '../../../support/tiers';
 
 const neverAborted = new AbortController().signal;
 
@@ -66,7 +65,7 @@ describe('replacing a stream that is listed as missing', () => {
   }
 
   for (const version of natsServerVersions) {
-    it(`waits for the election and takes a safety backup on nats-server ${version} @full`, async () => {
+    it(`waits for the election and takes a safety backup on nats-server ${version}`, async () => {
       const { leader, plan } = await startClusterWithBackup(version, 3);
       leader.signal('SIGKILL');
       const { planned, run } = await plan();
@@ -79,7 +78,7 @@ describe('replacing a stream that is listed as missing', () => {
       assert.equal(result.archives[0]?.messages, 100);
     });
 
-    it(`does not delete a stream that is unresponsive but not reported as lost on nats-server ${version} @full`, async () => {
+    it(`does not delete a stream that is unresponsive but not reported as lost on nats-server ${version}`, async () => {
       const { leader, url, plan } = await startClusterWithBackup(version, 1);
       leader.signal('SIGKILL');
       const { error } = await (await plan()).run();
@@ -88,7 +87,7 @@ describe('replacing a stream that is listed as missing', () => {
       assert.equal((await waitForStreamInfo(url)).state.messages, 100);
     });
 
-    it(`does not delete the stream if its lost server restarted and crashed again after planning, on nats-server ${version} @full`, async () => {
+    it(`does not delete the stream if its lost server restarted and crashed again after planning, on nats-server ${version}`, async () => {
       const { leader, url, plan } = await startClusterWithBackup(version, 1);
       await leader.end();
       const { planned, run } = await plan();
@@ -106,7 +105,7 @@ describe('replacing a stream that is listed as missing', () => {
 
   const newestVersion = natsServerVersions.at(-1) ?? '';
 
-  it('is rejected if the stream has no quorum but one replica is still running @full', async () => {
+  it('is rejected if the stream has no quorum but one replica is still running', async () => {
     const { cluster, url, plan } = await startClusterWithBackup(newestVersion, 3, 5);
     for (const server of cluster.servers.slice(0, 2)) await server.end();
     // A leader that has lost its followers steps down only after some seconds.
@@ -121,7 +120,7 @@ describe('replacing a stream that is listed as missing', () => {
     assert.match(planned.error.message, /a running replica still holds 100 messages/);
   });
 
-  it('does not delete the origin during a mirror promotion if the origin is unresponsive but not reported as lost @full', async () => {
+  it('does not delete the origin during a mirror promotion if the origin is unresponsive but not reported as lost', async () => {
     const { cluster, leader, url } = await startClusterWithBackup(newestVersion, 1);
     const placement = { cluster: cluster.name, tags: ['n1'] };
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' }, placement }));
@@ -140,7 +139,7 @@ describe('replacing a stream that is listed as missing', () => {
   });
 
   for (const version of natsServerVersions.slice(1)) {
-    it(`rejects a stream that nats-server ${version} keeps offline, even if it is assumed lost${tierSuffixFor(version)}`, async () => {
+    it(`rejects a stream that nats-server ${version} keeps offline, even if it is assumed lost`, async () => {
       const server = registerForCleanUp(await startNatsServer({ version }));
       await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
       await publish(server.url, 1, 2);

@@ -6,7 +6,7 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
-import { eachServerTiered } from '../../../support/servers/eachServer';
+import { eachServer } from '../../../support/servers/eachServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
@@ -73,7 +73,7 @@ const defineCopyTests = (replicas: number) => (server: () => { url: string }, ve
   }
 
   for (const feed of ['mirror', 'source']) {
-    it(`has no ${feed} that could consume jobs from a work queue if it is inactive @full`, async () => {
+    it(`has no ${feed} that could consume jobs from a work queue if it is inactive`, async () => {
       await withClient(server().url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'JOBS', subjects: ['jobs.>'], retention: RetentionPolicy.Workqueue });
         const origin = feed === 'mirror' ? { mirror: { name: 'JOBS' } } : { sources: [{ name: 'JOBS' }] };
@@ -118,7 +118,7 @@ const defineCopyTests = (replicas: number) => (server: () => { url: string }, ve
     });
   });
 
-  it('runs its message schedules and republishes messages only if it is active @full', async function () {
+  it('runs its message schedules and republishes messages only if it is active', async function () {
     if (version === natsServerVersions[0]) this.skip();
     await withClient(server().url, async (nc, jsm) => {
       const outputs = { allow_msg_schedules: true, republish: { src: '>', dest: 'out.>' } };
@@ -153,5 +153,5 @@ const defineCopyTests = (replicas: number) => (server: () => { url: string }, ve
   });
 };
 
-eachServerTiered('a copy under a new name', defineCopyTests(1));
-describe('with three replicas @full', () => eachCluster('a copy under a new name', defineCopyTests(3)));
+eachServer('a copy under a new name', defineCopyTests(1));
+describe('with three replicas', () => eachCluster('a copy under a new name', defineCopyTests(3)));

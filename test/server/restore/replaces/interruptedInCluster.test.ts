@@ -23,7 +23,7 @@ import { withClient } from '../../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
 
-eachCluster('an interrupted replace of a replicated stream @full', (cluster) => {
+eachCluster('an interrupted replace of a replicated stream', (cluster) => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   useKeys([], []);

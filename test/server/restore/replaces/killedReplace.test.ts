@@ -94,7 +94,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.equal((await publish('next')).seq, 3);
   });
 
-  it('can be finished with the planned configuration if the stream was already deleted @full', async () => {
+  it('can be finished with the planned configuration if the stream was already deleted', async () => {
     await killReplace('DELETE', { overrides: { config: { max_msgs: 77 } } });
     await resolveFirstOperation('finish', []);
     assert.deepEqual(await readOrderPayloads(), ['old']);
@@ -102,7 +102,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.deepEqual([config.max_msgs, config.subjects], [77, ['orders']]);
   });
 
-  it('can be finished with the planned filter if the stream was already deleted @full', async () => {
+  it('can be finished with the planned filter if the stream was already deleted', async () => {
     source = await backUpStream(server().url, 'ORDERS', temp('later'));
     await killReplace('DELETE', { filter: { until: { seq: 1n }, subjects: ['orders'] } });
     await resolveFirstOperation('finish', []);
@@ -110,7 +110,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.equal((await publish('next')).seq, 3);
   });
 
-  it("restores the stream's subjects on rollback if the placeholder subject was already set @full", async () => {
+  it("restores the stream's subjects on rollback if the placeholder subject was already set", async () => {
     await killReplace('UPDATE');
     await assert.rejects(publish('rejected'), /503/);
     const [planned] = (await plan()).plan.streams;
@@ -123,7 +123,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.deepEqual(await readOrderPayloads(), ['old', 'new', 'next']);
   });
 
-  it('requires confirmation of the stream name to finish if the placeholder subject was already set @full', async () => {
+  it('requires confirmation of the stream name to finish if the placeholder subject was already set', async () => {
     await killReplace('UPDATE');
     await assert.rejects(resolveFirstOperation('finish', []), { code: 'confirmationRequired' });
     await resolveFirstOperation('finish');
@@ -131,7 +131,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.deepEqual(await readOrderPayloads(), ['old', 'next']);
   });
 
-  it('can be rolled back if it was killed during the upload @full', async () => {
+  it('can be rolled back if it was killed during the upload', async () => {
     for (let count = 0; count < 40; count += 1) await publish(randomBytes(150_000).toString('base64'));
     source = await backUpStream(server().url, 'ORDERS', temp('large'));
     await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
@@ -150,21 +150,21 @@ eachServerTiered('an operation that is killed', (server, version) => {
     ['DELETE', 'finish', []],
     ['DELETE', 'rollBack', ['ORDERS']],
   ] as const) {
-    it(`can be resolved with "${resolution}" if it was a stream deletion killed after its ${request} request @full`, async () => {
+    it(`can be resolved with "${resolution}" if it was a stream deletion killed after its ${request} request`, async () => {
       await killDuring(buildDeleteStreamRequest(relay.url, 'ORDERS', temp('safe')), dropReplyAndAwaitRequest(request));
       await resolveFirstOperation(resolution);
       assert.deepEqual(await listStreamNames(), streams);
     });
   }
 
-  it('cannot be resolved on a different server @full', async () => {
+  it('cannot be resolved on a different server', async () => {
     await killReplace('DELETE');
     await withNatsServer({ version }, ({ url }) =>
       assert.rejects(resolveFirstOperation('rollBack', [], url), { code: 'changedMeanwhile' }),
     );
   });
 
-  it('keeps its safety backup from being pruned or deleted, even if its record is damaged @full', async () => {
+  it('keeps its safety backup from being pruned or deleted, even if its record is damaged', async () => {
     const credentials = { user: 'app', password: 'a-secret-password' };
     await killReplace('DELETE', { settings: { ...plainSettings(relay.url), credentials } });
     const [{ folder = '', original = undefined } = {}] = await listOperations();
@@ -189,7 +189,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.equal(await getPruneAction(), 'remove');
   });
 
-  it('fails without changing the stream if its operation record cannot be written @full', async () => {
+  it('fails without changing the stream if its operation record cannot be written', async () => {
     await backUpStream(server().url, 'ORDERS', temp('safe'));
     writeFileSync(temp('safe', '.operations'), '');
     const { error, replaced } = await runReplace(await plan());

@@ -87,7 +87,7 @@ function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useRelaye
     assert.deepEqual(await stream.subjects(), [`${stream.name()}.*`]);
   });
 
-  it('is included in the safety backup if it arrives just before the placeholder subject is set @full', async () => {
+  it('is included in the safety backup if it arrives just before the placeholder subject is set', async () => {
     await stream.create();
     const planned = await stream.plan();
     const isAcknowledged = stream.publishDuring('UPDATE');
@@ -128,7 +128,7 @@ eachServerTiered(
       assert.equal(await isAcknowledged, false);
     });
 
-    it('is accepted again after a failed delete, and the work queue keeps its consumer and messages @full', async () => {
+    it('is accepted again after a failed delete, and the work queue keeps its consumer and messages', async () => {
       await stream.create({ retention: RetentionPolicy.Workqueue });
       const workerConfig = {
         durable_name: 'W',
@@ -144,7 +144,7 @@ eachServerTiered(
       assert.deepEqual((await findOperations(stream.safetyFolder())).operations, []);
     });
 
-    it('is accepted again if the replace is canceled while the placeholder subject is being set @full', async () => {
+    it('is accepted again if the replace is canceled while the placeholder subject is being set', async () => {
       await stream.create();
       const [planned, cancel] = [await stream.plan(), new AbortController()];
       void stream.during('UPDATE', () => Promise.resolve(cancel.abort()));
@@ -163,24 +163,24 @@ eachServerTiered(
       assert.ok(planned.plan.streams[0]?.warnings.includes(warning), 'the plan has the same warning');
     };
 
-    it('is reported as possibly lost if the user may not update the stream @full', async () => {
+    it('is reported as possibly lost if the user may not update the stream', async () => {
       await stream.create();
       await assertMessageLossWarning(/may not update/, 'no_update');
     });
 
-    it('is reported as possibly lost if the stream is a mirror @full', async () => {
+    it('is reported as possibly lost if the stream is a mirror', async () => {
       await stream.create({ subjects: [], mirror: { name: 'ORIGIN' } });
       await assertMessageLossWarning(/its origin/);
     });
 
-    it('is reported as possibly lost if the stream has sources, although direct publishes are still rejected @full', async () => {
+    it('is reported as possibly lost if the stream has sources, although direct publishes are still rejected', async () => {
       await stream.create({ sources: [{ name: 'ORIGIN' }] });
       const isAcknowledged = stream.publishDuring('DELETE');
       await assertMessageLossWarning(/its sources/);
       assert.equal(await isAcknowledged, false);
     });
 
-    it('is reported as possibly lost if the server rejects the placeholder subject because of republish @full', async function () {
+    it('is reported as possibly lost if the server rejects the placeholder subject because of republish', async function () {
       if (!version.startsWith('2.9.')) this.skip();
       await stream.create({ republish: { src: `${stream.name()}.new`, dest: 'copies' } });
       await assertMessageLossWarning(/rejects the update.*10052/);

@@ -20,7 +20,7 @@ describe('a stream whose only server is lost', () => {
   });
 
   // The versions run concurrently, because most of the time is spent waiting for elections.
-  it('can be replaced on every server version, with "assumeLost" if its server crashed @full', async () => {
+  it('can be replaced on every server version, with "assumeLost" if its server crashed', async () => {
     await Promise.all(natsServerVersions.map((version) => replaceLostStream(version, false)));
     await Promise.all(natsServerVersions.slice(0, -1).map((version) => replaceLostStream(version, true)));
   });

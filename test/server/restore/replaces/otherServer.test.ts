@@ -55,7 +55,7 @@ describe('an operation whose context points to a different server than it was pl
     assert.equal(existsSync(folder('unused')), false);
   });
 
-  it('still succeeds if the planned server only restarted and has no other streams @full', async () => {
+  it('still succeeds if the planned server only restarted and has no other streams', async () => {
     const replace = await plan(folder('safe'));
     await plannedServer.stop();
     plannedServer = await plannedServer.restart();

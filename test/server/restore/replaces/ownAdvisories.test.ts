@@ -9,10 +9,10 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../../support/engine/engineRun';
 import { backUpForReplace, backUpStream, buildDeleteStreamRequest } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
-import { eachServerTiered } from '../../../support/servers/eachServer';
+import { eachServer } from '../../../support/servers/eachServer';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-eachServerTiered('a stream that receives messages because of our own requests', (server, version) => {
+eachServer('a stream that receives messages because of our own requests', (server, version) => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   // The advisories of 2.9 do not name the client, and its streams cannot store API requests.
@@ -37,7 +37,7 @@ eachServerTiered('a stream that receives messages because of our own requests', 
     assert.deepEqual([outcome, compared], ['restored', 'equal'], error?.message);
   });
 
-  it('can be deleted if it stores only the API audit @full', async function () {
+  it('can be deleted if it stores only the API audit', async function () {
     if (isOld) this.skip();
     await createStream('$JS.EVENT.ADVISORY.API');
     const removed = await deleteAfterBackup();
@@ -87,7 +87,7 @@ eachServerTiered('a stream that receives messages because of our own requests', 
   });
 
   for (const subject of ['_INBOX.>', isOld ? '$JS.EVENT.>' : '$JS.API.>']) {
-    it(`can be backed up, deleted as advised and restored if it stores ${subject} @full`, async () => {
+    it(`can be backed up, deleted as advised and restored if it stores ${subject}`, async () => {
       await createStream(subject);
       const set = await backUpStream(server().url, 'AUDIT', temp('sets'));
       assert.match((await deleteAfterBackup())?.error?.message ?? '', /Change its subjects to an unused one/);

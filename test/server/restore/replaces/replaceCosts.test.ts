@@ -44,7 +44,7 @@ eachServerTiered('the plan of a replace', (server) => {
     assert.match(consumer ?? '', /BILLING is reset from ack floor 0 to 150: up to 150 messages/);
   });
 
-  it('counts as newer every message that was published after an older backup was restored @full', async () => {
+  it('counts as newer every message that was published after an older backup was restored', async () => {
     const planOlder = await backUp();
     await publish(server().url, 100);
     const planNewer = await backUp();
@@ -66,7 +66,7 @@ eachServerTiered('the plan of a replace', (server) => {
     ]);
   });
 
-  it('warns that messages acknowledged above the ack floor will be redelivered @full', async () => {
+  it('warns that messages acknowledged above the ack floor will be redelivered', async () => {
     const stuckConsumerConfig = { durable_name: 'STUCK', ack_policy: AckPolicy.Explicit };
     await withClient(server().url, (_, jsm) => jsm.consumers.add('ORDERS', stuckConsumerConfig));
     const plan = await backUp();
@@ -81,7 +81,7 @@ eachServerTiered('the plan of a replace', (server) => {
     assert.equal(replaces?.changedConsumers, 1);
   });
 
-  it('warns that the existing stream is a different one if the backup is of an unrelated stream with the same name @full', async () => {
+  it('warns that the existing stream is a different one if the backup is of an unrelated stream with the same name', async () => {
     const plan = await withNatsServer({ version: server().version }, async ({ url }) => {
       await createOrdersStream(url);
       await publish(url, 10);
@@ -100,7 +100,7 @@ eachServerTiered('the plan of a replace', (server) => {
   });
 });
 
-eachCluster('a replace with a placement that does not fit @full', (cluster) => {
+eachCluster('a replace with a placement that does not fit', (cluster) => {
   const temp = useTempDir();
   beforeEach(() => createOrdersStream(cluster().url, 3));
   afterEach(() => deleteStream(cluster().url, 'ORDERS'));

@@ -133,7 +133,7 @@ describe('a stream with concurrent events during a replace', () => {
     }
   });
 
-  it('is reported with its safety backup, and not as unchanged, if another client deletes it @full', async () => {
+  it('is reported with its safety backup, and not as unchanged, if another client deletes it', async () => {
     let deletion: Promise<unknown> | undefined;
     const errors: string[] = [];
     const result = await replace(server.url, new AbortController().signal, async (event) => {

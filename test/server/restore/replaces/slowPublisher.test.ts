@@ -63,7 +63,7 @@ class SlowPublisher {
   }
 }
 
-describe('replaces under a slow publisher @full', () => {
+describe('replaces under a slow publisher', () => {
   const temp = useTempDir();
   const counts = { replaced: 0, retries: 0, acknowledged: 0, rejected: 0, lost: 0 };
   let startedCount = 0;

@@ -14,7 +14,7 @@ import { withClient } from '../../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;
 
-eachCluster('a delete without a reply @full', (cluster) => {
+eachCluster('a delete without a reply', (cluster) => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
   afterEach(() => mock.restoreAll());
