@@ -42,7 +42,7 @@ for (const { folder, record } of fixtures) {
 
     it('match their recorded checksum', () => {
       const message = 'A file is missing or changed. Fixtures contain .gitignore files, so add them with --force.';
-      assert.equal(hashFolder(pathInCopy()), record.sha256, message);
+      assert.equal(hashFolder(join(folder, storedFolderName)), record.sha256, message);
     });
 
     it('are all found by a search for backups', async () => {

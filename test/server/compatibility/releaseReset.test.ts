@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
+import { cpSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { mock } from 'node:test';
 import { planPruning } from '../../../src/engine/jobs/sets/planPruning';
 import { checkStatus } from '../../../src/engine/jobs/status/checkStatus';
-import { readFixtures } from '../../releases/fixtureRecord';
-import { useFixtureCopy } from './fixtureCopy';
+import { readFixtures, storedFolderName } from '../../releases/fixtureRecord';
+import { useTempDir } from '../../support/disk/tempDir';
 
 const fixtures = readFixtures();
 
@@ -18,7 +19,8 @@ for (const { folder, record } of fixtures) {
   const sets = record.items.map(({ path }) => path).filter((path) => path.startsWith(`${context}/`));
 
   describe(`a reset accepted with ${record.commit} on nats-server ${record.serverVersion} @quick`, () => {
-    const pathInCopy = useFixtureCopy(folder);
+    const pathInCopy = useTempDir();
+    beforeEach(() => cpSync(join(folder, storedFolderName, context), pathInCopy(context), { recursive: true }));
     const readStatus = () => checkStatus({ location: pathInCopy(), context });
     /** Returns what a prune does with the set from before the reset, and with the set from after it. */
     const planPrune = async (): Promise<(string | undefined)[]> => {
