@@ -17,27 +17,31 @@ import {
   workerFile,
 } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay, type RelayOptions } from '../../support/servers/relay';
 import { withClient } from '../../support/streams/sampleStreams';
+import { waitTimeoutMs } from '../../support/waitTimeout';
 
 /** Number of messages of 100 kB that fill one block of 8 MiB. */
 const messagesPerBlock = 83;
 
 describe('a snapshot during which the server removes a block', () => {
   const folder = useTempDir();
-  const body = randomBytes(100_000);
 
+  /** Fills a block. The bodies differ, because a snapshot of equal ones is compressed to about one window. */
   async function publishBlock(nc: NatsConnection, block: number) {
     const js = nc.jetstream();
-    await Promise.all(Array.from({ length: messagesPerBlock }, () => js.publish(`s.${block}`, body)));
+    await Promise.all(Array.from({ length: messagesPerBlock }, () => js.publish(`s.${block}`, randomBytes(100_000))));
   }
 
   /**
-   * Backs up a stream of nine blocks, each with its own subject. Calls `disturb` in each snapshot while the server is
-   * sending the first block. Returns the result, and the live and restored message counts by subject.
+   * Backs up a stream of nine blocks, each with its own subject. Calls `disturb` in each snapshot after the server has
+   * read the first block, and keeps the server from the last blocks until it resolves. Returns the result, and the live
+   * and restored message counts by subject.
    */
   async function backUp(version: string, disturb: (changes: Changes, snapshot: number) => Promise<void>) {
-    return await withNatsServer({ version }, ({ url }) =>
+    // The server compresses 1 MiB ahead for each thread, and disconnects a client that it cannot write to in time.
+    const options = { version, threads: 2, config: `write_deadline: "${waitTimeoutMs}ms"` };
+    return await withNatsServer(options, ({ url }) =>
       withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'S', subjects: ['s.*'] });
         let [oldest, newest, snapshots] = [0, 0, 0];
@@ -46,15 +50,12 @@ describe('a snapshot during which the server removes a block', () => {
           removeBlock: async () => void (await jsm.streams.purge('S', { filter: `s.${++oldest}` })),
         };
         while (newest < 9) await changes.addBlock();
-        let isAnnounced = false;
-        const hold = (bytes: Buffer) => {
-          isAnnounced ||= bytes.includes('stream_snapshot_response');
-          if (!isAnnounced || !bytes.includes('S2sTwO')) return undefined;
-          isAnnounced = false;
-          return disturb(changes, ++snapshots);
-        };
+        const hold = holdEachSnapshot(nc, version, () => disturb(changes, ++snapshots));
         const relay = await startRelay({ target: new URL(url).host, hold });
-        const request = backupRequest(plainSettings(relay.url), folder(), { windowSize: 1024 * 1024 });
+        const request = backupRequest(plainSettings(relay.url), folder(), {
+          windowSize: 1024 * 1024,
+          ...(!waitsForAcks(version) && { chunkSize: 8192 }),
+        });
         const { result } = await runBackup(request).finally(() => relay.cut());
         const live = await countBySubject(jsm);
         if (result.directory === undefined || result.streams[0]?.outcome !== 'backedUp') return { result, snapshots };
@@ -137,6 +138,34 @@ describe('a snapshot during which the server removes a block', () => {
 interface Changes {
   addBlock: () => Promise<void>;
   removeBlock: () => Promise<void>;
+}
+
+/**
+ * Returns whether a server stops a snapshot while acks are missing. Server 2.9.10 only waits 10 ms before each chunk
+ * beyond its window of 8 MiB. With chunks of 8 KiB, it is at most in the fifth block after 30 s, when the engine
+ * closes a silent connection.
+ */
+function waitsForAcks(version: string): boolean {
+  return version !== '2.9.10';
+}
+
+/** Returns a relay hook that holds each snapshot of stream S at its first chunk until `action` resolves. */
+function holdEachSnapshot(
+  nc: NatsConnection,
+  version: string,
+  action: () => Promise<void>,
+): NonNullable<RelayOptions['hold']> {
+  const seen = new Set<string>();
+  return (bytes) => {
+    // The ack subject of each chunk contains the ID of its snapshot.
+    const start = bytes.indexOf('$JS.SNAPSHOT.ACK.S.');
+    const prefix = start < 0 ? undefined : /^.{19}\w+\./.exec(bytes.toString('latin1', start, start + 64))?.[0];
+    if (prefix === undefined || seen.has(prefix)) return undefined;
+    seen.add(prefix);
+    // A server that waits for acks aborts after 5 s without one. Each of these releases one chunk of 128 KiB.
+    const keepAlive = waitsForAcks(version) ? setInterval(() => nc.publish(`${prefix}0.0`), 1000) : undefined;
+    return action().finally(() => clearInterval(keepAlive));
+  };
 }
 
 async function countBySubject(jsm: JetStreamManager) {
