@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
-import { alone } from './alone.mjs';
+import { installDebianPackages } from './debian.mjs';
 import { isHostReachable } from './download.mjs';
 import { findOnPath } from './onPath.mjs';
 import { runProgram } from './runProgram.mjs';
-import { logStatus, runTimed } from './say.mjs';
+import { runTimed } from './say.mjs';
 
 const browserNames = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable', 'microsoft-edge'];
 const candidatePaths = {
@@ -35,7 +35,7 @@ async function findOrInstallChromium() {
   const found = await findChromium();
   if (found !== undefined) return found;
   await installFromPlaywright();
-  await installFromDebian();
+  await installDebianPackages('Chromium', ['chromium', 'fonts-dejavu-core'], findChromium);
   const installed = await findChromium();
   if (installed !== undefined) return installed;
   throw new Error(
@@ -67,21 +67,4 @@ async function installFromPlaywright() {
   await runTimed('Chromium', 'downloading from cdn.playwright.dev', () =>
     runProgram('npx', ['playwright-core', 'install', '--no-shell', 'chromium'], { show: true }),
   );
-}
-
-async function installFromDebian() {
-  if ((await findChromium()) !== undefined || process.getuid?.() !== 0) return;
-  if ((await runProgram('apt-get', ['--version'])).code !== 0) return;
-  const install = async () => {
-    // Another clone may have installed it while this process waited for the lock.
-    if ((await findChromium()) !== undefined) return;
-    const env = { DEBIAN_FRONTEND: 'noninteractive' };
-    // `dpkg --configure` and `--fix-broken` repair an interrupted installation, which would otherwise block apt.
-    await runProgram('dpkg', ['--configure', '-a'], { env });
-    await runProgram('apt-get', ['update']);
-    const chromium = ['install', '--fix-broken', '-y', '--no-install-recommends', 'chromium', 'fonts-dejavu-core'];
-    const { code, output } = await runProgram('apt-get', chromium, { env });
-    if (code !== 0) logStatus('Chromium', output.trim().split('\n').slice(-5).join('\n'));
-  };
-  await runTimed('Chromium', 'apt-get install chromium', () => alone('apt-get', install));
 }

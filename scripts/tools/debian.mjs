@@ -2,7 +2,30 @@ import { chmodSync, copyFileSync, existsSync, mkdtempSync, readdirSync, rmSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { alone } from './alone.mjs';
+import { findOnPath } from './onPath.mjs';
 import { runProgram, runProgramOrThrow } from './runProgram.mjs';
+import { logStatus, messageOf, runTimed } from './say.mjs';
+
+/**
+ * Installs packages on the system if a program is missing and this process is root. A failure is only logged.
+ * @param {string} topic
+ * @param {string[]} packages
+ * @param {() => Promise<string | undefined> | string | undefined} findProgram
+ */
+export async function installDebianPackages(topic, packages, findProgram) {
+  if ((await findProgram()) !== undefined || process.getuid?.() !== 0 || findOnPath('apt-get').length === 0) return;
+  const install = async () => {
+    // Another clone may have installed the program while this process waited for the lock.
+    if ((await findProgram()) !== undefined) return;
+    const env = { DEBIAN_FRONTEND: 'noninteractive' };
+    // `dpkg --configure` and `--fix-broken` repair an interrupted installation, which would otherwise block apt.
+    await runProgram('dpkg', ['--configure', '-a'], { env });
+    await runProgram('apt-get', ['update']);
+    const args = ['install', '--fix-broken', '-y', '--no-install-recommends', ...packages];
+    await runProgramOrThrow('apt-get', args, { env }).catch((error) => logStatus(topic, messageOf(error)));
+  };
+  await runTimed(topic, `apt-get install ${packages.join(' ')}`, () => alone('apt-get', install));
+}
 
 /**
  * Extracts a program from its Debian package, which needs neither a system installation nor root.

@@ -5,6 +5,7 @@ import versions from '../versions.json' with { type: 'json' };
 import { alone } from './alone.mjs';
 import { UnavailableError } from './binary.mjs';
 import { cacheFolder, fillCacheFolder } from './cache.mjs';
+import { installDebianPackages } from './debian.mjs';
 import { downloadProgram } from './download.mjs';
 import { findOnPath } from './onPath.mjs';
 import { runProgram, runProgramOrThrow } from './runProgram.mjs';
@@ -27,8 +28,7 @@ export async function getWindowsPrograms() {
 
 /** Returns the path of Wine. Sources, in order: the WINE variable, PATH and, as root, Debian's packages. */
 async function getWine() {
-  if (findWine() === undefined && process.getuid?.() === 0 && findOnPath('apt-get').length > 0)
-    await runTimed('Wine', 'apt-get install wine wine64', () => alone('apt-get', installFromDebian));
+  await installDebianPackages('Wine', ['wine', 'wine64'], findWine);
   const wine = findWine();
   if (wine !== undefined) return wine;
   throw new UnavailableError(
@@ -38,17 +38,6 @@ async function getWine() {
 
 function findWine() {
   return process.env['WINE'] || findOnPath('wine')[0];
-}
-
-async function installFromDebian() {
-  // Another clone may have installed Wine while this process waited for the lock.
-  if (findWine() !== undefined) return;
-  const env = { DEBIAN_FRONTEND: 'noninteractive' };
-  // `dpkg --configure` and `--fix-broken` repair an interrupted installation, which would otherwise block apt.
-  await runProgram('dpkg', ['--configure', '-a'], { env });
-  await runProgram('apt-get', ['update']);
-  const args = ['install', '--fix-broken', '-y', '--no-install-recommends', 'wine', 'wine64'];
-  await runProgramOrThrow('apt-get', args, { env }).catch((error) => logStatus('Wine', messageOf(error)));
 }
 
 /**
