@@ -8,7 +8,7 @@ import { cacheFolder, fillCacheFolder } from './cache.mjs';
 import { installDebianPackages } from './debian.mjs';
 import { downloadProgram } from './download.mjs';
 import { findOnPath } from './onPath.mjs';
-import { runProgram, runProgramOrThrow } from './runProgram.mjs';
+import { runProgramOrThrow } from './runProgram.mjs';
 import { logStatus, messageOf, runTimed } from './say.mjs';
 
 /**
