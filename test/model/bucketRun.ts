@@ -80,7 +80,7 @@ export async function runBusyBucket({ seed, origin, target, folder }: BusyBucket
     await targetClient.sendRequest(`STREAM.DELETE.${stream}`);
     const fault = { where: `${stream} on ${origin.version}`, what: problems, history: [JSON.stringify(workload)] };
     const counts = { steps: writtenBySeq.size - workload.keys, backups: 1, live: 1, restores: 1, refused: 0 };
-    return { ...counts, faults: problems.length === 0 ? [] : [fault] };
+    return { ...counts, accepted: [], faults: problems.length === 0 ? [] : [fault] };
   } finally {
     await Promise.all([client.close(), targetClient.close()]);
   }

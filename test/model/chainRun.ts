@@ -8,6 +8,7 @@ import { plainSettings, restoreRequest, runRestore } from '../support/engine/eng
 import type { NatsServer } from '../support/servers/natsServer';
 import { deleteStream } from '../support/streams/sampleStreams';
 import type { StreamBackupStates } from './checkResults';
+import { createLedger } from './ledger';
 import {
   applyRandomOperations,
   backUp,
@@ -34,7 +35,7 @@ export async function runChainModel({ seed, origin, targets, quiet }: ModelRunOp
   const random = new Random(seed);
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-model-'));
   const client = await PlainClient.connect(origin.url);
-  const report = { steps: 0, backups: 0, increments: 0, live: 0, restores: 0, refused: 0, faults: [] };
+  const report = { steps: 0, backups: 0, increments: 0, live: 0, restores: 0, refused: 0, accepted: [], faults: [] };
   const sets: Sets = new Map();
   try {
     const streams = await createStreams(client, random, `C${seed}`, minorVersionOf(origin.version), {
@@ -50,7 +51,7 @@ export async function runChainModel({ seed, origin, targets, quiet }: ModelRunOp
         stream.history.push(`saved in ${directory}: ${increment ? `${increment.messages} new` : fullBecause}`);
         if (increment !== undefined) report.increments += 1;
         if (random.chancePercent(4)) await recreate(stream, origin);
-        else if (random.chancePercent(12)) await rewind(stream, origin, random.pickFrom([...sets.keys()]));
+        else if (random.chancePercent(12)) await rewind(stream, origin, sets, random.pickFrom([...sets.keys()]));
         await applyRandomOperations(stream, random.pick(0, 1, 2, 4, 8), report);
       }
       if (!random.chancePercent(25)) continue;
@@ -72,19 +73,23 @@ export async function runChainModel({ seed, origin, targets, quiet }: ModelRunOp
   }
 }
 
-async function recreate({ stream, client, config, history }: ModelStream, origin: NatsServer): Promise<void> {
+async function recreate(model: ModelStream, origin: NatsServer): Promise<void> {
+  const { stream, client, config, history } = model;
   await deleteStream(origin.url, stream);
   await client.requestOrThrow(`STREAM.CREATE.${stream}`, config);
+  model.ledger = createLedger();
   history.push('recreate');
 }
 
 /** Replaces a stream with one of its backups, which can be from a history that an earlier rewind abandoned. */
-async function rewind(model: ModelStream, origin: NatsServer, source: string | undefined): Promise<void> {
+async function rewind(model: ModelStream, origin: NatsServer, sets: Sets, source: string | undefined): Promise<void> {
   if (source === undefined) return;
   const { stream, client, config, history } = model;
   await deleteStream(origin.url, stream);
   const { result } = await runRestore(restoreRequest(plainSettings(origin.url), source, { streams: [stream] }));
   const isRestored = result.streams[0]?.outcome === 'restored';
   if (!isRestored) await client.sendRequest(`STREAM.CREATE.${stream}`, config);
+  const saved = isRestored ? sets.get(source)?.get(stream)?.ledger : undefined;
+  model.ledger = structuredClone(saved) ?? createLedger();
   history.push(isRestored ? `rewind to ${source}` : 'recreate');
 }

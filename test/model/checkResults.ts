@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StreamBackupResult, StreamRestoreResult } from '../../src/engine/results/runResults';
+import { findUnsettledSequences, type Ledger } from './ledger';
 import type { ObservedConsumer, ObservedMessage, ObservedStream } from './observedStream';
 
 /**
@@ -12,8 +13,15 @@ export interface StreamBackupStates {
   /** Whether clients used the stream during the backup. */
   inUse: boolean;
   result: StreamBackupResult;
-  /** Whether the states lack the messages that a restore filter drops. Their consumers still count those messages. */
-  isFiltered?: boolean;
+  /** The model's record at the end of the backup. Its `configs` are only those that were set during the backup. */
+  ledger: Ledger;
+  /** Sequences that a 2.9 server did not return, although its files presented them as existing. */
+  unrecordedRemovals: readonly number[];
+  /**
+   * The complete states. Present if these states lack the messages that a restore filter drops. Their consumers still
+   * count those messages.
+   */
+  unfiltered?: StreamBackupStates;
 }
 
 /** Returns whether the stream was unchanged during the backup, in which case the backup must match it exactly. */
@@ -35,14 +43,44 @@ export function checkModelBackup(backedUp: StreamBackupStates): string[] {
     : [`backup is ${JSON.stringify(reported)}, and was ${JSON.stringify(expectedResult)}`];
 }
 
-/** Returns the ways in which a restored stream differs from the backed-up one: extra, missing or changed data. */
-export function findRestoreDifferences(backedUp: StreamBackupStates, observed: ObservedStream): string[] {
-  const restored = withoutNewMarkers(observed, backedUp.after.at);
+/**
+ * Returns the ways in which a restored stream differs from the backed-up one: extra, missing or changed data, and
+ * changed configuration.
+ *
+ * @param overrides Configuration fields that the restore was requested to change.
+ */
+export function findRestoreDifferences(
+  backedUp: StreamBackupStates,
+  observed: ObservedStream,
+  overrides: ObservedStream['config'] = {},
+): string[] {
+  const { config, differences } = listConfigs(backedUp)
+    .map((each) => ({ config: each, differences: compareConfigs({ ...each, ...overrides }, observed.config) }))
+    .reduce((closest, each) => (each.differences.length < closest.differences.length ? each : closest));
+  // Only the original's max_age can justify a missing message.
+  const restored = { ...withoutNewMarkers(observed, backedUp.after.at), config };
   return [
+    ...differences,
     ...compareSequences(backedUp, restored),
     ...compareMessages(backedUp, restored),
     ...compareConsumers(backedUp, restored),
   ];
+}
+
+/** Returns every configuration that the stream had during the backup. */
+export function listConfigs({ before, ledger }: StreamBackupStates): ObservedStream['config'][] {
+  return [before.config, ...ledger.configs];
+}
+
+function compareConfigs(expected: ObservedStream['config'], actual: ObservedStream['config']): string[] {
+  // Server versions differ in which unset fields they report.
+  const format = (value: unknown) => {
+    const text = JSON.stringify(value ?? false);
+    return ['false', '0', '{}', '"none"'].includes(text) ? 'undefined' : text;
+  };
+  return Object.keys({ ...expected, ...actual })
+    .filter((field) => format(actual[field]) !== format(expected[field]))
+    .map((field) => `config ${field} is ${format(actual[field])}, was ${format(expected[field])}`);
 }
 
 /** Removes the delete markers that the restored stream has added for messages that expired after the backup. */
@@ -79,7 +117,8 @@ function compareMessages({ before, after }: StreamBackupStates, restored: Observ
 }
 
 function compareConsumers(backedUp: StreamBackupStates, restored: ObservedStream): string[] {
-  const { before, after, inUse, result, isFiltered = false } = backedUp;
+  const { before, after, inUse, result, ledger } = backedUp;
+  const isFiltered = backedUp.unfiltered !== undefined;
   const names = new Set([...before.consumers.keys(), ...restored.consumers.keys()]);
   // Messages can expire between two requests, which changes the pending counts of consumers.
   const mayHaveExpiredMessages = [...before.messages.values()].some((message) => mayHaveExpired(message, restored));
@@ -91,19 +130,35 @@ function compareConsumers(backedUp: StreamBackupStates, restored: ObservedStream
     if (result.missingConsumers.includes(name)) return checkRecreatedPosition(original, actual, restored);
     if (result.rolledBackConsumers?.includes(name)) return checkRolledBackPosition(original, actual, restored);
     if (wasResetToFirstMessage(original, actual, restored)) return [];
-    const [saved, found] = [normalizePositions(original, restored), normalizePositions(actual, restored)];
+    const saved = normalizePositions(original, restored);
+    const found = normalizePositions(actual, restored, original);
     const removed = countRemovedDeliveries(original, restored);
     const hasLostPending = removed > 0 && saved.num_ack_pending - found.num_ack_pending <= removed;
-    const expected = isFiltered || hasLostPending ? allowRemovedMessages(saved, found, isFiltered) : saved;
+    const expected = isFiltered || hasLostPending ? allowRemovedMessages(saved, found, isFiltered) : { ...saved };
+    if (!isAckFloorSafe(saved, found, restored, ledger)) expected.ack_floor = saved.ack_floor;
     // Without pending messages, the last delivered message is the true ack floor.
     const isSettled = saved.num_ack_pending + saved.num_redelivered === 0;
     if (isSettled && found.ack_floor.stream_seq === saved.delivered.stream_seq) expected.ack_floor = found.ack_floor;
     // The original server's count can include removed messages, so the true count is always acceptable.
     const undelivered = findMatchingMessages(found, restored).filter(({ seq }) => seq > found.delivered.stream_seq);
     if (found.num_pending === undelivered.length) expected.num_pending = undelivered.length;
-    const changed = describeConsumerChanges(expected, found, mayHaveExpiredMessages);
-    return changed === '' ? [] : [`consumer ${name}: ${changed}`];
+    return describeConsumerChanges(expected, found, mayHaveExpiredMessages);
   });
+}
+
+/**
+ * Returns whether a restored ack floor skips no work that the saved one kept: it passes neither the last delivered
+ * message nor an existing message that the model has not acknowledged. Both consumers must be normalized.
+ */
+export function isAckFloorSafe(
+  saved: ObservedConsumer,
+  found: ObservedConsumer,
+  restored: ObservedStream,
+  ledger: Ledger,
+): boolean {
+  const floor = found.ack_floor.stream_seq;
+  const isSkipped = (seq: number) => seq > saved.ack_floor.stream_seq && seq <= floor && restored.messages.has(seq);
+  return floor <= saved.delivered.stream_seq && !findUnsettledSequences(ledger, saved.name).some(isSkipped);
 }
 
 /** Returns how many of the messages that a consumer may still list as pending no longer exist. */
@@ -167,24 +222,30 @@ function checkRolledBackPosition(
   actual: ObservedConsumer,
   restored: ObservedStream,
 ): string[] {
-  const [saved, found] = [normalizePositions(original, restored), normalizePositions(actual, restored)];
+  const saved = normalizePositions(original, restored);
+  const found = normalizePositions(actual, restored, original);
   // Without an acknowledgment, a server may report 0 as the ack floor instead of the start position.
   const isPositionKnown = original.ack_floor.stream_seq > 0;
   const [expectedSeq, actualSeq] = [saved.ack_floor.stream_seq, found.delivered.stream_seq];
   const isAtFloor = isPositionKnown ? actualSeq === expectedSeq : actualSeq <= saved.delivered.stream_seq;
-  const changed = describeConsumerChanges({ ...found, config: original.config }, found, true);
   return [
     ...(isAtFloor ? [] : [`consumer ${original.name} was rolled back to ${actualSeq}, not ${expectedSeq}`]),
-    ...(changed === '' ? [] : [`consumer ${original.name}: ${changed}`]),
+    ...describeConsumerChanges({ ...found, config: original.config }, found, true),
   ];
 }
 
 /**
  * Normalizes a consumer's positions. All positions before the same next matching message are equivalent, and servers
  * may report any of them. Normalization never advances a position past the end of the stream.
+ *
+ * @param original Consumer whose filter applies, because a restore to an older server can drop the filter.
  */
-function normalizePositions(consumer: ObservedConsumer, stream: ObservedStream): ObservedConsumer {
-  const matching = findMatchingMessages(consumer, stream);
+export function normalizePositions(
+  consumer: ObservedConsumer,
+  stream: ObservedStream,
+  original: ObservedConsumer = consumer,
+): ObservedConsumer {
+  const matching = findMatchingMessages(original, stream);
   const normalize = (pair: ObservedConsumer['delivered']) => {
     const next = matching.find(({ seq }) => seq > pair.stream_seq)?.seq ?? stream.lastSeq + 1;
     return { ...pair, stream_seq: Math.max(pair.stream_seq, next - 1) };
@@ -194,7 +255,7 @@ function normalizePositions(consumer: ObservedConsumer, stream: ObservedStream):
   return { ...consumer, delivered: normalize(consumer.delivered), ack_floor };
 }
 
-function findMatchingMessages({ config }: ObservedConsumer, { messages }: ObservedStream): ObservedMessage[] {
+export function findMatchingMessages({ config }: ObservedConsumer, { messages }: ObservedStream): ObservedMessage[] {
   const { filter_subject: singleFilter = '', filter_subjects: multipleFilters = [] } = config;
   const filters = [singleFilter, ...(multipleFilters as unknown[])].filter((filter) => filter !== '');
   return [...messages.values()].filter(({ subject }) => filters.length === 0 || filters.includes(subject));
@@ -216,7 +277,7 @@ function describeConsumerChanges(
   original: ObservedConsumer,
   actual: ObservedConsumer,
   mayHaveExpiredMessages: boolean,
-): string {
+): string[] {
   const fields = ['delivered', 'ack_floor', 'num_ack_pending', 'num_redelivered', 'num_pending', 'config'] as const;
   // After startup, a server counts one pending message per subject for a `last_per_subject` consumer, although it
   // delivers more.
@@ -227,8 +288,10 @@ function describeConsumerChanges(
       // The redelivery count matters only while messages are awaiting acknowledgment.
       .filter((field) => field !== 'num_redelivered' || original.num_ack_pending > 0)
       .filter((field) => !isDeepStrictEqual(original[field], actual[field]))
-      .map((field) => `${field} is ${JSON.stringify(actual[field])}, was ${JSON.stringify(original[field])}`)
-      .join('; ')
+      .map(
+        (field) =>
+          `consumer ${original.name}: ${field} is ${JSON.stringify(actual[field])}, was ${JSON.stringify(original[field])}`,
+      )
   );
 }
 
@@ -240,7 +303,7 @@ function describeMessage({ subject, time, hdrs, data }: ObservedMessage): string
 /**
  * Returns whether `max_age` or a message's own TTL could have removed the message before the restored stream was read.
  */
-export function mayHaveExpired({ time, hdrs = '' }: ObservedMessage, { config, at }: ObservedStream): boolean {
+function mayHaveExpired({ time, hdrs = '' }: ObservedMessage, { config, at }: ObservedStream): boolean {
   const age = Number(config['max_age'] ?? 0) / 1e6;
   const ttl = /Nats-TTL: (\d+)s/.exec(Buffer.from(hdrs, 'base64').toString())?.[1];
   const lifetimeMs = Math.min(age > 0 ? age : Infinity, ttl === undefined ? Infinity : Number(ttl) * 1000);
@@ -259,6 +322,7 @@ export function checkModelRestore(
   if (outcome !== 'restored') return [`restore ${outcome}: ${error?.message}`];
   if (found.unknown.length > 0 && compared === 'equal' && explained.length === 0)
     return ['restore is reported as equal'];
-  if (found.all.length > 0 || compared === 'equal') return [];
+  // The result compares only statistics and consumers, so a changed configuration does not justify `differs`.
+  if (found.all.some((difference) => !difference.startsWith('config ')) || compared === 'equal') return [];
   return [`restore is reported as ${compared}: ${JSON.stringify({ differences, explained })}`];
 }

@@ -15,6 +15,7 @@ import {
 } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
 import type { NatsServer } from '../support/servers/natsServer';
+import { createLedger } from './ledger';
 import type { ModelReport } from './modelRun';
 import { applyRandomMessageChange, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
@@ -120,6 +121,7 @@ async function withClusterStream(
       minor: minorVersionOf(version),
       ttl: false,
       consumers: [],
+      ledger: createLedger(),
       place: deployment,
       history,
     };
@@ -127,7 +129,7 @@ async function withClusterStream(
     const differences = await check(clusterStream);
     const faults =
       differences.length === 0 ? [] : [{ where: `${stream} on a cluster of ${version}`, what: differences, history }];
-    return { steps: history.length, backups: 1, live: 0, restores: 1, refused: 0, faults };
+    return { steps: history.length, backups: 1, live: 0, restores: 1, refused: 0, accepted: [], faults };
   } finally {
     await client?.close();
     await deployment.stop();

@@ -14,12 +14,14 @@ import {
   type StreamBackupStates,
 } from './checkResults';
 import { findKnownLimitation, type DifferenceContext } from './knownLimitations';
+import { createLedger } from './ledger';
 import { applyRandomOperation, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
 import { Random } from './random';
 import { randomStreamConfig } from './randomConfigs';
 import { applyModelFilter, randomFilter, type ModelFilter } from './randomFilter';
 import { readObservedStream, type ObservedStream } from './observedStream';
+import { readStoredSequences } from './serverDamage';
 import { minorVersionOf } from '../../src/engine/util/serverVersion';
 
 export interface ModelRunOptions {
@@ -41,6 +43,8 @@ export interface ModelReport {
   refused: number;
   /** Number of backups that were increments. */
   increments?: number;
+  /** Name of the known limitation for each accepted difference. */
+  accepted: string[];
   faults: ModelFailure[];
 }
 
@@ -65,7 +69,7 @@ export async function runModel({ seed, origin, targets, quiet }: ModelRunOptions
   const random = new Random(seed);
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-model-'));
   const client = await PlainClient.connect(origin.url);
-  const report: ModelReport = { steps: 0, backups: 0, live: 0, restores: 0, refused: 0, faults: [] };
+  const report: ModelReport = { steps: 0, backups: 0, live: 0, restores: 0, refused: 0, accepted: [], faults: [] };
   try {
     const streams = await createStreams(client, random, `M${seed}`, minorVersionOf(origin.version));
     for (const stream of streams) await applyRandomOperations(stream, random.between(5, 40), report);
@@ -99,7 +103,17 @@ export async function createStreams(
     const streamRandom = new Random(random.between(1, 2 ** 31));
     const ttl = 'allow_msg_ttl' in config;
     const history = [`make ${JSON.stringify(config)}`];
-    streams.push({ stream, client, random: streamRandom, minor, ttl, consumers: [], config, history });
+    streams.push({
+      stream,
+      client,
+      random: streamRandom,
+      minor,
+      ttl,
+      consumers: [],
+      ledger: createLedger(),
+      config,
+      history,
+    });
   }
   return streams;
 }
@@ -122,8 +136,14 @@ export async function backUp(
 ): Promise<{ backedUp: Map<string, StreamBackupStates>; directory: string | undefined }> {
   const readStates = () => Promise.all(streams.map(({ client, stream }) => readObservedStream(client, stream)));
   const names = streams.map(({ stream }) => stream);
+  const readStored = () =>
+    names.map((name) => (minorVersionOf(origin.version) === 9 ? readStoredSequences(origin, name) : []));
   const before = await readStates();
-  for (const { history } of streams) history.push('back up');
+  const storedBefore = readStored();
+  for (const { history, ledger } of streams) {
+    history.push('back up');
+    ledger.configs = [];
+  }
   let running = true;
   const keepStreamBusy = async (stream: ModelStream) => {
     while (running) await applyRandomOperations(stream, 1, report);
@@ -135,6 +155,7 @@ export async function backUp(
   const backgroundLoad = inUse ? Promise.all(streams.map(keepStreamBusy)) : undefined;
   const { result } = await backup.finally(() => (running = false));
   await backgroundLoad;
+  const storedAfter = readStored();
   const after = await readStates();
   const backedUp = new Map<string, StreamBackupStates>();
   for (const [index, stream] of streams.entries()) {
@@ -142,7 +163,15 @@ export async function backUp(
     const [stateBefore, stateAfter] = [before[index], after[index]];
     if (reported === undefined || stateBefore === undefined || stateAfter === undefined)
       throw new Error(`${stream.stream} does not exist`);
-    const observation = { before: stateBefore, after: stateAfter, inUse, result: reported };
+    const stored = new Set([...(storedBefore[index] ?? []), ...(storedAfter[index] ?? [])]);
+    const observation = {
+      before: stateBefore,
+      after: stateAfter,
+      inUse,
+      result: reported,
+      ledger: structuredClone(stream.ledger),
+      unrecordedRemovals: [...stored].filter((seq) => seq <= stateBefore.lastSeq && !stateBefore.messages.has(seq)),
+    };
     report.backups += 1;
     if (!wasIdleDuringBackup(observation)) report.live += 1;
     const faults = checkModelBackup(observation);
@@ -170,11 +199,12 @@ export async function restoreAndCompare(
   report: ModelReport,
 ): Promise<void> {
   if (directory === undefined || backedUp.size === 0) return;
+  // A server before 2.15 cannot restore to memory storage.
+  const config = hasArchiveV2(target.version) ? undefined : { storage: 'file' };
   const request = restoreRequest(plainSettings(target.url), directory, {
     streams: [...backedUp.keys()],
     parallel: 1,
-    // A server before 2.15 cannot restore to memory storage.
-    ...(!hasArchiveV2(target.version) && { overrides: { config: { storage: 'file' } } }),
+    ...(config && { overrides: { config } }),
     ...(filter && { filter: filter.filter }),
   });
   const { plan, result } = await runRestore(request, createAbortSignal());
@@ -204,9 +234,9 @@ export async function restoreAndCompare(
       }
       report.restores += 1;
       const all =
-        restored === undefined ? ['the stream does not exist'] : findRestoreDifferences(observation, restored);
+        restored === undefined ? ['the stream does not exist'] : findRestoreDifferences(observation, restored, config);
       const unknown = all.filter((difference) => findKnownLimitation(difference, context) === undefined);
-      recordFaults(report, where, [...unknown, ...checkModelRestore(reported, { all, unknown })], context);
+      recordFaults(report, where, [...all, ...checkModelRestore(reported, { all, unknown })], context);
       await client.sendRequest(`STREAM.DELETE.${reported.name}`);
     }
   } finally {
@@ -215,11 +245,16 @@ export async function restoreAndCompare(
 }
 
 function recordFaults(report: ModelReport, where: string, found: readonly string[], context: DifferenceContext): void {
-  const faults = found.filter((difference) => findKnownLimitation(difference, context) === undefined);
+  const faults: string[] = [];
+  for (const difference of found) {
+    const limitation = findKnownLimitation(difference, context);
+    if (limitation === undefined) faults.push(difference);
+    else report.accepted.push(limitation);
+  }
   if (faults.length === 0) return;
   const { backedUp, history, planned, reported } = context;
   const results = inspect(
-    { backup: backedUp.result, warnings: planned?.warnings, reported },
+    { backup: backedUp.result, unrecordedRemovals: backedUp.unrecordedRemovals, warnings: planned?.warnings, reported },
     { depth: 4, breakLength: Infinity },
   );
   report.faults.push({ where, what: faults, history: [...history, results] });

@@ -7,6 +7,7 @@ import type { HazardKind } from '../soak/scenario';
 import { runBusyBucket } from './bucketRun';
 import { runChainModel } from './chainRun';
 import { runReplaceDuringElection, runBackupWithOfflineConsumer } from './clusterRuns';
+import { LimitationTally } from './limitationTally';
 import { runModel, type ModelFailure, type ModelReport } from './modelRun';
 import { Random } from './random';
 
@@ -44,17 +45,20 @@ const hazardBySeed: readonly (HazardKind | undefined)[] = [
 ];
 
 /**
- * Runs the randomized backup and restore test on each server version. Logs each failure and the statistics of each
- * version, and returns the number of failures.
+ * Runs the randomized backup and restore test on each server version. Logs each failure, the statistics of each
+ * version and the accepted differences. Returns the number of failures, including known limitations that a long run
+ * never needed.
  */
 export async function runModels(options: ModelSuiteOptions, log: (line: string) => void): Promise<number> {
   const servers = new ServerPool();
+  const tally = new LimitationTally();
   let faults = 0;
   try {
     for (const version of options.servers ?? allVersions) {
       const total = { runs: 0, steps: 0, backups: 0, live: 0, restores: 0, refused: 0, faults: 0 };
       for (let seed = options.firstSeed; seed < options.firstSeed + options.runs; seed += 1) {
-        const reports = options.hazard === undefined ? [await runRandomStreams(servers, version, seed, options)] : [];
+        const reports =
+          options.hazard === undefined ? [await runRandomStreams(servers, tally, version, seed, options)] : [];
         const hazard =
           options.hazard ?? (options.quiet || options.chains ? undefined : hazardBySeed[seed % hazardBySeed.length]);
         if (hazard !== undefined) reports.push(await runHazard(servers, version, seed, hazard));
@@ -67,7 +71,10 @@ export async function runModels(options: ModelSuiteOptions, log: (line: string) 
       log(`nats-server ${version}, seeds from ${options.firstSeed}: ${statistics.join(', ')}`);
       faults += total.faults;
     }
-    return faults;
+    for (const line of tally.describe()) log(line);
+    const unused = tally.findUnused();
+    for (const name of unused) log(`This known limitation never occurred, so remove it or mark it as rare: ${name}`);
+    return faults + unused.length;
   } finally {
     await servers.stop();
   }
@@ -75,6 +82,7 @@ export async function runModels(options: ModelSuiteOptions, log: (line: string) 
 
 async function runRandomStreams(
   servers: ServerPool,
+  tally: LimitationTally,
   version: string,
   seed: number,
   options: ModelSuiteOptions,
@@ -83,7 +91,10 @@ async function runRandomStreams(
   const targets: NatsServer[] = [];
   for (const target of options.targets ?? pickTargetVersions(seed, version))
     targets.push(await servers.get('target', target));
-  return await (options.chains ? runChainModel : runModel)({ seed, origin, targets, quiet: options.quiet });
+  const { chains = false, quiet } = options;
+  const report = await (chains ? runChainModel : runModel)({ seed, origin, targets, quiet });
+  tally.addRun({ origin: version, targets: targets.map((target) => target.version), chains }, report.accepted);
+  return report;
 }
 
 async function runHazard(servers: ServerPool, version: string, seed: number, hazard: HazardKind): Promise<ModelReport> {
@@ -106,8 +117,13 @@ function pickTargetVersions(seed: number, version: string): string[] {
   return [version, ...(other === undefined ? [] : [other])];
 }
 
-function addReportToTotals(total: Record<string, number>, { faults, ...report }: ModelReport): void {
-  for (const [name, count] of Object.entries({ runs: 1, faults: faults.length, ...report })) {
+function addReportToTotals(total: Record<string, number>, { faults, accepted, ...report }: ModelReport): void {
+  for (const [name, count] of Object.entries({
+    runs: 1,
+    faults: faults.length,
+    accepted: accepted.length,
+    ...report,
+  })) {
     total[name] = (total[name] ?? 0) + count;
   }
 }

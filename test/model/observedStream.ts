@@ -95,7 +95,19 @@ function toObservedConsumer(info: ObservedConsumer): ObservedConsumer {
 }
 
 /** Removes the metadata in which servers 2.11 and later record their own version and the required version. */
-function withoutServerMetadata({ metadata, ...config }: Record<string, unknown>): Record<string, unknown> {
+export function withoutServerMetadata({ metadata, ...config }: Record<string, unknown>): Record<string, unknown> {
   const userEntries = Object.entries(metadata ?? {}).filter(([key]) => !key.startsWith('_nats.'));
   return userEntries.length === 0 ? config : { ...config, metadata: Object.fromEntries(userEntries) };
+}
+
+/** Returns whether the stream has enough newer messages for a message limit to remove this message. */
+export function isOverLimit(
+  { seq, subject }: ObservedMessage,
+  config: ObservedStream['config'],
+  stream: ObservedStream,
+): boolean {
+  const newer = [...stream.messages.values()].filter((message) => message.seq > seq);
+  const isOver = (limit: unknown, count: number) => Number(limit) > 0 && count >= Number(limit);
+  const sameSubject = newer.filter((message) => message.subject === subject);
+  return isOver(config['max_msgs'], newer.length) || isOver(config['max_msgs_per_subject'], sameSubject.length);
 }

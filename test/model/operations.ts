@@ -1,4 +1,6 @@
 import { headers, type MsgHdrs } from 'nats';
+import { recordDelivery, type Ledger } from './ledger';
+import { withoutServerMetadata } from './observedStream';
 import type { PlainClient } from './plainClient';
 import type { Random } from './random';
 import { randomConsumerConfig, randomLimits, subjectSuffixes } from './randomConfigs';
@@ -14,6 +16,7 @@ export interface OperationTarget {
   readonly ttl: boolean;
   /** Names of all consumers created so far, including deleted ones. */
   readonly consumers: string[];
+  ledger: Ledger;
 }
 
 /** Performs one operation and returns a description of it, including the server's error if it was rejected. */
@@ -35,15 +38,17 @@ export async function applyRandomMessageChange(subject: OperationTarget): Promis
   return await subject.random.pick<Operation>(publish, publish, publish, publish, deleteMessage, purge)(subject);
 }
 
-const publish: Operation = async ({ client, random, stream, ttl }) => {
+const publish: Operation = async ({ client, random, stream, ttl, ledger }) => {
   const count = random.pick(1, 3, 10, 30);
   const allowsLargeBodies = random.chancePercent(5);
-  const messages = Array.from({ length: count }, () => {
+  const messages = Array.from({ length: count }, async () => {
     const subject = `${stream}.${random.pickFrom(subjectSuffixes)}`;
     const size = random.pick(0, 5, random.between(1, 300), allowsLargeBodies ? 100_000 : 20);
     // Use either compressible text or incompressible random bytes as the body.
     const body = random.chancePercent(50) ? Buffer.alloc(size, 'text') : random.bytes(Math.min(size, 2_000));
-    return client.publish(subject, body, randomHeaders(random, ttl));
+    const response = await client.publish(subject, body, randomHeaders(random, ttl));
+    if (response.seq && !response.duplicate) ledger.published.set(response.seq, Buffer.from(body).toString('base64'));
+    return response;
   });
   const responses = await Promise.all(messages);
   const [firstRejection] = responses.flatMap(({ error }) => error ?? []);
@@ -72,7 +77,7 @@ const deleteMessage: Operation = async ({ client, random, stream }) => {
   return `${no_erase ? 'delete' : 'erase'} message ${seq}${describeRejection(error)}`;
 };
 
-const purge: Operation = async ({ client, random, stream }) => {
+const purge: Operation = async ({ client, random, stream, consumers, ledger }) => {
   const { state } = await client.requestOrThrow<{ state: { first_seq: number; last_seq: number } }>(
     `STREAM.INFO.${stream}`,
   );
@@ -81,14 +86,20 @@ const purge: Operation = async ({ client, random, stream }) => {
   const seq = { seq: random.between(state.first_seq, state.last_seq + 1) };
   const request = random.pick<object>({}, filter, keep, seq, { ...filter, ...keep }, { ...filter, ...seq });
   const { error } = await client.sendRequest(`STREAM.PURGE.${stream}`, request);
+  if (error === undefined && 'filter' in request) for (const name of consumers) ledger.purgedBySubject.add(name);
   return `purge ${JSON.stringify(request)}${describeRejection(error)}`;
 };
 
-const changeLimits: Operation = async ({ client, random, stream }) => {
+const changeLimits: Operation = async ({ client, random, stream, ledger }) => {
   const { config } = await client.requestOrThrow<{ config: object }>(`STREAM.INFO.${stream}`);
   const noLimits = { max_msgs: -1, max_bytes: -1, max_age: 0, max_msgs_per_subject: -1 };
   const limits = { ...noLimits, ...randomLimits(random) };
-  const { error } = await client.sendRequest(`STREAM.UPDATE.${stream}`, { ...config, ...limits });
+  type Reply = { config: Record<string, unknown> };
+  const { error, config: updated } = await client.sendRequest<Reply>(`STREAM.UPDATE.${stream}`, {
+    ...config,
+    ...limits,
+  });
+  if (error === undefined) ledger.configs.push(withoutServerMetadata(updated));
   return `change limits to ${JSON.stringify(limits)}${describeRejection(error)}`;
 };
 
@@ -115,10 +126,10 @@ const deleteConsumer: Operation = async ({ client, random, stream, consumers }) 
 };
 
 /** Fetches messages from a consumer and responds to each with a random kind of acknowledgment, or with none. */
-const consumeMessages: Operation = async ({ client, random, stream, consumers }) => {
+const consumeMessages: Operation = async ({ client, random, stream, consumers, ledger }) => {
   const name = random.pickFrom(consumers);
   if (name === undefined) return 'take of no consumer';
-  type Info = { config: Record<string, unknown>; num_ack_pending: number };
+  type Info = { name: string; config: Record<string, unknown>; num_ack_pending: number };
   const found = await client.sendRequest<Info>(`CONSUMER.INFO.${stream}.${name}`);
   if (found.error !== undefined) return `take of consumer ${name}${describeRejection(found.error)}`;
   if (found.config['deliver_subject'] !== undefined) return `take of ${name}, which pushes`;
@@ -126,9 +137,15 @@ const consumeMessages: Operation = async ({ client, random, stream, consumers })
   const ackCapacity = Number(found.config['max_ack_pending'] ?? Infinity) - found.num_ack_pending;
   const fetched = await client.fetch(stream, name, Math.min(ackCapacity, random.between(1, 15)));
   const responses: string[] = [];
-  for (const message of found.config['ack_policy'] === 'none' ? [] : fetched) {
-    const answer = random.pick('+ACK', '+ACK', '+ACK', '-NAK', '-NAK {"delay":3600000000000}', '+TERM', '+WPI', '');
-    responses.push(answer || 'nothing');
+  for (const message of fetched) {
+    const answer =
+      found.config['ack_policy'] === 'none'
+        ? ''
+        : random.pick('+ACK', '+ACK', '+ACK', '-NAK', '-NAK {"delay":3600000000000}', '+TERM', '+WPI', '');
+    // The reply subject ends with the stream sequence, the consumer sequence, the time and the pending count.
+    const streamSequence = Number(message.reply?.split('.').at(-4));
+    recordDelivery(ledger, found, streamSequence, answer);
+    responses.push(`${streamSequence}:${answer || 'nothing'}`);
     if (answer !== '') await client.acknowledge(message, answer);
   }
   return `take ${fetched.length} of consumer ${name}: ${responses.join(' ')}`;

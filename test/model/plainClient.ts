@@ -41,7 +41,11 @@ export class PlainClient {
   }
 
   /** Publishes a message and waits for the stream's acknowledgment. */
-  async publish(subject: string, body: Uint8Array, headers?: MsgHdrs): Promise<{ seq?: number; error?: ApiRejection }> {
+  async publish(
+    subject: string,
+    body: Uint8Array,
+    headers?: MsgHdrs,
+  ): Promise<{ seq?: number; duplicate?: boolean; error?: ApiRejection }> {
     const options = { timeout: requestTimeoutMs, ...(headers === undefined ? {} : { headers }) };
     return (await this.nc.request(subject, body, options)).json();
   }

@@ -44,5 +44,5 @@ export function applyModelFilter(states: StreamBackupStates, { isKept }: ModelFi
     ...stream,
     messages: new Map([...stream.messages].filter(([, message]) => isKept(message))),
   });
-  return { ...states, before: apply(states.before), after: apply(states.after), isFiltered: true };
+  return { ...states, before: apply(states.before), after: apply(states.after), unfiltered: states };
 }
