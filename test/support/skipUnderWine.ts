@@ -12,7 +12,9 @@ type MissingFeature =
  * Skips the test under Wine, or the whole suite if it is called in a `before` hook. The test still runs on Windows
  * itself.
  */
-export function skipUnderWine(context: Context, _missingFeature: MissingFeature): void {
+export function skipUnderWine(context: Context, missingFeature: MissingFeature): void {
   // Wine sets this variable in every Windows process.
-  if (process.platform === 'win32' && process.env['WINECONFIGDIR'] !== undefined) context.skip();
+  if (process.platform !== 'win32' || process.env['WINECONFIGDIR'] === undefined) return;
+  console.log(`    (skipped because Wine lacks ${missingFeature})`);
+  context.skip();
 }
