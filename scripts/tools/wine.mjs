@@ -1,10 +1,11 @@
 // Wine and Windows builds of Node.js, with which test/windows runs the product's Windows code on Linux.
-import { copyFileSync, existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import versions from '../versions.json' with { type: 'json' };
 import { alone } from './alone.mjs';
 import { UnavailableError } from './binary.mjs';
 import { cacheFolder, fillCacheFolder } from './cache.mjs';
+import { condaForgeSources } from './condaForge.mjs';
 import { installDebianPackages } from './debian.mjs';
 import { downloadProgram } from './download.mjs';
 import { findOnPath } from './onPath.mjs';
@@ -99,14 +100,5 @@ function listNodeSources(version) {
     label: `the release ${release.url}`,
     install: async (folder) => writeFileSync(join(folder, 'node.exe'), await downloadProgram(release, 'node.exe')),
   };
-  const [micromamba] = findOnPath('micromamba');
-  if (micromamba === undefined) return [official];
-  const install = async (/** @type {string} */ folder) => {
-    const prefix = join(folder, 'environment');
-    const channel = ['--platform', 'win-64', '--override-channels', '--channel', 'conda-forge'];
-    await runProgramOrThrow(micromamba, ['create', '--yes', '--prefix', prefix, ...channel, `nodejs=${version}`]);
-    copyFileSync(join(prefix, 'node.exe'), join(folder, 'node.exe'));
-    rmSync(prefix, { recursive: true, force: true });
-  };
-  return [{ label: `the conda-forge package nodejs ${version}`, install }, official];
+  return [...condaForgeSources('nodejs', version, 'node.exe', 'win-64'), official];
 }
