@@ -1,3 +1,7 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../launch.mjs';
+
 /**
  * A folder of tests under `test`.
  * @typedef {object} Level
@@ -6,6 +10,7 @@
  * Without it, the level runs only in the full tier.
  * @property {number} [concurrentFiles] Maximum number of files that run at once, each in its own process. Without it,
  * one process runs all files of the level.
+ * @property {number} [timeout] Timeout of each test in milliseconds, if the level runs in plain Node.
  */
 
 const unlessTaggedFull = '^(?!.*@full)';
@@ -13,9 +18,15 @@ const ifTaggedQuick = `${unlessTaggedFull}.*@quick`;
 
 /** @type {Level[]} */
 export const levels = [
-  { name: 'unit', quickPattern: unlessTaggedFull },
-  { name: 'server', quickPattern: ifTaggedQuick, concurrentFiles: 8 },
+  { name: 'unit', quickPattern: unlessTaggedFull, ...readMochaSettings('unit') },
+  { name: 'server', quickPattern: ifTaggedQuick, ...readMochaSettings('server') },
   { name: 'host', quickPattern: ifTaggedQuick },
-  { name: 'clicks', quickPattern: ifTaggedQuick, concurrentFiles: 4 },
-  { name: 'windows', quickPattern: undefined, concurrentFiles: 1 },
+  { name: 'clicks', quickPattern: ifTaggedQuick, ...readMochaSettings('clicks') },
+  { name: 'windows', quickPattern: undefined, ...readMochaSettings('windows') },
 ];
+
+/** @param {string} level */
+function readMochaSettings(level) {
+  const { jobs, timeout } = JSON.parse(readFileSync(join(root, 'test', level, '.mocharc.json'), 'utf8'));
+  return { concurrentFiles: jobs, timeout };
+}

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
 import { logStatus } from '../tools/say.mjs';
@@ -21,10 +20,10 @@ import { runTestProcess } from './testProcess.mjs';
  * @param {JobRun} run
  */
 export async function runJobs(level, jobs, { scheduler, env, onResult }) {
-  const queue = level.concurrentFiles === undefined ? [...jobs] : await dropJobsWithoutTests(jobs, env);
+  const queue = await dropJobsWithoutTests(jobs, env);
   const runJob = level.name === 'host' ? runInVscode : runInNode;
   const work = async () => {
-    for (const job of drain(queue)) {
+    for (let job = queue.shift(); job !== undefined; job = queue.shift()) {
       const { results, output } = await scheduler.run(job.seconds, () => runJob(job, env));
       // The output is printed in one block, because other processes run concurrently.
       console.log(output.trimEnd());
@@ -33,11 +32,6 @@ export async function runJobs(level, jobs, { scheduler, env, onResult }) {
     }
   };
   await Promise.all(Array.from({ length: level.concurrentFiles ?? 1 }, work));
-}
-
-/** @param {Job[]} queue */
-function* drain(queue) {
-  for (let job = queue.shift(); job !== undefined; job = queue.shift()) yield job;
 }
 
 /**
@@ -59,10 +53,9 @@ async function dropJobsWithoutTests(jobs, env) {
  * @param {NodeJS.ProcessEnv} env
  */
 function runInNode(job, env) {
-  const { timeout } = JSON.parse(readFileSync(join(root, 'test', job.level.name, '.mocharc.json'), 'utf8'));
   const args = [
     ...['--enable-source-maps', join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'), '--no-config'],
-    ...['--timeout', String(timeout), '--reporter', 'out/test/support/tallyReporter.js', '--forbid-only'],
+    ...['--timeout', String(job.level.timeout), '--reporter', 'out/test/support/tallyReporter.js', '--forbid-only'],
     ...(job.grep === undefined ? [] : ['--grep', job.grep]),
     ...job.files.map(compiledPathOf),
   ];

@@ -1,5 +1,5 @@
 // The runner names a test file by its path under `test`, without the extension, as in `server/backup/archive`.
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { root } from '../launch.mjs';
 
@@ -8,9 +8,7 @@ import { root } from '../launch.mjs';
  * @param {string} level
  */
 export function listTestFiles(level) {
-  const folder = join(root, 'test', level);
-  if (!existsSync(folder)) return [];
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  return readdirSync(join(root, 'test', level), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.test.ts'))
     .map((file) => `${level}/${file.slice(0, -'.test.ts'.length).replaceAll(sep, '/')}`)
     .sort();

@@ -24,7 +24,7 @@ const hangTimeoutMs = 45 * 60_000;
  */
 
 /**
- * What test/support/tallyReporter.ts writes.
+ * The report that test/support/tallyReporter.ts writes.
  * @typedef {object} Report
  * @property {boolean} finished
  * @property {Record<string, Omit<FileResult, 'name'>>} files Results by the absolute path of the compiled file.
