@@ -26,6 +26,11 @@ jobs:
         with:
           path: ~/.cache/jetstream-backup-dev
           key: tools-${{ runner.os }}-${{ hashFiles('scripts/versions.json') }}
+      # The scripts install Wine only as root.
+      - name: Install Wine
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes --no-install-recommends wine wine64
       - run: npm ci --no-audit --no-fund
       - run: npm run package
       # Provide a display, so that the host tests run in desktop VS Code.

@@ -35,6 +35,11 @@ jobs:
             echo "::error::$version is published already. Raise the version in package.json."
             exit 1
           fi
+      # The scripts install Wine only as root.
+      - name: Install Wine
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes --no-install-recommends wine wine64
       # The channel is written into the VSIX, so the file that is tested is the file that is published.
       - run: xvfb-run --auto-servernum bash .ci/run ${{ inputs.channel == 'pre-release' && '--pre-release' || '' }}
       - run: xvfb-run --auto-servernum npm run test:full -- --vsix jetstream-backup.vsix
