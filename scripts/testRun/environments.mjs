@@ -23,17 +23,17 @@ export class Environments {
 
   /**
    * Returns the environment variables for a level, or undefined if the level cannot run on this machine.
-   * @param {string} level
+   * @param {import('./levels.mjs').Level} level
    * @returns {Promise<NodeJS.ProcessEnv | undefined>}
    */
   async prepare(level) {
-    if (level === 'unit') return {};
+    if (level.name === 'unit') return {};
     this.programs ??= getTestPrograms(this.tally);
     try {
-      const [programs, others] = await Promise.all([this.programs, this.prepareOwnPrograms(level)]);
+      const [programs, others] = await Promise.all([this.programs, this.prepareOwnPrograms(level.name)]);
       return { ...programs, ...others };
     } catch (error) {
-      this.tally.recordNotRun(`the tests in test/${level}`, messageOf(error));
+      this.tally.recordMissingLevel(level, messageOf(error));
       return undefined;
     }
   }

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
+import { canRunWine } from '../tools/wine.mjs';
 
 /**
  * A folder of tests under `test`.
@@ -11,6 +12,8 @@ import { root } from '../launch.mjs';
  * @property {number} [concurrentFiles] Maximum number of files that run at once, each in its own process. Without it,
  * one process runs all files of the level.
  * @property {number} [timeout] Timeout of each test in milliseconds, if the level runs in plain Node.
+ * @property {boolean} [usesVscode] Whether the tests use the extension in VS Code, to which `--vsix` applies.
+ * @property {boolean} [isSupported] Whether the level can run on this platform. Default: true.
  */
 
 const unlessTaggedFull = '^(?!.*@full)';
@@ -20,9 +23,9 @@ const ifTaggedQuick = `${unlessTaggedFull}.*@quick`;
 export const levels = [
   { name: 'unit', quickPattern: unlessTaggedFull, ...readMochaSettings('unit') },
   { name: 'server', quickPattern: ifTaggedQuick, ...readMochaSettings('server') },
-  { name: 'host', quickPattern: ifTaggedQuick },
-  { name: 'clicks', quickPattern: ifTaggedQuick, ...readMochaSettings('clicks') },
-  { name: 'windows', quickPattern: undefined, ...readMochaSettings('windows') },
+  { name: 'host', quickPattern: ifTaggedQuick, usesVscode: true },
+  { name: 'clicks', quickPattern: ifTaggedQuick, usesVscode: true, ...readMochaSettings('clicks') },
+  { name: 'windows', quickPattern: undefined, isSupported: canRunWine, ...readMochaSettings('windows') },
 ];
 
 /** @param {string} level */

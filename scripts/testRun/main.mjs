@@ -39,13 +39,14 @@ process.stdout.write('', () => process.exit(exitCode));
 /** @param {TestOptions} options */
 async function runTests(options) {
   const { tier } = options;
+  tally.required = selectRequiredTests(options);
   const planned = planJobs(options, readTimings()[tier]);
   const store = await openStore(options);
   const jobs = store !== undefined && options.resume ? takeStoredPasses(planned, store) : planned;
   await runLevels(jobs, options, (result) => {
     tally.results.push(result);
     // A file can pass with fewer tests if a program is missing, so such a result says nothing about the commit.
-    if (tally.notRun.length === 0) store?.add(result);
+    if (!tally.isProgramMissing) store?.add(result);
   });
 
   for (const { name } of tally.results.filter((result) => store?.isFlaky(result.name)))
@@ -64,12 +65,21 @@ async function runTests(options) {
 }
 
 /**
+ * @param {TestOptions} options
+ * @returns {import('./tally.mjs').RequiredTests}
+ */
+function selectRequiredTests({ tier, grep }) {
+  if (process.env['CI'] === 'true') return 'all';
+  return tier === 'full' && grep === undefined ? 'supported' : 'available';
+}
+
+/**
  * Returns the store for the results, if the run gives the results of whole files on a commit.
  * @param {TestOptions} options
  */
-async function openStore({ tier, grep, resume }) {
+async function openStore({ tier, grep, resume, vsix }) {
   if (tier !== 'full' || grep !== undefined) return undefined;
-  const store = await ResultStore.ofCheckout(root);
+  const store = await ResultStore.ofCheckout(root, vsix);
   if (store === undefined && resume)
     throw new Error('--resume needs a git checkout without uncommitted changes, because results belong to a commit');
   logStatus('results', store ? relative(root, store.folder) : 'not stored, because the files differ from the commit');
@@ -103,7 +113,7 @@ async function runLevels(jobs, options, onResult) {
   // The programs download while TypeScript compiles.
   const runs = levels
     .filter((level) => jobs.some((job) => job.level === level))
-    .map((level) => ({ level, environment: environments.prepare(level.name) }));
+    .map((level) => ({ level, environment: environments.prepare(level) }));
   await build();
   const s3Env = runs.some(({ level }) => level.name !== 'unit') ? await shareS3Server() : {};
   const scheduler = new Lanes();

@@ -20,24 +20,25 @@ export async function getTestPrograms(tally) {
       env[natsServerVariable(version)] = await getNatsServer(version);
     } catch (error) {
       missingVersions.push(version);
-      tally.recordNotRun(`tests on nats-server ${version}`, messageOf(error));
+      tally.recordMissingProgram(`tests on nats-server ${version}`, messageOf(error));
     }
   });
   const cli = getNatsCli().then(
     (path) => (env['NATS_CLI'] = path),
-    (error) => tally.recordNotRun(`tests that use nats ${versions.natsCli}, which will fail`, messageOf(error)),
+    (error) => tally.recordMissingProgram(`tests that use nats ${versions.natsCli}, which will fail`, messageOf(error)),
   );
   const oldCli = getOldNatsCli().then(
     (path) => (env['NATS_CLI_OLD'] = path),
-    (error) => tally.recordNotRun(`tests that use nats ${versions.natsCliOld}, which will fail`, messageOf(error)),
+    (error) =>
+      tally.recordMissingProgram(`tests that use nats ${versions.natsCliOld}, which will fail`, messageOf(error)),
   );
   const s3Server = getSeaweedFs().then(
     (path) => (env['WEED'] = path),
-    (error) => tally.recordNotRun('tests that use SeaweedFS, which will fail', messageOf(error)),
+    (error) => tally.recordMissingProgram('tests that use SeaweedFS, which will fail', messageOf(error)),
   );
   const age = getAgePrograms().then(
     (paths) => (env['PATH'] = [process.env['PATH'], ...paths.map((path) => dirname(path))].join(delimiter)),
-    (error) => tally.recordNotRun('tests that use age, which will fail', messageOf(error)),
+    (error) => tally.recordMissingProgram('tests that use age, which will fail', messageOf(error)),
   );
   await Promise.all([...servers, cli, oldCli, s3Server, age]);
   return { ...env, JETSTREAM_TEST_MISSING_SERVERS: missingVersions.join(',') };

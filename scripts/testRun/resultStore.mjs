@@ -1,6 +1,8 @@
+import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runProgram } from '../tools/runProgram.mjs';
+import { levels } from './levels.mjs';
 
 /** @typedef {import('./testProcess.mjs').FileResult} FileResult */
 
@@ -9,20 +11,25 @@ import { runProgram } from '../tools/runProgram.mjs';
  * file, so the results of shards can be copied into one folder.
  */
 export class ResultStore {
-  /** @param {string} folder */
-  constructor(folder) {
+  /**
+   * @param {string} folder
+   * @param {string} [vsix] Path of the VSIX under test. Each VSIX has its own results for the tests in VS Code.
+   */
+  constructor(folder, vsix) {
     this.folder = folder;
+    this.vscodeFolder = vsix === undefined ? folder : join(folder, `vsix-${hashFile(vsix)}`);
   }
 
   /**
    * Returns the store of the checked-out commit, or undefined if the files differ from it or git is unavailable.
    * @param {string} repository
+   * @param {string} [vsix]
    */
-  static async ofCheckout(repository) {
+  static async ofCheckout(repository, vsix) {
     const status = await runProgram('git', ['status', '--porcelain'], { cwd: repository });
     if (status.code !== 0 || status.output !== '') return undefined;
     const { output: commit } = await runProgram('git', ['rev-parse', 'HEAD'], { cwd: repository });
-    return new ResultStore(join(repository, 'test-results', 'full', commit.trim()));
+    return new ResultStore(join(repository, 'test-results', 'full', commit.trim()), vsix);
   }
 
   /** @param {FileResult} result */
@@ -61,6 +68,12 @@ export class ResultStore {
 
   /** @param {string} name */
   pathOf(name) {
-    return join(this.folder, `${name}.json`);
+    const level = levels.find((each) => name.startsWith(`${each.name}/`));
+    return join(level?.usesVscode ? this.vscodeFolder : this.folder, `${name}.json`);
   }
+}
+
+/** @param {string} path */
+function hashFile(path) {
+  return createHash('sha256').update(readFileSync(path)).digest('hex').slice(0, 16);
 }

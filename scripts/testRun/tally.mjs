@@ -1,6 +1,12 @@
 import { logStatus } from '../tools/say.mjs';
 import { describeFailures } from './failures.mjs';
 
+/**
+ * The selected tests that must run for a run to pass: all, those that the platform supports, or those whose programs
+ * are available.
+ * @typedef {'all' | 'supported' | 'available'} RequiredTests
+ */
+
 const slowestFileCount = 10;
 
 /** Collects the results of all test files and tracks the tests that could not run. */
@@ -9,6 +15,9 @@ export class Tally {
   results = [];
   /** @type {string[]} */
   notRun = [];
+  isProgramMissing = false;
+  /** @type {RequiredTests} */
+  required = 'all';
   /** @type {string[]} */
   warnings = [];
   /**
@@ -26,29 +35,76 @@ export class Tally {
   }
 
   /**
-   * Records tests that cannot run on this machine. In CI, this counts as a failure.
+   * Records tests that cannot run because a program is unavailable.
    * @param {string} description
    * @param {string} reason
    */
-  recordNotRun(description, reason) {
-    this.notRun.push(`${description} (${reason})`);
-    if (process.env['CI'] === 'true') this.fail(description, 'all tests must run in CI');
+  recordMissingProgram(description, reason) {
+    this.isProgramMissing = true;
+    this.recordNotRun(description, reason, true);
   }
 
   /**
-   * Prints the summary, with the details of each failure. The last line is `N passed, N failed, N skipped`.
-   * @returns {number} The exit code.
+   * Records a level that cannot run.
+   * @param {Pick<import('./levels.mjs').Level, 'name' | 'isSupported'>} level
+   * @param {string} reason
    */
-  printSummary() {
+  recordMissingLevel({ name, isSupported = true }, reason) {
+    this.recordNotRun(`the tests in test/${name}`, reason, isSupported);
+  }
+
+  /**
+   * @private
+   * @param {string} description
+   * @param {string} reason
+   * @param {boolean} isSupported Whether the tests can run on this platform.
+   */
+  recordNotRun(description, reason, isSupported) {
+    this.notRun.push(`${description} (${reason})`);
+    if (this.required === 'all') this.fail(description, 'all tests must run in CI');
+    if (this.required === 'supported' && isSupported) this.fail(description, 'all tests must run in the full tier');
+  }
+
+  /** Returns the exit code, the topic and text of each status line, and the line `N passed, N failed, N skipped`. */
+  summarize() {
     const passed = this.results.reduce((sum, result) => sum + result.passed, 0);
     const skipped = this.results.flatMap((result) => result.skipped);
     const failures = [...describeFailures(this.results), ...this.problems];
     const slowest = this.results.toSorted((a, b) => b.seconds - a.seconds).slice(0, slowestFileCount);
-    for (const each of [...skipped, ...this.notRun]) logStatus('not run', each);
-    for (const { name, seconds } of slowest) logStatus('slowest', `${seconds.toFixed(1).padStart(6)} s  ${name}`);
-    for (const each of this.warnings) logStatus('WARNING', each);
-    for (const each of failures) logStatus('FAILED', each);
-    console.log(`${passed} passed, ${failures.length} failed, ${skipped.length} skipped`);
-    return failures.length === 0 && passed > 0 ? 0 : 1;
+    const statuses = [
+      ...withTopic('not run', skipped),
+      ...withTopic(
+        'slowest',
+        slowest.map(({ name, seconds }) => `${seconds.toFixed(1).padStart(6)} s  ${name}`),
+      ),
+      ...withTopic('WARNING', this.warnings),
+      ...withTopic('FAILED', failures),
+      ...withTopic(
+        'INCOMPLETE',
+        this.notRun.map((each) => `could not run ${each}`),
+      ),
+    ];
+    const lastLine = `${passed} passed, ${failures.length} failed, ${skipped.length} skipped`;
+    return { exitCode: failures.length === 0 && passed > 0 ? 0 : 1, statuses, lastLine };
   }
+
+  /**
+   * Prints the summary, with the details of each failure.
+   * @returns {number} The exit code.
+   */
+  printSummary() {
+    const { exitCode, statuses, lastLine } = this.summarize();
+    for (const [topic, text] of statuses) logStatus(topic, text);
+    console.log(lastLine);
+    return exitCode;
+  }
+}
+
+/**
+ * @param {string} topic
+ * @param {string[]} texts
+ * @returns {[string, string][]}
+ */
+function withTopic(topic, texts) {
+  return texts.map((text) => [topic, text]);
 }

@@ -12,13 +12,15 @@ import { findOnPath } from './onPath.mjs';
 import { runProgramOrThrow } from './runProgram.mjs';
 import { logStatus, messageOf, runTimed } from './say.mjs';
 
+export const canRunWine = process.platform === 'linux' && process.arch === 'x64';
+
 /**
  * Returns the environment variables for test/windows, and installs the programs if necessary. Throws
  * `UnavailableError`.
  * @returns {Promise<NodeJS.ProcessEnv>} See test/windows/wine.ts.
  */
 export async function getWindowsPrograms() {
-  if (process.platform !== 'linux' || process.arch !== 'x64')
+  if (!canRunWine)
     throw new UnavailableError(`The Wine tests need Linux on x64, but this is ${process.platform} on ${process.arch}.`);
   const wine = await getWine();
   /** @type {NodeJS.ProcessEnv} */

@@ -40,6 +40,7 @@ class TallyReporter extends reporters.Spec {
     runner.on(events.EVENT_TEST_PENDING, (test: Test) => this.resultOf(test.file).skipped.push(test.fullTitle()));
     runner.on(events.EVENT_TEST_FAIL, (test: Runnable, error: Error) => this.recordFailure(test, error));
     runner.once(events.EVENT_RUN_END, () => {
+      this.failIncompleteFiles(new RegExp(options.grep ?? ''));
       this.isFinished = true;
       this.save();
     });
@@ -56,6 +57,19 @@ class TallyReporter extends reporters.Spec {
       failure.evidence = text;
       // Save the failure now, in case a later test hangs and the process is killed.
       this.save();
+    });
+  }
+
+  /**
+   * Fails each file that has no failure, although a selected test has no result. Mocha ends the run normally, without
+   * the remaining tests, after an uncaught error in a test that has already passed.
+   */
+  private failIncompleteFiles(selection: RegExp): void {
+    const failure = { title: 'The test run', error: 'It was aborted before all tests had run.', evidence: '' };
+    this.runner.suite.eachTest((test) => {
+      if (test.state !== undefined || !selection.test(test.fullTitle())) return;
+      const { failures } = this.resultOf(test.file);
+      if (failures.length === 0) failures.push(failure);
     });
   }
 

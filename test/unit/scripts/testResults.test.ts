@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as Store from '../../../scripts/testRun/resultStore.mjs';
+import type * as Tallies from '../../../scripts/testRun/tally.mjs';
 import type * as TestFiles from '../../../scripts/testRun/testFiles.mjs';
 import type * as TestProcess from '../../../scripts/testRun/testProcess.mjs';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -23,7 +24,8 @@ describe('the results of a test process', () => {
       return temp(`${index}.test.js`);
     });
     const mocha = join(repositoryRoot, 'node_modules', 'mocha', 'bin', 'mocha.js');
-    const args = [mocha, '--no-config', '--reporter', 'out/test/support/tallyReporter.js', ...paths];
+    const selection = ['--grep', '^(?!.*unselected)'];
+    const args = [mocha, '--no-config', '--reporter', 'out/test/support/tallyReporter.js', ...selection, ...paths];
     const { results } = await runTestProcess(paths.map(testFileNameOf), args, {});
     return results.map(({ passed, failures }) => [passed, ...failures.map(({ title }) => title)]);
   }
@@ -39,6 +41,22 @@ describe('the results of a test process', () => {
 
     const failed = [0, '"before all" hook in "{root}"'];
     assert.deepEqual(results, [failed, failed]);
+  });
+
+  it('fail each file whose tests did not run because an uncaught error aborted the run', async () => {
+    const aborting = `describe('b', () => it('throws later', (done) => {
+      done();
+      process.nextTick(() => { throw new Error('no'); });
+    }));`;
+
+    assert.deepEqual(await run(passing, aborting, passing), [[1], [1, 'b throws later'], [0, 'The test run']]);
+  });
+
+  it('do not fail a file for tests that are not selected, or that a hook skips', async () => {
+    const unselected = "describe('b', () => it('is unselected', () => {}));";
+    const skipped = `describe('c', () => { before(function () { this.skip(); }); ${passing} });`;
+
+    assert.deepEqual(await run(passing, unselected, skipped), [[1], [0], [0]]);
   });
 
   it('fail every file if the process exits with 0 before the end', async () => {
@@ -76,6 +94,21 @@ describe('the stored results of the full tier', () => {
     assert.equal(store.findPass('server/b'), undefined);
   });
 
+  it('of tests in VS Code belong to the folder or to the contents of one VSIX', async () => {
+    const ResultStore = await loadStore();
+    const openFor = (contents: string) => {
+      writeFileSync(temp('a.vsix'), contents);
+      return new ResultStore(temp(), temp('a.vsix'));
+    };
+    const names = ['host/a', 'clicks/a', 'server/a'];
+    const listPasses = (store: Store.ResultStore) => names.filter((name) => store.findPass(name) !== undefined);
+    for (const name of names) openFor('first').add({ ...pass, name });
+
+    assert.deepEqual(listPasses(openFor('first')), names);
+    assert.deepEqual(listPasses(openFor('second')), ['server/a']);
+    assert.deepEqual(listPasses(new ResultStore(temp())), ['server/a']);
+  });
+
   it('belong to one commit without uncommitted changes', async function () {
     skipUnderWine(this, 'git');
     const ResultStore = await loadStore();
@@ -93,5 +126,41 @@ describe('the stored results of the full tier', () => {
 
     commit();
     assert.deepEqual((await ResultStore.ofCheckout(temp()))?.attemptsAt('server/a'), []);
+  });
+});
+
+describe('the summary of a test run', () => {
+  /** Returns the exit code and the last two lines of a run in which one test passed. */
+  async function summarize(required: Tallies.RequiredTests, record: (tally: Tallies.Tally) => void) {
+    const { Tally } = await scriptModule<typeof Tallies>('testRun/tally.mjs');
+    const tally = new Tally();
+    tally.required = required;
+    tally.results.push({ name: 'unit/a', passed: 1, skipped: [], failures: [], seconds: 1 });
+    record(tally);
+    const { exitCode, statuses, lastLine } = tally.summarize();
+    return [exitCode, statuses.at(-1)?.[0], lastLine];
+  }
+  const failed = [1, 'INCOMPLETE', '1 passed, 1 failed, 0 skipped'];
+  const incomplete = [0, 'INCOMPLETE', '1 passed, 0 failed, 0 skipped'];
+
+  it('does not call a complete run incomplete', async () => {
+    assert.deepEqual(await summarize('all', () => {}), [0, 'slowest', '1 passed, 0 failed, 0 skipped']);
+  });
+
+  it('fails for a missing program or level unless only the available tests are required', async () => {
+    const lackProgram = (tally: Tallies.Tally) => tally.recordMissingProgram('tests on 2.9.10', 'no download');
+    const lackLevel = (tally: Tallies.Tally) => tally.recordMissingLevel({ name: 'clicks' }, 'no browser');
+
+    for (const record of [lackProgram, lackLevel]) {
+      assert.deepEqual(await summarize('supported', record), failed);
+      assert.deepEqual(await summarize('available', record), incomplete);
+    }
+  });
+
+  it('fails for a level that the platform does not support only if all tests are required', async () => {
+    const record = (tally: Tallies.Tally) => tally.recordMissingLevel({ name: 'windows', isSupported: false }, 'macOS');
+
+    assert.deepEqual(await summarize('supported', record), incomplete);
+    assert.deepEqual(await summarize('all', record), failed);
   });
 });
