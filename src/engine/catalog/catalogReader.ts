@@ -105,7 +105,8 @@ export class CatalogReader {
     const { signal, checksAllSets = false, alsoChecks, selectsChecked, now = Date.now() } = options;
     // A set may have been deleted since it was found.
     const found = await mapSets([...directories], signal, (each) => this.readSet(each).catch(ignoreUnreadable));
-    const sets = found.flatMap((each) => (each?.set.context === context ? [each.set] : []));
+    const ownSets = found.flatMap((each) => (each?.set.context === context ? [each.set] : []));
+    const sets = await this.verifications.gaps.applyTo(ownSets);
     const damaged = new Set<RestorePoint>();
     const [log, decrypted, drillFailures] = await Promise.all([
       readHistoryLogs(sets, context),

@@ -5,6 +5,7 @@ import { isRemote, joinPath } from '../storage/address';
 import { storageOf } from '../storage/storageOf';
 import { inParallel } from '../util/inParallel';
 import { catalogPath, listCatalogFolder, readCatalogFile, setExists, writeCatalogFile } from './catalogFolder';
+import { GapLog } from './gapLog';
 import { renameWithRetry } from '../disk/retryWhileFileBusy';
 
 /** Result of verifying one file of a backup set. */
@@ -41,6 +42,8 @@ const maxConcurrentStats = 16;
  * this object.
  */
 export class VerificationLog {
+  readonly gaps = new GapLog();
+
   private readonly unsaved = new Map<string, StoredVerification[]>();
   private lastWrite = Promise.resolve();
 

@@ -66,6 +66,11 @@ export async function withFileErrors<T>(action: string, path: string, body: () =
   }
 }
 
+/** Returns whether a file system error or a {@link BackupError} means that no block, inode or quota is left. */
+export function isDiskFull(error: unknown): boolean {
+  return (isBackupError(error) ? error.code : reasonsByErrorCode[systemErrorCodeOf(error) ?? '']?.code) === 'diskFull';
+}
+
 /** Returns the Node.js system error code, such as `ENOENT`, if the error has one. */
 export function systemErrorCodeOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined;

@@ -92,7 +92,8 @@ function describeBackup(backup: ListedBackup) {
   // Include the age, because a model does not know the current time.
   const ageHours = Math.round((Date.now() - time) / 360_000) / 10;
   const commonFields = { path, kind, time: new Date(time), ageHours, state: condition.state, reason: condition.reason };
-  return backup.kind === 'set' ? { ...commonFields, ...backup.summary } : { ...commonFields, context: undefined };
+  if (backup.kind !== 'set') return { ...commonFields, context: undefined };
+  return { ...commonFields, ...backup.summary, ...(condition.gaps && { gaps: condition.gaps }) };
 }
 
 function createVerifyTool(api: JetStreamVerbs, accessGuard: AgentAccessGuard): Tool {
@@ -102,7 +103,7 @@ function createVerifyTool(api: JetStreamVerbs, accessGuard: AgentAccessGuard): T
       const result = await api.verifyBackup({ source: await accessGuard.readAllowedPath(input, 'source'), token });
       const archives = sortProblemsFirst(
         result.archives,
-        (each) => each.problems.length > 0 || 'notRestorable' in each,
+        (each) => each.problems.length > 0 || 'notRestorable' in each || 'omitted' in each,
       );
       return { ...result, archives };
     },

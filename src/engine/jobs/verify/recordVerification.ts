@@ -1,7 +1,13 @@
 import { dirname, posix, relative, sep } from 'node:path';
+import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
 import type { FileVerificationResult, VerificationLog } from '../../catalog/verificationLog';
+import { isDiskFull } from '../../disk/fileError';
 import { isDamageCode, type BackupError } from '../../errors';
+import type { ArchiveSummary } from '../../model';
+import { describeOmittedBlock } from '../run/describeOmittedBlock';
+import type { InterimRunEvent } from '../run/forwardRunEvents';
+import { buildNotRestorableField } from '../run/notRestorable';
 import type { VerifyProblem, VerifyResult } from '../../results/runResults';
 import { recordDecryption } from '../../catalog/decryptionLog';
 import { encryptedSuffix } from '../../backupSet/layout/layout';
@@ -72,10 +78,41 @@ export async function recordDamage(stream: SourceStream, error: BackupError, log
   await log.record(set, [{ file: toSetRelativePath(set, archivePath), problem: error.message }]);
 }
 
+/**
+ * Stores that an intact archive of a set lacks a block or cannot be restored, unless its manifest already shows that.
+ *
+ * @returns The error if the finding could not be stored.
+ */
+export async function recordGap(stream: SourceStream, summary: ArchiveSummary, log: VerificationLog): Promise<unknown> {
+  const { name, manifestEntry, folder } = stream;
+  if (manifestEntry === undefined || (manifestEntry.error ?? manifestEntry.notRestorable) !== undefined)
+    return undefined;
+  const [omitted] = describeOmittedBlock(summary);
+  const problem = omitted ?? buildNotRestorableField(name, summary).notRestorable;
+  if (problem === undefined) return undefined;
+  const set = dirname(dirname(folder));
+  const kind = omitted === undefined ? 'notRestorable' : 'skippedBlock';
+  try {
+    const { context, started } = await readManifest(set);
+    return await log.gaps.record(dirname(set), { context, started: Date.parse(started), stream: name, kind, problem });
+  } catch (error) {
+    return error;
+  }
+}
+
 /** Records that the user's key decrypted the archives of these streams, which are all from one set. Never throws. */
 export async function recordDecryptedStreams(streams: readonly SourceStream[]): Promise<void> {
   const stream = streams.find(({ archivePath }) => archivePath?.endsWith(encryptedSuffix));
   if (stream !== undefined) await recordDecryption(dirname(dirname(stream.folder)), stream.userEncryption);
+}
+
+/** Warns if a finding could not be stored because the disk is full. A read-only location needs no warning. */
+export function warnIfDiskFull(error: unknown, emit: (event: InterimRunEvent) => void): void {
+  if (!isDiskFull(error)) return;
+  const text =
+    'The disk is full, so this finding was not recorded for status, restore and prune. ' +
+    'Free some space, then verify the backup again.';
+  emit({ kind: 'message', level: 'warning', text });
 }
 
 function toSetRelativePath(set: string, path: string): string {

@@ -22,6 +22,7 @@ import { RunMeter } from '../run/runMeter';
 import { WorkerPool } from '../../transfer/threads/workerPool';
 import { scheduleVerification } from './scheduleVerification';
 import { AncestorVerifier } from './ancestorVerifier';
+import { recordGap, warnIfDiskFull } from './recordVerification';
 import type { VerifyRequest } from './verifyRequest';
 import { buildVerifyTask, emptyStatistics, statisticsOfArchive, statisticsOfManifestEntry } from './archiveStatistics';
 import { countOf } from '../../util/countOf';
@@ -48,7 +49,8 @@ export async function verifyArchives(
   const pool = new WorkerPool(workerFile);
   const sizes = source.streams.map((stream) => [stream.name, chainBytesOf(stream)] as const);
   const ancestors = new AncestorVerifier(verifications, hasKeys);
-  const verifier = new ArchivesVerifier(source, pool, ancestors, new RunMeter('verify', sizes), hasKeys, emit, signal);
+  const meter = new RunMeter('verify', sizes);
+  const verifier = new ArchivesVerifier(source, pool, ancestors, verifications, meter, hasKeys, emit, signal);
   try {
     return await scheduleVerification(source.streams, limit, (stream, isSmall) => verifier.verify(stream, isSmall));
   } finally {
@@ -64,6 +66,7 @@ class ArchivesVerifier {
     private readonly source: BackupSource,
     private readonly pool: WorkerPool,
     private readonly ancestors: AncestorVerifier,
+    private readonly log: VerificationLog,
     private readonly meter: RunMeter,
     private readonly hasKeys: boolean,
     private readonly emit: Emit,
@@ -96,7 +99,10 @@ class ArchivesVerifier {
       const { messages, bytes, firstSeq, lastSeq } = statisticsOfArchive(summary);
       const problems = [...inherited, ...this.compareWithMetadata(stream, summary)];
       const consumers = summary.consumers.length;
-      if (problems.length === 0) this.reportIntact(stream, summary);
+      if (problems.length === 0) {
+        this.reportIntact(stream, summary);
+        warnIfDiskFull(await recordGap(stream, summary, this.log), this.emit);
+      }
       const statistics = { format: summary.format, messages, bytes, firstSeq, lastSeq, consumers };
       const [omitted] = describeOmittedBlock(archive);
       return {

@@ -83,7 +83,7 @@ function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note =
         describeAge(backup.time, Date.now()),
         backup.condition.state === 'damaged' ? t('damaged') : '',
         backup.drills?.failures.size ? t('drill failed') : '',
-        outcomes.failed + outcomes.cancelled + partial > 0 ? t('incomplete') : '',
+        outcomes.failed + outcomes.cancelled + partial > 0 || backup.condition.gaps ? t('incomplete') : '',
         backup.summary.withoutConsumers ? t('without consumers') : '',
         backup.summary.encryption && t('encrypted'),
         safetyLabel(safety),

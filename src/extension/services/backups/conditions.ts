@@ -6,8 +6,10 @@ import {
   type BackupSource,
   type CatalogReader,
   type FoundBackup,
+  type Gap,
   type SetChanges,
   type SetHealth,
+  type SetSummary,
   type SourceStream,
 } from '../../../engine';
 import { inParallel } from '../../../engine/helpers';
@@ -33,6 +35,7 @@ const maxReasons = 3;
  */
 export class BackupConditions {
   private readonly healthBySet = new Map<string, { changes: SetChanges; health: Promise<SetHealth> }>();
+  private readonly gapsByFolder = new Map<string, Promise<Gap[]>>();
 
   /** @param verifications Cached verification results of backups that are not sets. */
   constructor(
@@ -44,6 +47,7 @@ export class BackupConditions {
   /** Discards cached assessments, so that stored verifications are read again. */
   clearCache(): void {
     this.healthBySet.clear();
+    this.gapsByFolder.clear();
   }
 
   async readOverallCondition(found: FoundBackup): Promise<Condition> {
@@ -52,12 +56,16 @@ export class BackupConditions {
       return { state: code === 'limitExceeded' ? 'notVerified' : 'damaged', reason: message };
     }
     if (found.kind !== 'set') return (await this.verifications.find(found.path)) ?? notVerified;
-    const { damage, unverified, verifiedAt } = await this.healthOf(found.path);
+    const condition = await this.readSetCondition(found.path, found.summary);
+    return withGaps(condition, await this.readGaps(found.path, found.summary));
+  }
+
+  private async readSetCondition(set: string, { verified, outcomes }: SetSummary): Promise<Condition> {
+    const { damage, unverified, verifiedAt } = await this.healthOf(set);
     if (damage.size > 0) return damagedCondition([...damage.values()].flat());
     const [firstUnverified] = unverified;
     if (firstUnverified !== undefined)
       return { state: 'notVerified', reason: `${archiveLocationOf(firstUnverified[0])}: ${firstUnverified[1]}` };
-    const { verified, outcomes } = found.summary;
     if (verifiedAt.size > 0 && verifiedAt.size >= outcomes.backedUp) {
       return verifiedCondition([...verifiedAt.values()].reduce((a, b) => Math.min(a, b)));
     }
@@ -89,12 +97,14 @@ export class BackupConditions {
     const chainProblems = hasIncrements
       ? await findChainProblems(backupSetFolderOf(source), (set) => this.healthOf(set))
       : undefined;
+    const gaps = source.manifest === undefined ? [] : await this.readGaps(backupSetFolderOf(source), source.manifest);
     const conditions = new Map(
       await inParallel(source.streams, maxConcurrentFileChecks, async (stream) => {
         const problem = chainProblems?.get(stream.name);
         const condition =
           problem === undefined ? await this.readStreamCondition(source, stream) : damagedCondition([problem]);
-        return [streamLocationOf(stream), condition] as const;
+        const ownGaps = gaps.filter((gap) => gap.stream === stream.name);
+        return [streamLocationOf(stream), withGaps(condition, ownGaps)] as const;
       }),
     );
     const whole = await this.findNonStreamProblem(source);
@@ -124,6 +134,13 @@ export class BackupConditions {
     return (await this.verifications.find(path))?.outside;
   }
 
+  private async readGaps(set: string, { context, started }: Pick<SetSummary, 'context' | 'started'>): Promise<Gap[]> {
+    const folder = dirname(set);
+    const gaps = this.gapsByFolder.get(folder) ?? this.catalog.verifications.gaps.read(folder);
+    this.gapsByFolder.set(folder, gaps);
+    return (await gaps).filter((gap) => gap.context === context && gap.started === Date.parse(started));
+  }
+
   private healthOf(set: string): Promise<SetHealth> {
     const changes = this.checks.of(set) ?? noChanges;
     const cached = this.healthBySet.get(set);
@@ -146,6 +163,10 @@ export function streamLocationOf({ archivePath, folder }: SourceStream): string 
  */
 export function verifiedCondition(time: number): Condition {
   return { state: 'verified', reason: t('Fully verified at {0}.', describeTime(time)) };
+}
+
+function withGaps(condition: Condition, gaps: readonly Gap[]): Condition {
+  return gaps.length === 0 ? condition : { ...condition, gaps: gaps.map(({ problem }) => problem) };
 }
 
 function damagedCondition(reasons: readonly string[]): Condition {

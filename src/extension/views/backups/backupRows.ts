@@ -153,14 +153,15 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const { failed, cancelled, backedUp } = summary.outcomes;
     const state = stateNames[condition.state];
     if (condition.state === 'damaged' || hasFailedDrill) return { icon: icons.damaged, state };
-    if (failed + cancelled + summary.partial > 0) return { icon: icons.incomplete, state: t('incomplete, {0}', state) };
+    if (failed + cancelled + summary.partial > 0 || condition.gaps !== undefined)
+      return { icon: icons.incomplete, state: t('incomplete, {0}', state) };
     if (backedUp === 0) return { icon: icons.configuration, state: t('configuration only') };
     return { icon: (summary.encryption ? encryptedIcons : icons)[condition.state], state };
   }
 
   protected tooltipLines(): readonly TooltipLine[] {
-    const { context, serverVersion, started, finished, outcomes, partial, encryption, increments } =
-      this.backup.summary;
+    const { context, serverVersion, started, finished, outcomes, encryption, increments } = this.backup.summary;
+    const partial = this.backup.summary.partial + (this.backup.condition.gaps?.length ?? 0);
     const { failures, lastPassed } = this.backup.drills ?? {};
     const passed = failures?.size === 0 ? lastPassed : undefined;
     const notBackedUpCount = outcomes.failed + outcomes.cancelled;

@@ -92,7 +92,7 @@ export class StreamWithDataRow extends Row {
   override item(): TreeItem {
     const { name, manifestEntry } = this.content;
     const hasFailedDrill = this.drillProblem !== undefined;
-    const isIncomplete = manifestEntry?.error !== undefined && this.state !== 'damaged';
+    const isIncomplete = (manifestEntry?.error ?? this.condition?.gaps) !== undefined && this.state !== 'damaged';
     const item = {
       id: `stream:${streamLocationOf(this.content)}`,
       label: name,
@@ -115,7 +115,7 @@ export class StreamWithDataRow extends Row {
       [t('State'), damaged ? '' : reason],
       [t('Contents'), describeStreamCounts(this.content)],
       [t('Increment'), manifestEntry?.increment && countOf(manifestEntry.increment.messages, 'new message')],
-      [t('Incomplete'), manifestEntry?.error?.message],
+      [t('Incomplete'), manifestEntry?.error?.message ?? this.condition?.gaps?.join(' ')],
       [t('Comparison with the server'), manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
       [t('Backup time'), manifestEntry?.takenAt],
       [t('Sequences'), manifestEntry && t('{0} to {1}', manifestEntry.firstSeq, manifestEntry.lastSeq)],

@@ -23,7 +23,7 @@ import {
 } from './restorePlan';
 import type { RewrittenArchive, RewrittenArchives } from '../rewrite/rewrittenArchives';
 import { VerificationLog } from '../../../catalog/verificationLog';
-import { recordDamage, recordDecryptedStreams } from '../../verify/recordVerification';
+import { recordDamage, recordDecryptedStreams, recordGap } from '../../verify/recordVerification';
 import { withDownloads, type Downloads } from '../../run/downloads';
 
 /** A source stream with its verification result, or the error that prevents restoring it. */
@@ -104,6 +104,7 @@ async function verifyLocalCopies(
       const changes = rewriting?.findChanges(source, found?.summary.format);
       if (rewriting === undefined || changes === undefined) {
         const verified = found ?? (await verify());
+        await recordGap(source, verified.summary, verifications);
         return {
           source: checkSource(described, verified.summary),
           found: verified,
@@ -113,6 +114,7 @@ async function verifyLocalCopies(
       const archive = await rewriting.archives
         .write(downloads.toLocal(source), changes, sent, onProgress)
         .catch(async (error: unknown) => await rethrowRewriteError(source, error, verify));
+      await recordGap(source, archive.original, verifications);
       return toRewrittenSource(described, archive);
     } catch (error) {
       if (isCancelled(error)) throw error;
