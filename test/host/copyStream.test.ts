@@ -31,7 +31,7 @@ describe('commands that use two contexts', () => {
     return existsSync(folder) ? readdirSync(folder) : [];
   };
 
-  it('copy streams without leaving a backup', async () => {
+  it('copy streams without leaving a backup @quick', async () => {
     const before = listSets('old');
     const { streams } = await copy({ from: 'old', to: 'new', streams: ['EVENTS', 'ORDERS'] });
     assert.deepEqual(

@@ -51,7 +51,7 @@ describe('unattended runs into one location', () => {
     utimesSync(ownerFile, time, time);
   }
 
-  it('keep the folder of a backup in progress, and remove it after the backup was killed', async () => {
+  it('keep the folder of a backup in progress, and remove it after the backup was killed @quick', async () => {
     const { kill, ownerFile } = await startStalledBackup();
     await backUpOrders();
     await backUpOrders();

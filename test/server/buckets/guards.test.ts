@@ -349,7 +349,7 @@ eachServer('restoring entries under difficult conditions', (server, version) => 
     assert.deepEqual([header.get('x-Owner'), header.has('Nats-Msg-Id')], ['ops', false]);
   });
 
-  it('purges nothing for metadata whose nuid is a wildcard', async () => {
+  it(`purges nothing for metadata whose nuid is a wildcard${version.startsWith('2.9.') ? ' @quick' : ''}`, async () => {
     const { bucket, source } = await overwriteObject();
     await putObject(bucket, 'other', 'kept');
     const metadata = JSON.stringify({ name: 'a', nuid: '>', size: 1, chunks: 1 });

@@ -147,7 +147,7 @@ function defineTests(url: () => string, replicas: number): void {
       assert.ok(contents[at]?.equals(await read({ source: savedIn, bucket }, name)));
   });
 
-  it('keeps the current object and purges its own chunks if the bucket is full', async () => {
+  it('keeps the current object and purges its own chunks if the bucket is full @quick', async () => {
     const bucket = await create('object');
     await putObject(bucket, 'a', randomBytes(900_000));
     const source = await backUp(bucket);

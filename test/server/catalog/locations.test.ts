@@ -146,7 +146,7 @@ for (const [kind, useAccess] of [
       const encrypt = (...recipients: string[]) => write({ recipients });
       const decrypt = (set: string, ...recipients: string[]) => recordDecryption(set, { format: 'age', recipients });
 
-      it('keeps the last plain backup until a newer one has been decrypted', async () => {
+      it(`keeps the last plain backup until a newer one has been decrypted${kind === 'a local folder' ? ' @quick' : ''}`, async () => {
         const [oldest, lastPlain, first, second] = [
           await write(),
           await write(),

@@ -78,7 +78,7 @@ describe('writing a set to a bucket', () => {
       }
     });
 
-    it('keeps the other streams, and no object of a stream whose upload failed', async () => {
+    it('keeps the other streams, and no object of a stream whose upload failed @quick', async () => {
       let resolve: () => void;
       const isFirstStored = new Promise<void>((each) => (resolve = each));
       let filesOfA = 0;
@@ -109,7 +109,7 @@ describe('writing a set to a bucket', () => {
       });
     }
 
-    it('removes its objects after a cancellation', async () => {
+    it('removes its objects after a cancellation @quick', async () => {
       const controller = new AbortController();
       proxy().inject(onPut(/\.s2$/, () => (controller.abort(), 'stall')));
       const { directory, streams } = await backUp(location, { keepPartial: false }, controller.signal);

@@ -123,7 +123,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     assert.deepEqual(await readOrderPayloads(), ['old', 'new', 'next']);
   });
 
-  it('requires confirmation of the stream name to finish if the placeholder subject was already set', async () => {
+  it('requires confirmation of the stream name to finish if the placeholder subject was already set @quick', async () => {
     await killReplace('UPDATE');
     await assert.rejects(resolveFirstOperation('finish', []), { code: 'confirmationRequired' });
     await resolveFirstOperation('finish');
@@ -150,7 +150,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     ['DELETE', 'finish', []],
     ['DELETE', 'rollBack', ['ORDERS']],
   ] as const) {
-    it(`can be resolved with "${resolution}" if it was a stream deletion killed after its ${request} request`, async () => {
+    it(`can be resolved with "${resolution}" if it was a stream deletion killed after its ${request} request${request === 'UPDATE' ? ' @quick' : ''}`, async () => {
       await killDuring(buildDeleteStreamRequest(relay.url, 'ORDERS', temp('safe')), dropReplyAndAwaitRequest(request));
       await resolveFirstOperation(resolution);
       assert.deepEqual(await listStreamNames(), streams);
@@ -164,7 +164,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
     );
   });
 
-  it('keeps its safety backup from being pruned or deleted, even if its record is damaged', async () => {
+  it('keeps its safety backup from being pruned or deleted, even if its record is damaged @quick', async () => {
     const credentials = { user: 'app', password: 'a-secret-password' };
     await killReplace('DELETE', { settings: { ...plainSettings(relay.url), credentials } });
     const [{ folder = '', original = undefined } = {}] = await listOperations();
