@@ -152,7 +152,12 @@ export {
   reportApprovedPrune,
   reportPrunePlan,
 } from './jobs/report/reportPrune';
-export { describeRestorePlan, reportRestore, statusOfRestorePlan } from './jobs/report/reportRestore';
+export {
+  describeExpiredMessages,
+  describeRestorePlan,
+  reportRestore,
+  statusOfRestorePlan,
+} from './jobs/report/reportRestore';
 export { isInconclusive } from './jobs/verify/isInconclusive';
 export { reportVerification } from './jobs/report/reportVerification';
 export { mergeRestorePlans } from './jobs/restore/plan/mergeRestorePlans';

@@ -182,18 +182,6 @@ export const limitations: readonly Limitation[] = [
     },
   },
   {
-    name: 'a stream whose messages are all older than its max_age would be emptied immediately',
-    isRare: true,
-    matches: (difference, { backedUp }) =>
-      /^refused: .* the server would delete all messages immediately, because max_age/.test(difference) &&
-      listConfigs(backedUp).some((config) => {
-        const maxAgeMs = Number(config['max_age'] ?? 0) / 1e6;
-        return (
-          maxAgeMs > 0 && findKeptMessages(backedUp).every(({ time }) => Date.parse(time) + maxAgeMs <= Date.now())
-        );
-      }),
-  },
-  {
     name: '2.9 can lose the last sequence of an empty stream',
     origin: is29,
     isRare: true,

@@ -32,6 +32,9 @@ export interface AnnotatedPlan {
   gaps: string[];
 }
 
+const expiryHint =
+  'To change max_age, pass --config a file that contains {"max_age": 0}, and add --stream and --existing replace.';
+
 /** Prints a restore plan, and runs it if the user approves. */
 export async function runRestorePlan(
   invocation: Invocation,
@@ -76,6 +79,7 @@ export async function runRestorePlan(
       ? [...notes, ...plan.streams.flatMap(({ unfinished = [] }) => unfinished)]
       : []),
     ...report.details,
+    ...(result.streams.some(({ expired }) => expired !== undefined) ? [expiryHint] : []),
     ...(hasExistingStreams ? ['Choose what happens to an existing stream with --existing, or use --rename-to.'] : []),
   ];
   return { ...report, details, result: { plan: summarizedPlan, ...result } };

@@ -209,6 +209,11 @@ export interface StreamRestoreResult {
   expected: StreamFigures;
   /** Numbers of the backup's messages that a filter kept and dropped. `expected` describes the kept messages. */
   filtered?: { kept: number; dropped: number };
+  /**
+   * Number of the backup's messages that the server removed because they are older than `max_age`. An upper bound unless
+   * `exact` is true. To keep them, restore with a longer `max_age`, or with 0. Absent if there are none.
+   */
+  expired?: { messages: number; exact: boolean };
   /** Statistics of the restored stream. Absent unless the stream was read back. */
   actual?: StreamFigures;
   /** Outcome of the comparison. `equal` if the only differences are those in `explained`. */

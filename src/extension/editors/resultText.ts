@@ -1,4 +1,4 @@
-import type { StreamRestoreResult } from '../../engine';
+import { describeExpiredMessages, type StreamRestoreResult } from '../../engine';
 import { mapYielding } from '../../engine/helpers';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
@@ -74,7 +74,10 @@ function renderComparison(result: StreamRestoreResult): PageLine[] {
   return [
     ...describeFilter(result),
     ...describeComparison(result),
-    ...(result.nextSteps ?? []).flatMap((step) => ['', styled('warning', step)]),
+    ...[...describeExpiredMessages(result), ...(result.nextSteps ?? [])].flatMap((step) => [
+      '',
+      styled('warning', step),
+    ]),
     ...(explained.length === 0
       ? []
       : ['', styled('heading', t('Expected differences:')), '', ...alignLabels(explained)]),

@@ -174,18 +174,6 @@ const boundaries: Record<string, Boundary> = {
     },
     outside: { 'a stream without a removed message': { backedUp: buildBackup(buildStream()) } },
   },
-  'a stream whose messages are all older than its max_age would be emptied immediately': {
-    inside: {
-      origin: v215,
-      target: v215,
-      backedUp: buildBackup(buildStream(all, { max_age: 1e9 })),
-      refusal: 'S: the server would delete all messages immediately, because max_age',
-    },
-    outside: {
-      'a stream in use without max_age': { backedUp: buildBackup(buildStream(), {}, { inUse: true }) },
-      'messages within max_age': { backedUp: buildBackup(buildStream(all, { max_age: 9e18 })) },
-    },
-  },
   '2.9 can lose the last sequence of an empty stream': {
     inside: {
       origin: v29,

@@ -10,7 +10,6 @@ import { assertServerStopped } from '../../serverStore/assertServerStopped';
 import { findStore, type StoreOwner } from '../../serverStore/findStore';
 import { readAccount } from '../../serverStore/readAccount';
 import { formatBytes } from '../../util/formatBytes';
-import { checkMaxAge } from '../restore/checks/checkMaxAge';
 import { checkSubjects } from '../restore/checks/checkSubjects';
 import { runEvents } from '../run/runEvents';
 import type { ExtractToStoreRequest } from './extractRequest';
@@ -58,9 +57,8 @@ async function extract(
   }
   const streams = new AccountStreams(account.streams);
   let freeBytes = await readFreeDiskBytes(store.path);
-  const pathOf = (config: StreamConfig, { uncompressedBytes, messages, lastTime = '' }: ArchiveSummary) => {
+  const pathOf = (config: StreamConfig, { uncompressedBytes }: ArchiveSummary) => {
     checkSubjects(config, streams);
-    if (messages > 0) checkMaxAge(config, { lastTime }, new Date());
     if (uncompressedBytes > freeBytes) throw createDiskFullError(config.name, uncompressedBytes, freeBytes, store.path);
     freeBytes -= uncompressedBytes;
     streams.set(config);

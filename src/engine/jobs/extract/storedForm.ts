@@ -7,6 +7,7 @@ import type { ArchiveSummary, ConsumerConfig, ConsumerSnapshot, StreamConfig } f
 import { minServerVersionForIndex, serverRules } from '../../nats/api/serverRules';
 import { withOverrides } from '../configuration/plan/overrides';
 import { checkArchive, buildReappearingMessageWarnings } from '../restore/checks/archiveChecks';
+import { checkMaxAge } from '../restore/checks/checkMaxAge';
 import { describeLimitRemovals } from '../restore/checks/limitRemovals';
 import { resumeAfterSequence } from '../../config/fields/consumerSettings';
 import type { VerifiedSource } from '../restore/plan/verifySources';
@@ -28,7 +29,7 @@ export interface StoredForm {
  * server returns no error for an unsuitable stream at startup: it skips the stream, or loads it and loses part of it.
  *
  * @param verified A V1 archive, or the V1 copy of a V2 archive.
- * @throws BackupError `notSupported`
+ * @throws BackupError `notSupported`, `invalidOption`
  */
 export function buildStoredForm(
   verified: VerifiedSource,
@@ -44,6 +45,7 @@ export function buildStoredForm(
   const rules = serverRules(serverVersion ?? newestServerDefaults.version);
   const requested = withOverrides(savedConfig, changes === undefined ? {} : { config: changes });
   checkArchive(requested, summary, rules);
+  checkMaxAge(requested, savedConfig, summary, Date.now());
   const warnings = describeStorageChanges(verified);
   const { replicas, config: singleReplica } = withOneReplica(requested);
   if (replicas > 1)

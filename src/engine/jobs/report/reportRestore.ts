@@ -2,6 +2,7 @@ import { isDamageCode, type PlainError } from '../../errors';
 import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
+import { keepExpiredAdvice } from '../restore/checks/limitRemovals';
 import { describeMessageFilter } from '../restore/rewrite/messageFilter';
 import type { PlannedStream, RestorePlan } from '../restore/plan/restorePlan';
 import { describeLeftBehind } from '../restore/upload/cleanUpFailedRestore';
@@ -102,7 +103,18 @@ export function reportRestore(
     return { status: 'incomplete', details, summary: `The result was not confirmed to match the backup. ${totals}` };
   }
   const dropped = restored.reduce((sum, { filtered }) => sum + (filtered?.dropped ?? 0), 0);
-  const exception = dropped === 0 ? '' : `, without the ${countOf(dropped, 'message')} that the filter dropped`;
+  const expired = restored.flatMap((stream) => stream.expired ?? []);
+  const expiredCount = countOf(
+    expired.reduce((sum, each) => sum + each.messages, 0),
+    'message',
+  );
+  const omissions = [
+    ...(dropped === 0 ? [] : [`the ${countOf(dropped, 'message')} that the filter dropped`]),
+    ...(expired.length === 0
+      ? []
+      : [`${expired.every(({ exact }) => exact) ? 'the' : 'up to'} ${expiredCount} that had expired`]),
+  ];
+  const exception = omissions.length === 0 ? '' : `, without ${omissions.join(' and ')}`;
   const summary = restored.length === 0 ? totals : `${totals} The restored state matches the backup${exception}.`;
   return { status, details, summary };
 }
@@ -115,6 +127,7 @@ function describeStreamResult(stream: StreamRestoreResult): string[] {
     ...(error === undefined ? [] : [error.message.includes(name) ? error.message : `${name}: ${error.message}`]),
     ...differences.map((each) => `${describeDifference(each)}.`),
     ...explained.map((each) => `${describeDifference(each)}: ${each.because}.`),
+    ...describeExpiredMessages(stream),
     ...(outcome === 'restored' && stream.compared === 'notCompared'
       ? [`${name} was not compared with its backup. ${stream.notComparedBecause ?? ''}`]
       : []),
@@ -122,6 +135,13 @@ function describeStreamResult(stream: StreamRestoreResult): string[] {
     ...(leftBehind !== 'nothing' && actual === undefined ? [describeLeftBehind(name, leftBehind)] : []),
     ...(stream.nextSteps ?? []),
   ];
+}
+
+/** Returns the sentences that state how many messages of a restored stream had expired, and how to keep them. */
+export function describeExpiredMessages({ restoredAs, expired }: StreamRestoreResult): string[] {
+  if (expired === undefined) return [];
+  const count = `${expired.exact ? '' : 'up to '}${countOf(expired.messages, 'message')}`;
+  return [`${restoredAs}: ${count} had expired. ${keepExpiredAdvice}`];
 }
 
 function describeOriginal(name: string, { now, savedIn }: ReplacedStream): string {

@@ -1,5 +1,11 @@
 import { dirname } from 'node:path';
-import { describeLeftBehind, type ReplacedStream, type RestoreResult, type StreamRestoreResult } from '../../../engine';
+import {
+  describeExpiredMessages,
+  describeLeftBehind,
+  type ReplacedStream,
+  type RestoreResult,
+  type StreamRestoreResult,
+} from '../../../engine';
 import { countOf, formatStreamNameOrCount, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
@@ -79,7 +85,7 @@ function describeRestoreOutcome(context: string, { streams, seconds }: RestoreRe
   return [
     isCancelled ? t('The restore was canceled.') : unrestored.length > 0 ? t('The restore is incomplete.') : '',
     t('Restored {0} into {1}: {2} in {3} s.', streamsLabel, context, countOf(messages, 'message'), seconds.toFixed(1)),
-    restored.every(({ compared }) => compared === 'equal') ? matchText : '',
+    restored.every(({ compared, expired }) => compared === 'equal' && expired === undefined) ? matchText : '',
   ];
 }
 
@@ -116,6 +122,7 @@ function describeBackupComparison(stream: StreamRestoreResult): string[] {
     causes === ''
       ? ''
       : t('{0} differs from its backup for a known reason ({1}): {2}.', name, joinDifferences(explained), causes),
+    ...describeExpiredMessages(stream),
     compared === 'notCompared' ? t('{0} was not compared with its backup. {1}', name, notComparedBecause) : '',
   ];
 }

@@ -127,7 +127,7 @@ eachServer('a restore plan', (server, version) => {
   it('rejects a max_age that would drop every message, but accepts one that drops none', async () => {
     await assertRestoreRejected(
       createMaxAgeOverride(1e8),
-      'archiveMismatch',
+      'invalidOption',
       /delete all messages .* max_age is 100 ms /,
     );
     const rejected = request(createMaxAgeOverride(1e8));

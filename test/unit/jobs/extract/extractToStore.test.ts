@@ -82,9 +82,21 @@ describe('extractToStore', () => {
     assert.equal(existsSync('/evil'), false);
   });
 
-  it('rejects a stream that the server would skip or empty at startup', async () => {
+  it('extracts a stream whose messages have all expired, with a warning', async () => {
     await createBackup({ config: { name: 'S', subjects: ['s'], max_age: 3600e9 }, times: [Date.now() - 7200e3] });
-    await assertRejected('archiveMismatch', /would delete all messages immediately, because max_age is 1 h/);
+    const [stream] = await extract();
+    assert.equal(stream?.outcome, 'extracted', stream?.error?.message);
+    assert.match(stream.warnings.join(), /max_age is 1 h: 1 of 1 message .* expired\..* To keep them/);
+  });
+
+  it('rejects an override of max_age that would delete every message', async () => {
+    await createBackup({ config: { name: 'S', subjects: ['s'] }, times: [Date.now() - 7200e3] });
+    const [stream] = await extract({ config: { max_age: 3600e9 } });
+    assert.equal(stream?.error?.code, 'invalidOption');
+    assert.match(stream.error.message, /would delete all messages immediately, because max_age is 1 h/);
+  });
+
+  it('rejects a stream that the server would skip at startup', async () => {
     await createBackup({ config: { name: 'A/B', subjects: ['s'] } });
     await assertRejected('notSupported', /its name contains a slash/);
     await createBackup();

@@ -7,7 +7,6 @@ import {
   describeDeliveriesToStreams,
 } from '../../configuration/plan/commandChecks';
 import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
-import { checkMaxAge } from './checkMaxAge';
 import { describeMalformedMessages } from '../../verify/compareArchive';
 import { describeOmittedBlock } from '../../run/describeOmittedBlock';
 import { checkArchive, buildReappearingMessageWarnings } from './archiveChecks';
@@ -45,7 +44,6 @@ export async function checkAgainstServer(
   checkQuota(stream, server);
   checkMessages(stream, server);
   const configWarnings = await checkConfiguration(stream, server);
-  if (summary.messages > 0) checkMaxAge(config, state, server.now);
   const limitedArchive = { summary, sent: config, now: server.now.getTime(), rules: server.rules };
   const limitWarnings = describeLimitRemovals(limitedArchive);
   const warnings = [

@@ -1,23 +1,20 @@
 import { BackupError } from '../../../errors';
-import type { StreamConfig, StreamState } from '../../../model';
+import type { ArchiveSummary, StreamConfig } from '../../../model';
 import { formatDuration } from '../../../util/formatDuration';
+import { haveAllExpired, lastTimeOf } from './limitRemovals';
 
 /**
- * Rejects a backup whose messages are all older than `max_age`, because the server would delete them as soon as they
- * are restored.
+ * Rejects an override of `max_age` that would delete every message of a backup whose own `max_age` keeps some. The
+ * likely cause is a wrong unit.
  *
- * @throws BackupError `archiveMismatch`
+ * @param saved The configuration in the backup.
+ * @param now Current time in milliseconds since the Unix epoch.
+ * @throws BackupError `invalidOption`
  */
-export function checkMaxAge(config: StreamConfig, { lastTime }: Pick<StreamState, 'lastTime'>, now: Date): void {
-  const maxAge = BigInt(config.max_age ?? 0);
-  if (maxAge <= 0n || !isBefore(lastTime, now.getTime() - Number(maxAge / 1_000_000n))) return;
+export function checkMaxAge(sent: StreamConfig, saved: StreamConfig, summary: ArchiveSummary, now: number): void {
+  if (!haveAllExpired(summary, sent, now) || haveAllExpired(summary, saved, now)) return;
   const text =
-    `Stream ${config.name}: the server would delete all messages immediately, because max_age is ${formatDuration(maxAge)} ` +
-    `and the newest message is from ${lastTime}. Restore it with a longer max_age, or with max_age 0.`;
-  throw new BackupError('archiveMismatch', text, { option: 'config' });
-}
-
-/** Returns whether `time` is set and earlier than `milliseconds`. Go's zero time counts as unset. */
-function isBefore(time: string, milliseconds: number): boolean {
-  return time !== '' && !time.startsWith('0001-') && Date.parse(time) < milliseconds;
+    `Stream ${sent.name}: the server would delete all messages immediately, because max_age is ${formatDuration(sent.max_age ?? 0)} ` +
+    `and the newest message is from ${lastTimeOf(summary)}. Restore it with a longer max_age, or with max_age 0.`;
+  throw new BackupError('invalidOption', text, { option: 'config' });
 }

@@ -1,10 +1,13 @@
 import type { ArchiveSummary, Integer, MessagePart, StreamConfig } from '../../../model';
+import { textOf } from '../../../nats/api/replies';
 import type { ServerRules } from '../../../nats/api/serverRules';
 import { formatDuration } from '../../../util/formatDuration';
 import { countOf } from '../../../util/countOf';
 import { groupDigits } from '../../../util/groupDigits';
 
 type LimitField = 'max_msgs' | 'max_bytes' | 'max_age' | 'max_msgs_per_subject';
+
+export const keepExpiredAdvice = 'To keep them, restore the stream with a longer max_age, or with max_age 0.';
 
 /** The messages that one limit removes from a stream during its restore or soon afterward. */
 export interface LimitRemoval {
@@ -18,7 +21,7 @@ export interface LimitRemoval {
 
 /** An archive and the configuration that it is restored with. */
 export interface ArchiveWithLimits {
-  summary: Pick<ArchiveSummary, 'messages' | 'bytes' | 'exact' | 'spread'>;
+  summary: Pick<ArchiveSummary, 'messages' | 'bytes' | 'exact' | 'spread' | 'lastTime' | 'declared' | 'expiring'>;
   sent: StreamConfig;
   /** Current time in milliseconds since the Unix epoch: the server's time if known, otherwise this machine's. */
   now: number;
@@ -51,7 +54,14 @@ export function predictLimitRemovals({ summary, sent, now, rules }: ArchiveWithL
       hasOnePartPerMessage && sent.storage !== 'memory',
     );
   }
-  addRemoval('max_age', (limit) => countOlderThan(now - limit / 1e6, parts), hasOnePartPerMessage);
+  const isEntirelyExpired = haveAllExpired(summary, sent, now);
+  // A message with `Nats-TTL: never` outlives `max_age`.
+  const mayOutliveMaxAge = sent['allow_msg_ttl'] === true && summary.expiring !== undefined;
+  addRemoval(
+    'max_age',
+    (limit) => (isEntirelyExpired ? messages : countOlderThan(now - limit / 1e6, parts)),
+    (hasOnePartPerMessage || isEntirelyExpired) && !mayOutliveMaxAge,
+  );
   const { messages: above, exact } = spread?.abovePerSubject ?? { messages: 0, exact: false };
   addRemoval('max_msgs_per_subject', () => above, exact);
   return removals;
@@ -64,8 +74,27 @@ export function describeLimitRemovals(archive: ArchiveWithLimits): string[] {
     if (messages === 0) return [];
     const effect = field === 'max_age' ? 'will be removed immediately as expired' : 'will be removed';
     const inexactNote = archive.summary.exact ? '' : ' Some of them may have been deleted before the backup.';
-    return [`${cause}: ${exact ? '' : 'up to '}${groupDigits(messages)} of ${totalText} ${effect}.${inexactNote}`];
+    const advice = field === 'max_age' ? ` ${keepExpiredAdvice}` : '';
+    return [
+      `${cause}: ${exact ? '' : 'up to '}${groupDigits(messages)} of ${totalText} ${effect}.${inexactNote}${advice}`,
+    ];
   });
+}
+
+/** Returns whether an archive has messages, and even the newest is older than the configuration's `max_age`. */
+export function haveAllExpired(
+  summary: Pick<ArchiveSummary, 'messages' | 'lastTime' | 'declared'>,
+  config: StreamConfig,
+  now: number,
+): boolean {
+  // Go's zero time, which means that the time is unknown, is before the Unix epoch.
+  const newest = Date.parse(lastTimeOf(summary));
+  return summary.messages > 0 && newest > 0 && newest < now - normalizeLimit(config.max_age) / 1e6;
+}
+
+/** Returns the time of an archive's last message, or an empty string if it is unknown. */
+export function lastTimeOf({ lastTime, declared }: Pick<ArchiveSummary, 'lastTime' | 'declared'>): string {
+  return lastTime ?? textOf(declared?.['last_ts']);
 }
 
 /**

@@ -17,6 +17,7 @@ import {
 import { assertFieldSpelling } from '../../configuration/plan/overrides';
 import { findOperationWarnings } from '../../operations/record/operationWarnings';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
+import { checkMaxAge } from '../checks/checkMaxAge';
 import { replicasByPlacement } from '../checks/checkPlacement';
 import { computeStoredBytes, addStoredBytes } from '../checks/storedBytes';
 import type { StoredBytes, TargetServer } from '../checks/targetServer';
@@ -257,6 +258,7 @@ async function planStream(
     if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
     const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
     const check = await checkAgainstServer(toRestore, server);
+    checkMaxAge(config, source.config, summary, server.now.getTime());
     const savedErrorMessage = source.manifestEntry?.error?.message;
     const incompleteWarnings =
       savedErrorMessage === undefined

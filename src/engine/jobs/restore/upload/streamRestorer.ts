@@ -6,6 +6,7 @@ import type { RunEvent } from '../../../progress';
 import type { Compared, RestoreResult, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import { onAbort, throwIfAborted } from '../../../util/abort';
 import { formatBytes } from '../../../util/formatBytes';
+import { awaitExpiry } from './awaitExpiry';
 import { retryRequest } from './retryRequest';
 import { FinalStateDetector } from './finalStateDetector';
 import { describeLeftBehind, cleanUpFailedRestore } from './cleanUpFailedRestore';
@@ -205,12 +206,15 @@ export class StreamRestorer {
         recreateConsumers(this.api, upload.config, upload.source.missingConsumers),
       );
       for (const text of notes) this.emit({ kind: 'message', level: 'warning', text });
+      const expired = await withRetries(`Reading stream ${name}`, () =>
+        awaitExpiry(this.api, upload, Date.now() + reply.clockAhead),
+      );
       const found = await withRetries(`Comparing stream ${name}`, () =>
         this.compareAndFixConsumers(planned, upload, reply),
       );
       const { actual, differences, explained, lost, notComparedBecause } = found;
       const compared: Compared = differences.length === 0 ? 'equal' : 'differs';
-      const result = { ...baseFields, actual, compared, differences, explained };
+      const result = { ...baseFields, ...(expired && { expired }), actual, compared, differences, explained };
       if (!lost && compared === 'equal' && notComparedBecause !== undefined) {
         this.warnNotCompared(name, notComparedBecause);
         return { ...result, compared: 'notCompared', notComparedBecause };
