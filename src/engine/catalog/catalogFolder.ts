@@ -1,4 +1,4 @@
-import { stat } from 'node:fs/promises';
+import { rmdir, stat } from 'node:fs/promises';
 import { catalogFolderName, manifestName } from '../backupSet/layout/layout';
 import { pathExists } from '../backupSet/layout/storedFiles';
 import { createPrivateFolder } from '../disk/privateFile';
@@ -23,7 +23,14 @@ export function catalogPath(contextFolder: string, ...names: string[]): string {
 export async function createCatalogFolder(contextFolder: string): Promise<void> {
   if (isRemote(contextFolder)) return;
   const isNew = (await createPrivateFolder(catalogPath(contextFolder))) !== undefined;
-  if (isNew) await replaceFile(catalogPath(contextFolder, '.gitignore'), '*\n');
+  if (!isNew) return;
+  try {
+    await replaceFile(catalogPath(contextFolder, '.gitignore'), '*\n');
+  } catch (error) {
+    // Otherwise the folder would never get its `.gitignore`.
+    await rmdir(catalogPath(contextFolder)).catch(() => undefined);
+    throw error;
+  }
 }
 
 /**

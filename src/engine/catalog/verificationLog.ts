@@ -45,7 +45,7 @@ export class VerificationLog {
   readonly gaps = new GapLog();
 
   private readonly unsaved = new Map<string, StoredVerification[]>();
-  private lastWrite = Promise.resolve();
+  private lastWrite: Promise<unknown> = Promise.resolve();
 
   /**
    * Returns the latest verification result for each file of a set that was verified after the backup, or only the
@@ -68,12 +68,15 @@ export class VerificationLog {
    * Stores verification results, replacing earlier results for the same files. Never throws.
    *
    * @param shouldReplaceAll Whether to discard the earlier results for all other files too.
+   * @returns The error if the results could not be stored.
    */
-  async record(set: string, results: readonly FileVerificationResult[], shouldReplaceAll = false): Promise<void> {
-    if (results.length === 0) return;
+  async record(set: string, results: readonly FileVerificationResult[], shouldReplaceAll = false): Promise<unknown> {
+    if (results.length === 0) return undefined;
     // Each write starts from the previous one, so concurrent calls must not overlap.
-    this.lastWrite = this.lastWrite.then(() => this.write(set, results, shouldReplaceAll)).catch(() => undefined);
-    await this.lastWrite;
+    this.lastWrite = this.lastWrite
+      .then(() => this.write(set, results, shouldReplaceAll))
+      .catch((error: unknown) => error);
+    return await this.lastWrite;
   }
 
   private async write(
@@ -85,7 +88,12 @@ export class VerificationLog {
     const stamps = await readStamps(set, results);
     const added = results.map((result, index) => ({ ...result, time, modified: 0, ...stamps[index] }));
     const earlier = shouldReplaceAll ? [] : await this.load(set);
-    const files = [...new Map([...earlier, ...added].map((each) => [each.file, each])).values()];
+    await this.save(set, [...earlier, ...added]);
+  }
+
+  /** Stores the last of these results for each file. */
+  private async save(set: string, results: readonly StoredVerification[]): Promise<void> {
+    const files = [...new Map(results.map((each) => [each.file, each])).values()];
     this.unsaved.set(set, files);
     await writeCatalogFile(dirname(set), [folderName, `${basename(set)}.json`], { files });
     this.unsaved.delete(set);
@@ -96,8 +104,20 @@ export class VerificationLog {
     await renameWithRetry(verificationFilePathOf(from), verificationFilePathOf(to)).catch(() => undefined);
   }
 
-  /** Deletes the results of the sets that no longer exist in a context's folder. Never throws. */
+  /**
+   * Deletes the results of the sets that no longer exist in a context's folder, and stores those for which the disk had no
+   * room before. Never throws.
+   */
   async trim(contextFolder: string): Promise<void> {
+    const saveAgain = async () => {
+      for (const [set, files] of [...this.unsaved].filter(([each]) => dirname(each) === contextFolder)) {
+        // Another process may have stored later results.
+        const oldestFirst = [...(await readStoredResults(set)), ...files].sort((a, b) => a.time - b.time);
+        await this.save(set, oldestFirst);
+      }
+    };
+    this.lastWrite = this.lastWrite.then(saveAgain).catch(() => undefined);
+    await this.lastWrite;
     try {
       const { files } = await listCatalogFolder(contextFolder, folderName);
       await inParallel(files, maxConcurrentStats, async ({ name }) => {
@@ -110,11 +130,13 @@ export class VerificationLog {
   }
 
   private async load(set: string): Promise<StoredVerification[]> {
-    const unsaved = this.unsaved.get(set);
-    if (unsaved !== undefined) return unsaved;
-    const json = await readCatalogFile(verificationFilePathOf(set), maxFileBytes);
-    return listOf(json?.['files']).map(objectOf).map(toStoredVerification);
+    return this.unsaved.get(set) ?? (await readStoredResults(set));
   }
+}
+
+async function readStoredResults(set: string): Promise<StoredVerification[]> {
+  const json = await readCatalogFile(verificationFilePathOf(set), maxFileBytes);
+  return listOf(json?.['files']).map(objectOf).map(toStoredVerification);
 }
 
 function verificationFilePathOf(set: string): string {

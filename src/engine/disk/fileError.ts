@@ -71,6 +71,12 @@ export function isDiskFull(error: unknown): boolean {
   return (isBackupError(error) ? error.code : reasonsByErrorCode[systemErrorCodeOf(error) ?? '']?.code) === 'diskFull';
 }
 
+/** @throws The error, unless it means that the disk is full. */
+export function ignoreDiskFull(error: unknown): undefined {
+  if (!isDiskFull(error)) throw error;
+  return undefined;
+}
+
 /** Returns the Node.js system error code, such as `ENOENT`, if the error has one. */
 export function systemErrorCodeOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined;

@@ -1,4 +1,5 @@
-import { statfs } from 'node:fs/promises';
+import { constants } from 'node:fs';
+import { access, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemErrorCodeOf, fileError } from './fileError';
 
@@ -19,4 +20,13 @@ export async function readFreeDiskBytes(path: string): Promise<number> {
       }
     }
   }
+}
+
+/** Returns whether the disk of an existing folder is writable, but has no block or no inode left for users. Never throws. */
+export async function isOnFullDisk(folder: string): Promise<boolean> {
+  const disk = await statfs(folder).catch(() => undefined);
+  if (disk === undefined) return false;
+  // Some file systems report totals of zero, and read-only images report no free space.
+  const isExhausted = (disk.blocks > 0 && disk.bavail <= 0) || (disk.files > 0 && disk.ffree <= 0);
+  return isExhausted && (await access(folder, constants.W_OK).catch(systemErrorCodeOf)) !== 'EROFS';
 }

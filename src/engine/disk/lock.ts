@@ -1,10 +1,10 @@
-import { mkdir, rmdir, stat, utimes } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { mkdir, rm, rmdir, stat, utimes, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfAborted } from '../util/abort';
-import { systemErrorCodeOf, withFileErrors } from './fileError';
-import { claimFolder, isAbandoned } from './owner';
-import { createPrivateFolder, privateFolderMode } from './privateFile';
+import { ignoreDiskFull, systemErrorCodeOf, withFileErrors } from './fileError';
+import { claimFolder, isAbandoned, ownerFile, startHeartbeat, type Heartbeat } from './owner';
+import { createPrivateFolder, privateFileMode, privateFolderMode } from './privateFile';
 import { ifExists } from './readJson';
 import { removeWithRetry } from './retryWhileFileBusy';
 
@@ -25,10 +25,13 @@ const removalTimeoutMs = 30_000;
  * Acquires a lock that is shared by all processes on this machine. The process that creates the folder holds the lock.
  * A lock whose owner has exited is taken over.
  *
+ * On a disk without a free block, the lock is an empty folder or file. It cannot name its owner, so it is taken over only
+ * after its heartbeat has timed out.
+ *
  * @param folder Absolute path of the lock folder, which must not be used for anything else.
  * @param onWait Called once if the lock is already held.
  * @returns A function that releases the lock and never throws.
- * @throws BackupError `cancelled`, `fileAccess`
+ * @throws BackupError `cancelled`, `fileAccess`; `diskFull` if no running process holds the lock and it cannot be created.
  */
 export async function acquireLock(
   folder: string,
@@ -39,17 +42,28 @@ export async function acquireLock(
   // Let a process that is already waiting go first.
   if (await hasLockWaiter(folder)) await delay(2 * pollIntervalMs);
   let hasWaited = false;
-  for (; !(await tryCreateFolder(folder)); hasWaited = true) {
+  for (; !(await tryCreateLock(folder)); hasWaited = true) {
     if (!hasWaited) onWait();
-    await markWaiting(folder);
+    await markWaiting(folder).catch(ignoreDiskFull);
     if (await isAbandoned(folder)) await removeAbandonedLock(folder);
     else await delay(pollIntervalMs);
     throwIfAborted(signal, 'Waiting for a lock');
   }
   if (hasWaited) await rmdir(waiterMarkerOf(folder)).catch(() => undefined);
+  return await holdLock(folder);
+}
+
+/** Acquires a lock like {@link acquireLock}, but returns undefined instead of waiting if it is held. */
+export async function tryAcquireLock(folder: string): Promise<(() => Promise<void>) | undefined> {
+  await createPrivateFolder(dirname(folder));
+  if (await isAbandoned(folder)) await removeAbandonedLock(folder);
+  return (await tryCreateLock(folder)) ? await holdLock(folder) : undefined;
+}
+
+async function holdLock(folder: string): Promise<() => Promise<void>> {
   const remove = () => removeWithRetry(folder, { recursive: true, force: true }).catch(() => undefined);
   try {
-    const heartbeat = await claimFolder(folder);
+    const heartbeat = await claimLock(folder);
     return async () => {
       await heartbeat.stop();
       await remove();
@@ -58,6 +72,15 @@ export async function acquireLock(
     await remove();
     throw error;
   }
+}
+
+async function claimLock(path: string): Promise<Heartbeat> {
+  if (!(await withFileErrors('read the lock', path, () => stat(path))).isDirectory()) return startHeartbeat(path);
+  return await claimFolder(path).catch(async (error: unknown) => {
+    ignoreDiskFull(error);
+    await withFileErrors('write the lock', path, () => rm(join(path, ownerFile), { force: true }));
+    return startHeartbeat(path);
+  });
 }
 
 /** Checks whether another caller is waiting for the lock, in which case the holder should release it soon. */
@@ -76,10 +99,23 @@ function waiterMarkerOf(folder: string): string {
   return `${folder}.wanted`;
 }
 
+async function tryCreateLock(path: string): Promise<boolean> {
+  return await tryCreateFolder(path).catch((error: unknown) => {
+    ignoreDiskFull(error);
+    // On ext4, a folder needs a block, but an empty file does not.
+    return tryCreate('create the lock', path, () => writeFile(path, '', { flag: 'wx', mode: privateFileMode }));
+  });
+}
+
 async function tryCreateFolder(folder: string): Promise<boolean> {
-  return await withFileErrors('create the folder', folder, async () => {
+  return await tryCreate('create the folder', folder, () => mkdir(folder, { mode: privateFolderMode }));
+}
+
+/** Returns false if the path already exists. */
+async function tryCreate(action: string, path: string, create: () => Promise<unknown>): Promise<boolean> {
+  return await withFileErrors(action, path, async () => {
     try {
-      await mkdir(folder, { mode: privateFolderMode });
+      await create();
       return true;
     } catch (error) {
       if (systemErrorCodeOf(error) === 'EEXIST') return false;

@@ -10,7 +10,7 @@ import { ifExists, readJsonObject } from './readJson';
 /** Name of the file that identifies the process writing a temporary folder. Its modification time is the heartbeat. */
 export const ownerFile = 'owner.json';
 
-const heartbeatIntervalMs = 5_000;
+export const heartbeatIntervalMs = 5_000;
 
 /**
  * Time without a heartbeat after which a folder counts as abandoned. Allows for a machine that sleeps briefly, and for
@@ -43,6 +43,11 @@ export async function claimFolder(folder: string, intervalMs = heartbeatInterval
   const path = join(folder, ownerFile);
   const owner: Owner = { host: readHostIdentity(), pid: process.pid };
   await writePrivateFile(path, `${stringifyJson(owner, 2)}\n`);
+  return startHeartbeat(path, intervalMs);
+}
+
+/** Refreshes the modification time of a file or folder until the heartbeat is stopped. */
+export function startHeartbeat(path: string, intervalMs = heartbeatIntervalMs): Heartbeat {
   let pendingHeartbeat: Promise<void> | undefined;
   const beat = () => {
     const now = new Date();

@@ -2,7 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { BackupError } from '../../errors';
-import { claimFolder, isAbandoned, ownerFile } from '../../disk/owner';
+import { isDiskFull } from '../../disk/fileError';
+import { claimFolder, heartbeatIntervalMs, isAbandoned, ownerFile } from '../../disk/owner';
 import { holdSharedCopies } from '../../disk/packed/sharedCopies';
 import { privateFolderMode, writePrivateFile } from '../../disk/privateFile';
 import { removeWithRetry } from '../../disk/retryWhileFileBusy';
@@ -11,6 +12,7 @@ import { settledWithin } from '../../util/withTimeout';
 import { isDriveRoot } from '../../util/isDriveRoot';
 import { isReadLockName, readLockPathOf } from '../layout/layout';
 import { findEnclosingSet } from './identifySource';
+import { hasReadMark, ReadMark } from './readMark';
 import { isRemote, resolvePath } from '../../storage/address';
 
 /**
@@ -23,7 +25,8 @@ const ignoreFile = '.gitignore';
 
 /**
  * Runs `body` while holding a read lock, a folder next to the set that prevents any window or machine from deleting or
- * renaming it. If the lock cannot be created, this process cannot delete the set either.
+ * renaming it. On a full disk, a {@link ReadMark} takes its place. If the lock cannot be created for another reason, this
+ * process cannot delete the set either.
  *
  * @param source The set or any path inside it. Paths outside a set are not locked, but the unpacked copy of a
  * tar file is kept. Object storage has no locks.
@@ -57,7 +60,7 @@ export async function acquireReadLock(source: string): Promise<() => Promise<voi
  * @throws BackupError `fileAccess`
  */
 export async function assertNotReadLocked(set: string): Promise<void> {
-  if (isRemote(set) || (await sweepStaleLocks(set)) === 0) return;
+  if (isRemote(set) || (!(await hasReadMark(set)) && (await sweepStaleLocks(set)) === 0)) return;
   const text =
     `${set} is being read by an operation in this window or another process. ` +
     'Wait for that operation to finish, or cancel it.';
@@ -96,6 +99,31 @@ async function createReadLock(source: string): Promise<(() => Promise<void>) | u
   const set = await findEnclosingSet(source).catch(() => undefined);
   // A root has no folder next to it, and cannot be deleted or renamed.
   if (set === undefined || isDriveRoot(set)) return undefined;
+  return await createLockFolder(set).catch((error: unknown) => (isDiskFull(error) ? holdReadMark(set) : undefined));
+}
+
+/** Marks a set as being read. Adds a lock folder as soon as there is room, because release 0.2.0 does not know marks. */
+async function holdReadMark(set: string): Promise<() => Promise<void>> {
+  const mark = new ReadMark(set);
+  let releaseFolder: (() => Promise<void>) | undefined;
+  let pendingBeat: Promise<void> | undefined;
+  const beat = async () => {
+    await mark.refresh();
+    releaseFolder ??= await createLockFolder(set).catch(() => undefined);
+  };
+  await mark.refresh();
+  const timer = setInterval(() => {
+    pendingBeat ??= beat().finally(() => (pendingBeat = undefined));
+  }, heartbeatIntervalMs).unref();
+  return async () => {
+    clearInterval(timer);
+    await pendingBeat;
+    await releaseFolder?.();
+    await mark.remove();
+  };
+}
+
+async function createLockFolder(set: string): Promise<() => Promise<void>> {
   const path = readLockPathOf(set, randomBytes(4).toString('hex'));
   try {
     await sweepStaleLocks(set);
@@ -106,8 +134,8 @@ async function createReadLock(source: string): Promise<(() => Promise<void>) | u
       await heartbeat.stop();
       await removeReadLock(path, removeWithRetry);
     };
-  } catch {
+  } catch (error) {
     await removeReadLock(path);
-    return undefined;
+    throw error;
   }
 }

@@ -1,9 +1,20 @@
+import { basename } from 'node:path';
+import { isDiskFull } from '../../disk/fileError';
+import { overwriteIfDiskFull } from '../../disk/overwriteIfDiskFull';
 import type { JsonObject, JsonValue } from '../../model';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
 import { isRemote } from '../../storage/address';
 import { localStorage } from '../../storage/localStorage';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { decodeScope, scopeFileNameOf, type BackupScope } from '../backupScope';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../catalogFolder';
+import {
+  diskFullSummary,
+  listDiskFullMarkers,
+  markFailedRun,
+  removeDiskFullMarkers,
+  scheduleMarkerKey,
+} from './diskFullMarkers';
 import { findKilledRuns } from './runMarkers';
 
 /** One run of a backup job. */
@@ -49,7 +60,8 @@ const maxEarlierFailures = 50;
 const maxFileBytes = 16 * 1024 * 1024;
 
 /**
- * Stores the last run of a job, and removes the local markers of its killed runs.
+ * Stores the last run of a job, and removes the local markers of its killed runs. If the disk is too full for the record,
+ * leaves a marker for a failed run.
  *
  * @returns The job's new state, even if it could not be stored. It lacks the earlier runs if they could not be read.
  */
@@ -61,23 +73,29 @@ export async function recordJobRun(
 ): Promise<JobRecord> {
   const name = scopeFileNameOf(scope);
   const path = catalogPath(contextFolder, folderName, name);
+  const markerKey = basename(name, '.json');
   const job = { scope, lastRun, lastSuccess: lastRun.exitCode === 0 ? lastRun.ended : 0, lastSet };
   try {
     const previous = (await readJobs(contextFolder, context)).find((each) => scopeFileNameOf(each.scope) === name);
     job.lastSuccess ||= previous?.lastSuccess ?? 0;
     job.lastSet ??= previous?.lastSet;
     const failures = keepFailures(previous === undefined ? [] : listJobFailures(previous));
-    await writeCatalogFile(contextFolder, [folderName, name], { context, ...job, ...failures });
+    const content = { context, ...job, ...failures };
+    const replace = () => writeCatalogFile(contextFolder, [folderName, name], content);
+    await (isRemote(path) ? replace() : overwriteIfDiskFull(path, `${stringifyJson(content)}\n`, replace));
+    await removeDiskFullMarkers(contextFolder, markerKey);
     const markers = (previous?.paths ?? []).filter((each) => each !== path && !isRemote(each));
     for (const marker of markers) await localStorage.removeFolder(marker);
   } catch (error) {
+    if (lastRun.exitCode === 0) await removeDiskFullMarkers(contextFolder, markerKey);
+    else if (isDiskFull(error)) await markFailedRun(contextFolder, markerKey, lastRun.ended);
     onError(error);
   }
   return { ...job, paths: [path] };
 }
 
 /**
- * Reads the state of a context's jobs, including their killed runs. Skips damaged files.
+ * Reads the state of a context's jobs, including their killed and unrecorded runs. Skips damaged files.
  *
  * @throws BackupError `storageDenied`, `storageUnavailable`
  */
@@ -85,6 +103,7 @@ export async function readJobs(contextFolder: string, context: string): Promise<
   const jobs = new Map<string, JobRecord>();
   // Read the markers first, because a job that finishes writes its record before it removes them.
   const killedRuns = await findKilledRuns(contextFolder, context);
+  const diskFullMarkers = await listDiskFullMarkers(contextFolder);
   for (const { name } of (await listCatalogFolder(contextFolder, folderName)).files) {
     const path = catalogPath(contextFolder, folderName, name);
     const json = await readCatalogFile(path, maxFileBytes);
@@ -96,12 +115,23 @@ export async function readJobs(contextFolder: string, context: string): Promise<
     const failures = keepFailures(listOf(json['earlierFailures']).map(objectOf).map(toJobRun));
     jobs.set(name, { scope, lastRun, lastSuccess, lastSet: toLastSet(json['lastSet']), ...failures, paths: [path] });
   }
-  for (const { path, scope, started } of killedRuns) {
-    const summary = isRemote(path) ? remoteKilledSummary : killedSummary;
-    const killed = toJobRun({ ended: started, exitCode: 1, summary });
+  const unrecordedRuns = [
+    ...killedRuns.map(({ path, scope, started }) => {
+      return { path, scope, ended: started, summary: isRemote(path) ? remoteKilledSummary : killedSummary };
+    }),
+    // A marker cannot hold the scope, so a job without a record is assumed to back up everything.
+    ...diskFullMarkers
+      .filter(({ key }) => key !== scheduleMarkerKey)
+      .map(({ path, key, ended }) => {
+        const scope = jobs.get(`${key}.json`)?.scope ?? { data: true, consumers: true };
+        return { path, scope, ended, summary: diskFullSummary };
+      }),
+  ];
+  for (const { path, scope, ended, summary } of unrecordedRuns) {
+    const failed = toJobRun({ ended, exitCode: 1, summary });
     const name = scopeFileNameOf(scope);
-    const { lastRun = killed, lastSuccess = 0, lastSet, earlierFailures = [], paths = [] } = jobs.get(name) ?? {};
-    const [newest, other] = lastRun.ended > killed.ended ? [lastRun, killed] : [killed, lastRun];
+    const { lastRun = failed, lastSuccess = 0, lastSet, earlierFailures = [], paths = [] } = jobs.get(name) ?? {};
+    const [newest, other] = lastRun.ended > failed.ended ? [lastRun, failed] : [failed, lastRun];
     const failures = keepFailures(other === newest ? [] : [...earlierFailures, other]);
     jobs.set(name, { scope, lastRun: newest, lastSuccess, lastSet, ...failures, paths: [...paths, path] });
   }

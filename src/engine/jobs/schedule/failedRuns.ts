@@ -1,5 +1,13 @@
 import { contextFolderName } from '../../backupSet/layout/names';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../../catalog/catalogFolder';
+import {
+  diskFullSummary,
+  listDiskFullMarkers,
+  markFailedRun,
+  removeDiskFullMarkers,
+  scheduleMarkerKey,
+} from '../../catalog/jobs/diskFullMarkers';
+import { isDiskFull } from '../../disk/fileError';
 import { isRemote, joinPath } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
 import type { BackupSchedule } from './nextBackup';
@@ -31,9 +39,11 @@ export async function recordFailedRun(location: ScheduleLocation, { ended, probl
   try {
     const name = isRemote(folder) ? remoteRecordName : `${time.replaceAll(':', '-')}.json`;
     await writeCatalogFile(folder, [failedRunsFolderName, name], { context: location.context, ended: time, problem });
+    await removeDiskFullMarkers(folder, scheduleMarkerKey);
     for (const path of (await listNewestFirst(folder)).slice(maxFailedRuns)) await storageOf(path).remove(path);
-  } catch {
-    // The schedule's own state file still has the failure.
+  } catch (error) {
+    // After any other error, the schedule's own state file still has the failure.
+    if (isDiskFull(error)) await markFailedRun(folder, scheduleMarkerKey, ended);
   }
 }
 
@@ -53,6 +63,9 @@ export async function readLastFailedRun(location: ScheduleLocation, after: numbe
  * @throws BackupError `storageDenied`, `storageUnavailable`
  */
 export async function* readFailedRuns(location: ScheduleLocation): AsyncGenerator<FailedRun, void> {
+  // A marker is newer than every record, because writing a record removes it.
+  for (const { key, ended } of await listDiskFullMarkers(contextFolderOf(location)))
+    if (key === scheduleMarkerKey && ended <= Date.now()) yield { ended, problem: diskFullSummary };
   for (const path of (await listNewestFirst(contextFolderOf(location))).slice(0, maxFailedRuns)) {
     const record = await readCatalogFile(path, maxRecordBytes);
     const { context, ended: time, problem } = record ?? {};

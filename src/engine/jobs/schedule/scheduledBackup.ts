@@ -1,5 +1,8 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { removeDiskFullMarkers, scheduleMarkerKey } from '../../catalog/jobs/diskFullMarkers';
+import { isDiskFull } from '../../disk/fileError';
+import { overwriteIfDiskFull } from '../../disk/overwriteIfDiskFull';
 import { readJsonObject } from '../../disk/readJson';
 import { replaceFile } from '../../disk/replaceFile';
 import { acquireLock } from '../../disk/lock';
@@ -66,14 +69,14 @@ export class ScheduledBackup {
     signal: AbortSignal,
     prune?: PruneFunction,
   ): Promise<ScheduledReport | undefined> {
-    const releaseLock = await acquireLock(this.lockPath, signal, () => undefined);
+    const releaseLock = await this.recordIfDiskFull(acquireLock(this.lockPath, signal, () => undefined));
     try {
       const { state, error } = await this.location.read();
       const { due, attempt } = await this.computeNextBackup(state);
       if (due > Date.now()) return undefined;
       throwIfAborted(signal, 'The scheduled backup');
       // Record the attempt first, so that the next process does not retry immediately if this one crashes.
-      await this.saveAttempt(createStartedAttempt(attempt));
+      await this.recordIfDiskFull(this.saveAttempt(createStartedAttempt(attempt)));
       const started = Date.now();
       // A location that cannot be read may already have a recent backup, so the attempt fails without creating one.
       const report = error === undefined ? await backUp().then(reportBackup, reportError) : reportError(error);
@@ -84,6 +87,7 @@ export class ScheduledBackup {
       if (outcome.problem !== undefined && report.status !== 'cancelled') {
         await recordFailedRun(this.schedule, { ended: outcome.ended, problem: outcome.problem });
       }
+      if (isAccepted) await removeDiskFullMarkers(this.location.contextFolder, scheduleMarkerKey);
       await this.saveAttempt(outcome);
       // The Backups view offers to remove local leftovers, but does not show those in a bucket.
       if (isAccepted && isRemote(this.schedule.directory))
@@ -96,8 +100,20 @@ export class ScheduledBackup {
     }
   }
 
+  /** Waits for a step that precedes the backup, and records a failed run if the state folder is too full for that step. */
+  private async recordIfDiskFull<T>(step: Promise<T>): Promise<T> {
+    try {
+      return await step;
+    } catch (error) {
+      if (isDiskFull(error))
+        await recordFailedRun(this.schedule, { ended: Date.now(), problem: redact(reportError(error).summary) });
+      throw error;
+    }
+  }
+
   private async saveAttempt(attempt: BackupAttempt): Promise<void> {
-    await replaceFile(this.attemptFile, JSON.stringify(attempt));
+    const text = JSON.stringify(attempt);
+    await overwriteIfDiskFull(this.attemptFile, text, () => replaceFile(this.attemptFile, text));
   }
 
   private async computeNextBackup(state: LocationState): Promise<NextBackup> {

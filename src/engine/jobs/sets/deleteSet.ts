@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { dirname, join } from 'node:path';
-import { partialFolderName, formatSetFolderName } from '../../backupSet/layout/layout';
+import { manifestName, partialFolderName, formatSetFolderName } from '../../backupSet/layout/layout';
 import { removeRemoteSet } from '../../backupSet/remote/removeRemoteSet';
-import { withFileErrors } from '../../disk/fileError';
+import { ignoreDiskFull, withFileErrors } from '../../disk/fileError';
 import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { isRemote, resolvePath } from '../../storage/address';
 import { assertSetNotInUse } from './assessSetDeletion';
@@ -19,7 +19,13 @@ export async function deleteSet(directory: string): Promise<void> {
   const time = formatSetFolderName(new Date(manifest?.started ?? Date.now()));
   const partialPath = partialFolderName(join(dirname(directory), time), randomBytes(4).toString('hex'));
   await withFileErrors('delete the backup', directory, async () => {
-    await renameWithRetry(directory, partialPath);
-    await removeWithRetry(partialPath, { recursive: true, force: true });
+    const rename = () => renameWithRetry(directory, partialPath).then(() => partialPath, ignoreDiskFull);
+    let remainder = await rename();
+    if (remainder === undefined) {
+      // The new name needs a block. Deleting the manifest frees one, and keeps the remainder from counting as a backup.
+      await removeWithRetry(join(directory, manifestName));
+      remainder = (await rename()) ?? directory;
+    }
+    await removeWithRetry(remainder, { recursive: true, force: true });
   });
 }

@@ -1,10 +1,7 @@
 import { dirname } from 'node:path';
-import { acquireReadLock } from '../../backupSet/manifest/readLocks';
 import { Catalog } from '../../catalog/catalog';
-import { catalogPath, createCatalogFolder } from '../../catalog/catalogFolder';
 import { CatalogReader } from '../../catalog/catalogReader';
 import type { RestorePoint } from '../../catalog/restorePoint';
-import { acquireLock } from '../../disk/lock';
 import type { RunEvent } from '../../progress';
 import type { PruneBackupsResult, PrunedSet } from '../../results/runResults';
 import { isRemote } from '../../storage/address';
@@ -19,6 +16,7 @@ import {
   type PrunePlan,
   type PruneRequest,
 } from './planPruning';
+import { PruneLocks } from './pruneLocks';
 import { rehashRestorePoints } from './rehashRestorePoints';
 import { removePrunedSets, type RemovalOptions } from './removePrunedSets';
 import { findReplacementPoints, ReplacementChecker } from './replacementChecker';
@@ -30,12 +28,11 @@ export interface PruneSetsRequest extends PruneRequest, RemovalOptions {
 }
 
 type Emit = (event: RunEvent<PruneBackupsResult>) => void;
-type ReleaseLock = () => Promise<void>;
 
 /**
  * Removes the sets that a retention rule does not keep. First hashes the kept restore points that supersede those sets,
  * and keeps more sets if one of these restore points is damaged. Prunes of the same local folder run one after the
- * other, across all processes.
+ * other, across all processes. {@link PruneLocks} describes the exception for a full disk.
  *
  * Prunes of a bucket can overlap. That is safe, because a set is only ever removed in favor of newer restore points,
  * and these are checked again immediately before each removal.
@@ -47,40 +44,34 @@ export function pruneSets(
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<PruneBackupsResult>, void> {
   return runEvents(async (emit) => {
-    const releases: ReleaseLock[] = [];
+    const locks = new PruneLocks();
     const { reader = new CatalogReader() } = request;
     const checker = new ReplacementChecker(reader.verifications, signal);
     try {
-      return { sets: await prune({ ...request, reader, checker }, releases, emit, signal) };
+      return { sets: await prune({ ...request, reader, checker, locks }, emit, signal) };
     } finally {
-      for (const release of releases.reverse()) await release();
+      await locks.release();
     }
   });
 }
 
-type PruneRun = PruneSetsRequest & { reader: CatalogReader; checker: ReplacementChecker };
+type PruneRun = PruneSetsRequest & { reader: CatalogReader; checker: ReplacementChecker; locks: PruneLocks };
 
-async function prune(
-  request: PruneRun,
-  releases: ReleaseLock[],
-  emit: Emit,
-  signal: AbortSignal,
-): Promise<PrunedSet[]> {
+async function prune(request: PruneRun, emit: Emit, signal: AbortSignal): Promise<PrunedSet[]> {
   const preview = await planPruningFromCatalogs(request, await readCatalogs(request, signal), request.checker);
   const { isConfirmed = () => true } = request;
   const candidates = preview.sets.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
   const folders = [...new Set(candidates.map(({ directory }) => dirname(directory)))].sort();
   if (folders.length === 0) return preview.sets;
   for (const folder of folders.filter((each) => !isRemote(each))) {
-    await createCatalogFolder(folder);
     const onWait = () => emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
-    releases.push(await acquireLock(catalogPath(folder, 'prune.lock'), signal, onWait));
+    await request.locks.lockFolder(folder, signal, onWait);
   }
   const shouldRemove = ({ action, directory }: PrunedSet) =>
     action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
   // A local folder may have changed while this prune waited for its lock.
   const catalogs = folders.every(isRemote) ? preview.catalogs : await readCatalogs(request, signal);
-  const plan = await planWithVerifiedPoints(request, catalogs, shouldRemove, releases, emit, signal);
+  const plan = await planWithVerifiedPoints(request, catalogs, shouldRemove, emit, signal);
   throwIfAborted(signal, 'The prune');
   const sets = await removePrunedSets(request, plan, shouldRemove, signal);
   const removed = new Set(sets.filter(({ outcome = 'failed' }) => outcome !== 'failed').map((set) => set.directory));
@@ -96,7 +87,6 @@ async function planWithVerifiedPoints(
   request: PruneRun,
   initialCatalogs: Catalog[],
   shouldRemove: (set: PrunedSet) => boolean,
-  releases: ReleaseLock[],
   emit: Emit,
   signal: AbortSignal,
 ): Promise<PrunePlan> {
@@ -108,7 +98,7 @@ async function planWithVerifiedPoints(
       .map(({ point }) => point)
       .filter((point) => !hashed.has(point) && (request.rehashes === true || !isRemote(point.set.directory)));
     const bySet = groupBy(unhashed, ({ set }) => set.directory);
-    for (const directory of bySet.keys()) releases.push(await acquireReadLock(directory));
+    for (const directory of bySet.keys()) await request.locks.lockSet(directory);
     const failed = await rehashRestorePoints(bySet, request, emit, signal);
     if (failed.length === 0) return plan;
     for (const point of unhashed) hashed.add(point);

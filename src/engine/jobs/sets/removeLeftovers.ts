@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isPartialFolderName } from '../../backupSet/layout/layout';
 import { findAbandonedUploads, isAbandonedUpload, removeUpload } from '../../backupSet/remote/abandonedUploads';
-import { systemErrorCodeOf } from '../../disk/fileError';
+import { ignoreDiskFull, systemErrorCodeOf } from '../../disk/fileError';
 import { isAbandoned, mayOwnerBeSuspended } from '../../disk/owner';
 import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { isCancelled, messageOf, toBackupError } from '../../errors';
@@ -46,8 +46,9 @@ async function removePartialFolders(contextFolder: string, emit: Emit): Promise<
       if (!(await isAbandoned(path)) || (await mayOwnerBeSuspended(path))) continue;
       // Rename first. If the owner is alive after all, its run then fails instead of completing a half-deleted set.
       const renamed = path.replace(/[0-9a-f]{8}$/, randomBytes(4).toString('hex'));
-      await renameWithRetry(path, renamed);
-      await removeWithRetry(renamed, { recursive: true, force: true });
+      // A full disk can lack the room for another name.
+      const remainder = await renameWithRetry(path, renamed).then(() => renamed, ignoreDiskFull);
+      await removeWithRetry(remainder ?? path, { recursive: true, force: true });
       reportRemoval(path, emit);
     } catch (error) {
       // ENOENT means that another run has removed the folder.

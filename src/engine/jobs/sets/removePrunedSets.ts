@@ -8,6 +8,7 @@ import { assertSetNotInUse } from './assessSetDeletion';
 import { deleteSet } from './deleteSet';
 import { DependentFinder } from './dependentFinder';
 import { findCatalogSets, type PrunePlan, type PruneRequest } from './planPruning';
+import type { PruneLocks } from './pruneLocks';
 import type { ReplacementChecker } from './replacementChecker';
 
 export interface RemovalOptions extends Pick<PruneRequest, 'operationLocations'> {
@@ -15,7 +16,7 @@ export interface RemovalOptions extends Pick<PruneRequest, 'operationLocations'>
   remove?: (directory: string) => Promise<'trashed' | 'deleted'>;
 }
 
-type Removal = RemovalOptions & { checker: ReplacementChecker };
+type Removal = RemovalOptions & { checker: ReplacementChecker; locks: PruneLocks };
 
 /** Removes the selected sets of a plan one after the other, and returns all its sets with their outcomes. Never throws. */
 export async function removePrunedSets(
@@ -47,10 +48,10 @@ async function removePrunedSet(
 ): Promise<PrunedSet> {
   const { directory } = set;
   try {
-    if (isRemote(directory)) {
-      const [why] = (await request.checker.findUnreplacedSets(plan.reliedOn, findCatalogSets(plan, [set]))).values();
-      if (why !== undefined) return { ...set, action: 'keep', why, isHeldBack: true };
-    }
+    const [obstacle] = isRemote(directory)
+      ? (await request.checker.findUnreplacedSets(plan.reliedOn, findCatalogSets(plan, [set]))).values()
+      : [await request.locks.findObstacle()];
+    if (obstacle !== undefined) return { ...set, action: 'keep', why: obstacle, isHeldBack: true };
     const manifest = await assertSetNotInUse(directory, request.operationLocations);
     // The plan lists increments before their parents. A parent is still needed if one was not removed, or is new.
     const why = await dependents.explainNeed(directory, manifest);
@@ -59,9 +60,9 @@ async function removePrunedSet(
     return { ...set, outcome };
   } catch (error) {
     if (isCancelled(error) && isRemote(directory)) return set;
-    // A concurrent prune may have deleted a remote set first.
-    const wasDeleted =
-      isRemote(directory) && !isStorageFailure(error) && !(await setExists(directory).catch(() => true));
+    // A concurrent prune may have deleted the set first.
+    const mayOverlap = isRemote(directory) || request.locks.mayOverlap;
+    const wasDeleted = mayOverlap && !isStorageFailure(error) && !(await setExists(directory).catch(() => true));
     return wasDeleted ? { ...set, outcome: 'deleted' } : { ...set, outcome: 'failed', error: toPlainError(error) };
   }
 }

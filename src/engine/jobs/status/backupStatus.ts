@@ -38,6 +38,8 @@ export interface BackupStatus {
   /** The selected streams, sorted by name. */
   streams: StreamStatus[];
   failedRuns: OpenFailure[];
+  /** Present if the location's disk has no free block or inode, so that a failed run may have left no record. */
+  isDiskFull?: true;
   /** Unreadable sets that may hold a stream's newest backup. */
   unreadableSets: UnreadableSet[];
   /** The last run of each job of the command-line tool, unless later backups cover its selected streams. */

@@ -1,4 +1,6 @@
+import { isOnFullDisk } from '../../disk/freeSpace';
 import { toPlainError, type PlainError } from '../../errors';
+import { isRemote } from '../../storage/address';
 import { reportError, type RunReport } from '../report/report';
 import type { BackupStatus } from './backupStatus';
 import { addMetricsFailure, writeStatusMetrics } from './metrics';
@@ -16,14 +18,21 @@ export async function checkStatus(
   request: StatusRequest & { metricsFile?: string | undefined },
   signal?: AbortSignal,
 ): Promise<StatusOutcome> {
-  const outcome: StatusOutcome = await readStatus(request, signal).then(
-    (result) => ({ ...reportStatus(result), result }),
-    (error: unknown) => ({ ...reportError(error), error: toPlainError(error) }),
-  );
+  const outcome: StatusOutcome = await readStatus(request, signal)
+    .then(addDiskState)
+    .then(
+      (result) => ({ ...reportStatus(result), result }),
+      (error: unknown) => ({ ...reportError(error), error: toPlainError(error) }),
+    );
   if (request.metricsFile === undefined) return outcome;
   const result = 'result' in outcome ? outcome.result : undefined;
   return await writeStatusMetrics(request.metricsFile, request.context, outcome.status, result).then(
     () => outcome,
     (error: unknown) => addMetricsFailure(outcome, error),
   );
+}
+
+async function addDiskState(status: BackupStatus): Promise<BackupStatus> {
+  const isDiskFull = !isRemote(status.directory) && (await isOnFullDisk(status.directory));
+  return isDiskFull ? { ...status, isDiskFull } : status;
 }

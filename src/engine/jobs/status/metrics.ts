@@ -1,5 +1,6 @@
 import { formatScope } from '../../catalog/backupScope';
 import type { JobRecord } from '../../catalog/jobs/jobLog';
+import { overwriteIfDiskFull } from '../../disk/overwriteIfDiskFull';
 import { readSmallFile } from '../../disk/readJson';
 import { replaceFile } from '../../disk/replaceFile';
 import { messageOf } from '../../errors';
@@ -46,7 +47,7 @@ export async function writeJobMetrics(path: string, context: string, job: JobRec
   const samples = buildJobSamples(context, job);
   const success = samples.find(({ gauge }) => gauge === 'last_success_timestamp_seconds');
   if (success?.value === 0) success.value = await readPreviousValue(path, success);
-  await replaceFile(path, formatSamples(samples), metricsFileMode);
+  await writeSamples(path, samples);
 }
 
 /**
@@ -79,7 +80,7 @@ export async function writeStatusMetrics(
       ...buildDrillSamples(status),
     );
   }
-  await replaceFile(path, formatSamples(samples), metricsFileMode);
+  await writeSamples(path, samples);
 }
 
 /** Adds to a report that its metrics file was not written. An otherwise successful run becomes incomplete. */
@@ -89,6 +90,11 @@ export function addMetricsFailure<Report extends RunReport>(report: Report, erro
     status: report.status === 'ok' ? 'incomplete' : report.status,
     details: [...report.details, `The metrics file was not written. ${messageOf(error)}`],
   };
+}
+
+async function writeSamples(path: string, samples: readonly Sample[]): Promise<void> {
+  const text = formatSamples(samples);
+  await overwriteIfDiskFull(path, text, () => replaceFile(path, text, metricsFileMode));
 }
 
 function buildJobSamples(context: string, { scope, lastRun, lastSuccess }: JobRecord): Sample[] {

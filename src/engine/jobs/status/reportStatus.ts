@@ -18,6 +18,9 @@ export function reportStatus(status: BackupStatus): RunReport {
     ),
     ...unreadableSets.map(({ problem }) => problem),
     ...failedRuns.flatMap(describeFailure),
+    ...(status.isDiskFull
+      ? ['The disk is full, so backups fail and may not be recorded. Free some space, for example with prune.']
+      : []),
     ...(streams.some(({ hasOpenReset }) => hasOpenReset)
       ? ['Restore the lost messages, or accept the loss with status --accept-reset <stream>.']
       : []),
@@ -34,6 +37,7 @@ export function reportStatus(status: BackupStatus): RunReport {
     ['incomplete', describeCount(countIn('failed'), 'stream', 'with a failed backup')],
     ['incomplete', describeCount(oversizedCount, 'backup set', 'with a manifest that exceeds a limit')],
     ['incomplete', describeCount(failedRuns.length, 'backup job', 'failed')],
+    ['incomplete', status.isDiskFull && 'full disk'],
   ];
   const findings = candidates.filter(([, text]) => text !== undefined);
   const [worst] = findings;

@@ -22,6 +22,7 @@ export async function recordVerification(
   source: BackupSource,
   { archives, problems }: VerifyResult,
   log: VerificationLog,
+  emit: (event: InterimRunEvent) => void,
 ): Promise<FileVerificationResult[]> {
   if (source.manifest === undefined) return [];
   const set = backupSetFolderOf(source);
@@ -45,11 +46,12 @@ export async function recordVerification(
     );
   });
   const otherFailures = problems.filter(({ code }) => isDamageCode(code)).map(toFailure);
-  await log.record(
+  const error = await log.record(
     set,
     [...results, ...unresolved, ...otherFailures],
     source.kind === 'set' && allProblems.every(({ code }) => isDamageCode(code)),
   );
+  if ([...results, ...otherFailures].some(({ problem }) => problem !== undefined)) warnIfDiskFull(error, emit);
   return unresolved;
 }
 

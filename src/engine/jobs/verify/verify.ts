@@ -100,7 +100,8 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
     await recordObjectVersions(set, source.manifest, objectStates);
   const isDecrypted = (archive?: VerifiedArchive) => archive?.problems.length === 0 && archive.notDecrypted !== true;
   await recordDecryptedStreams(source.streams.filter((_, index) => isDecrypted(archives[index])));
-  for (const { problem } of await recordVerification(source, result, request.verifications ?? new VerificationLog())) {
+  const { verifications = new VerificationLog() } = request;
+  for (const { problem } of await recordVerification(source, result, verifications, emit)) {
     const text = `An earlier verification found damage, which only one with the private key can rule out: ${problem}`;
     emit({ kind: 'message', level: 'warning', text });
   }
