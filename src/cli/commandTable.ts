@@ -48,7 +48,7 @@ export const commandTable = {
     arguments: ['[source]'],
     summary: 'Restore streams from a backup',
     description:
-      "Restores streams with their messages and consumers. The source is a backup set, a backup of the NATS CLI or an archive. By default, each stream's latest good restore point is used. A replaced stream is backed up first.",
+      "Restores streams with their messages and consumers. The source is a backup set, a backup of the NATS CLI or an archive. By default, each stream's latest good restore point is used. A replaced stream is backed up first. --existing replace-empty replaces only streams that have never held a message, without a backup or --confirm.",
     connects: true,
     flags: [
       ...selection,
@@ -67,6 +67,7 @@ export const commandTable = {
     examples: [
       'restore --context new-cluster --name prod --directory /mnt/backups --yes',
       'restore --context prod --directory s3://acme-backups/nats --identity key.txt',
+      'restore --context prod --existing replace-empty --yes',
       'restore --context prod --stream ORDERS --existing replace --confirm ORDERS',
       'restore --context prod --stream ORDERS --until 2026-03-01T10:00:00Z --existing replace',
       'restore /mnt/backups/prod/2026-03-01T02-30-00Z --context staging --replicas 1 --dry-run',

@@ -79,7 +79,7 @@ export const flags = {
   'dry-run': toggle('Print the plan and change nothing'),
   yes: { ...toggle('Do not prompt; required without a terminal'), short: 'y' },
   confirm: list('stream', 'Allow the deletion of messages of this stream'),
-  existing: text('mode', 'For an existing stream: fail (default), skip, update or replace'),
+  existing: text('mode', 'For an existing stream: fail (default), skip, update, replace or replace-empty'),
   'assume-lost': list('stream', 'Replace this unresponsive stream without a safety backup'),
   'from-mirror': text('mirror', "Replace this mirror's lost origin with a copy of the mirror"),
   resolve: text('action', 'Instead of restoring, finish or roll-back interrupted replaces and deletions'),

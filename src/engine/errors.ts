@@ -35,6 +35,8 @@ export type ErrorCode =
   | 'timeout'
   | 'streamNotFound'
   | 'streamExists'
+  /** A restore may replace only streams that have never held a message, and the existing stream has held one. */
+  | 'streamNotEmpty'
   /** A key or object does not exist, is deleted, or lacks the requested revision. */
   | 'entryNotFound'
   /** An object's metadata is invalid, or its chunks do not match the metadata. */

@@ -160,6 +160,8 @@ export {
 } from './jobs/report/reportRestore';
 export { isInconclusive } from './jobs/verify/isInconclusive';
 export { reportVerification } from './jobs/report/reportVerification';
+export { describeSkippedEmptyStream, isUnusedStream } from './jobs/run/emptyStreams';
+export { needsConfirmation } from './jobs/restore/plan/restorePlan';
 export { mergeRestorePlans } from './jobs/restore/plan/mergeRestorePlans';
 export {
   createRejectedStream,

@@ -203,8 +203,12 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
    * fails, the original stream is rolled back. The result's `replaced` reports each step. Requires `confirm`. If the
    * stream has no leader, the restore waits for one. If the cluster then reports all of the stream's servers offline
    * (10118), the stream is replaced without a safety backup; otherwise see `assumeLost`.
+   *
+   * `replace-empty` replaces a stream that has never held a message, without a safety backup, and fails if it changes
+   * first. Any other existing stream fails with `streamNotEmpty`. Requires `confirm` only for a stream that cannot be
+   * stopped from receiving messages, such as a mirror.
    */
-  existing?: 'fail' | 'skip' | 'update' | 'replace';
+  existing?: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty';
   /**
    * Names of streams that `replace` may delete without a safety backup, even though the cluster does not report them as
    * lost. This applies to streams that do not reply or have no quorum. Requires `confirm` too. A stream that its server
@@ -263,10 +267,10 @@ export interface CopyStreamOptions extends Cancellable, Writing {
   /** Names of the streams to copy. */
   streams: string | string[];
   /**
-   * How to handle a stream that already exists in `to`. Default: `fail`. For `replace`, see
+   * How to handle a stream that already exists in `to`. Default: `fail`. For the others, see
    * {@link RestoreStreamOptions.existing}.
    */
-  existing?: 'fail' | 'replace';
+  existing?: 'fail' | 'replace' | 'replace-empty';
   /**
    * Names of target streams that may be replaced without a safety backup. See {@link RestoreStreamOptions.assumeLost}.
    */

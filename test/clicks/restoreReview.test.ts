@@ -47,6 +47,31 @@ describe('the restore review screen', () => {
     assert.deepEqual([await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')], [orders, events]);
   });
 
+  it('warns about skipped empty streams, and replaces them without a typed name', async () => {
+    await createSampleStreams(url);
+    await backUp();
+    const orders = await readStream(url, 'ORDERS');
+    await withClient(url, async (nc, jsm) => {
+      const { subjects } = (await jsm.streams.info('ORDERS')).config;
+      await jsm.streams.delete('ORDERS');
+      await jsm.streams.add({ name: 'ORDERS', subjects, max_msgs: 500 });
+      await jsm.consumers.add('ORDERS', { durable_name: 'AUDIT', ack_policy: AckPolicy.Explicit });
+      await nc.jetstream().publish('events.late', 'after the backup');
+    });
+    const events = await readStream(url, 'EVENTS');
+    const vscode = await openReview();
+    const { review } = vscode;
+    await review.waitFor(/Skipping ORDERS leaves out/);
+    await vscode.screenshot('review-empty-skipped');
+
+    await review.choose('All streams', 'Replace empty streams');
+    await review.waitFor(/max_msgs: 500.*will be deleted: AUDIT/s);
+    await vscode.screenshot('review-empty');
+    await review.press('Delete and Replace');
+    await vscode.waitForNotification(/Restored ORDERS into shop.*Replaced ORDERS, which had never held a message/);
+    assert.deepEqual([await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')], [orders, events]);
+  });
+
   it('shows an error at its field, and restores a filtered copy by keyboard', async () => {
     await withClient(url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.*'] });

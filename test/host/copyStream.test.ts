@@ -60,6 +60,15 @@ describe('commands that use two contexts', () => {
     );
   });
 
+  it('replace only an empty stream with replace-empty', async () => {
+    await withClient(to.url, (_, jsm) => jsm.streams.add({ name: 'EMPTY' }));
+    const options = { from: 'old', to: 'new', streams: 'EVENTS', renameTo: 'EMPTY', config: { subjects: ['empty'] } };
+    const copyOnce = async () => (await copy({ ...options, existing: 'replace-empty' })).streams[0];
+    const replaced = await copyOnce();
+    assert.deepEqual([replaced?.outcome, replaced?.replaced?.wasEmpty], ['restored', true], replaced?.error?.message);
+    assert.equal((await copyOnce())?.error?.code, 'streamNotEmpty');
+  });
+
   it('copy a stream within one context under a new name', async () => {
     const renaming = { renameTo: 'AGAIN', config: { subjects: ['again'] } };
     const { streams } = await copy({ from: 'old', to: 'old', streams: 'EVENTS', ...renaming });

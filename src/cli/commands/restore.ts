@@ -11,7 +11,7 @@ import { runResolve } from './resolve';
 import { restoreFromMirror } from './restoreFromMirror';
 import { runRestorePlan } from './runRestorePlan';
 
-const existingModes = ['fail', 'skip', 'update', 'replace'] as const;
+const existingModes = ['fail', 'skip', 'update', 'replace', 'replace-empty'] as const;
 
 export async function runRestore(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   const { flags, parallel } = invocation;
@@ -37,6 +37,6 @@ export async function runRestore(invocation: Invocation, signal: AbortSignal): P
 
 function readExistingMode({ flags: { existing = 'fail' } }: Invocation): RestoreRequest['existing'] {
   const mode = existingModes.find((each) => each === existing);
-  if (mode === undefined) throw usageError('--existing must be fail, skip, update or replace.');
+  if (mode === undefined) throw usageError('--existing must be fail, skip, update, replace or replace-empty.');
   return mode;
 }

@@ -1,6 +1,7 @@
 import {
   describeRestorePlan,
   forwardRunEvents,
+  needsConfirmation,
   reportRestore,
   restore,
   statusOfRestorePlan,
@@ -32,6 +33,8 @@ export interface AnnotatedPlan {
   gaps: string[];
 }
 
+const emptyStreamHint = 'To replace the streams that have never held a message, use --existing replace-empty.';
+
 const expiryHint =
   'To change max_age, pass --config a file that contains {"max_age": 0}, and add --stream and --existing replace.';
 
@@ -47,7 +50,15 @@ export async function runRestorePlan(
   const changed = plan.streams.filter(({ action }) => action !== 'skip' && action !== 'refused');
   const summarizedPlan = plan.streams.map(summarizePlannedStream);
   if (changed.some(({ action }) => action !== 'restore')) {
-    await assertUsableSafetyLocation(invocation, { location: request.safetyFolder, context: plan.context }, false);
+    // Replacing an empty stream stores only a temporary record, for which the default folder is enough.
+    const keepsNothing = changed.every(
+      ({ action, emptyOriginal }) => action === 'restore' || emptyOriginal !== undefined,
+    );
+    await assertUsableSafetyLocation(
+      invocation,
+      { location: request.safetyFolder, context: plan.context },
+      keepsNothing,
+    );
   }
   if (flags['dry-run']) {
     const summary = `Dry run: ${countOf(changed.length, 'stream')} of ${plan.streams.length} would be restored. Nothing was changed.`;
@@ -81,16 +92,19 @@ export async function runRestorePlan(
     ...report.details,
     ...(result.streams.some(({ expired }) => expired !== undefined) ? [expiryHint] : []),
     ...(hasExistingStreams ? ['Choose what happens to an existing stream with --existing, or use --rename-to.'] : []),
+    ...(hasExistingStreams || plan.streams.some(({ skipWarning }) => skipWarning !== undefined)
+      ? [emptyStreamHint]
+      : []),
   ];
   return { ...report, details, result: { plan: summarizedPlan, ...result } };
 }
 
-/** Returns the names of the streams that the plan replaces, or whose update deletes messages. */
+/** Returns the names of the streams whose replacement needs a confirmation, or whose update deletes messages. */
 function listDestroyedStreams({ streams, configuration }: RestorePlan): string[] {
   const trimming = configuration?.items.filter(
     ({ change }) => change.action === 'update' && change.deletes !== undefined,
   );
-  const replaced = streams.filter(({ action }) => action === 'replace');
+  const replaced = streams.filter(needsConfirmation);
   return [...new Set([...replaced.map(({ name }) => name), ...(trimming ?? []).map(({ change }) => change.stream)])];
 }
 
@@ -101,6 +115,7 @@ function summarizePlannedStream({
   expected,
   filtered,
   warnings,
+  skipWarning,
   error,
   upload,
 }: PlannedStream): object {
@@ -111,7 +126,7 @@ function summarizePlannedStream({
     source: upload?.source.folder,
     expected,
     filtered,
-    warnings,
+    warnings: skipWarning === undefined ? warnings : [...warnings, skipWarning],
     error,
   };
 }

@@ -153,9 +153,12 @@ export interface ReplacedStream {
    * `putBack`: the restore failed and was rolled back. `onlyInBackup`: it is not on the server but is intact in
    * `savedIn`. `unknown`: the server became unreachable during the deletion, so the stream is either unchanged or only
    * in `savedIn`. Also `unknown` if its subjects were replaced by a placeholder subject and could not be restored, or
-   * if another client deleted it after the safety backup.
+   * if another client deleted it after the safety backup. `deleted` occurs only with `wasEmpty`: the restore failed, and
+   * the empty stream was not created again, for example because another client has done so.
    */
-  now: 'asItWas' | 'replaced' | 'putBack' | 'onlyInBackup' | 'unknown';
+  now: 'asItWas' | 'replaced' | 'putBack' | 'onlyInBackup' | 'unknown' | 'deleted';
+  /** True if the stream had never held a message and was deleted without a safety backup. */
+  wasEmpty?: true;
   /**
    * Absolute path of the safety backup taken before the deletion. If no server responded for the stream, no safety
    * backup was possible, and this is either the set being restored or absent.
@@ -227,7 +230,8 @@ export interface StreamRestoreResult {
   replaced?: ReplacedStream;
   /**
    * Warnings from the restore plan for a stream that was restored, for example that a copy still has active push
-   * consumers, `republish` or message schedules. Absent if there are none.
+   * consumers, `republish` or message schedules. For a skipped stream, a warning if it is empty although its backup has
+   * messages. Absent if there are none.
    */
   warnings?: string[];
   /** Actions that the user must still take, such as restarting the server for an MQTT stream. Absent if there are none. */

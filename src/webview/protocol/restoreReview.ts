@@ -3,7 +3,7 @@ import type { ListMessage, ListView } from './list';
 import type { Note } from './note';
 
 /** The action for one stream. `rename` restores it next to the existing stream, under a new name. */
-export type RowAction = 'restore' | 'rename' | 'replace' | 'update' | 'skip';
+export type RowAction = 'restore' | 'rename' | 'replace' | 'replaceEmpty' | 'update' | 'skip';
 
 export type FieldName =
   'name' | 'subjects' | 'replicas' | 'cluster' | 'tags' | 'until' | 'filter' | 'outputs' | 'config';

@@ -91,6 +91,41 @@ describe('the restore command', () => {
     assert.ok(log.includes(`Before the reset: ${before}`) && log.includes(`After it: ${after}`), log);
   });
 
+  it('replaces only empty streams with replace-empty, and exits with 3 for the others', async () => {
+    await backUp();
+    await deleteStream('ORDERS');
+    await createStream('ORDERS');
+    const replaceEmpty = ['restore', '--existing', 'replace-empty'];
+    assert.match((await run(3, ...replaceEmpty, '--dry-run')).out, /replace ORDERS.*\n.*never held a message/);
+    assert.match((await run(2, ...replaceEmpty)).log, /add --yes$/m);
+    assert.match((await run(3, ...replaceEmpty, '--yes')).out, /EVENTS was not replaced, because it has 1 message/);
+    assert.deepEqual(await readPayloads(server.url, 'ORDERS'), ['old']);
+    assert.match((await run(3, ...replaceEmpty, '--yes')).out, /The restore is incomplete\. No stream was restored/);
+    await run(0, 'status');
+  });
+
+  it('needs --confirm to replace an empty mirror', async () => {
+    const set = await backUp('--stream', 'ORDERS');
+    await deleteStream('ORDERS');
+    await createStream('ORIGIN');
+    await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', mirror: { name: 'ORIGIN' } }));
+    const replaceEmpty = ['restore', set, '--existing', 'replace-empty', '--yes'];
+    assert.match((await run(2, ...replaceEmpty)).log, /add --confirm ORDERS/);
+    await run(0, ...replaceEmpty, '--confirm', 'ORDERS');
+  });
+
+  it('warns if it skips an empty stream whose backup has messages', async () => {
+    await backUp();
+    await deleteStream('ORDERS');
+    await createStream('ORDERS');
+    const warning = /Skipping ORDERS leaves out the 1 message of its backup/;
+    assert.match((await run(0, 'restore', '--existing', 'skip', '--dry-run')).out, warning);
+    const { out } = await run(0, 'restore', '--existing', 'skip');
+    assert.match(out, warning);
+    assert.match(out, /--existing replace-empty/);
+    assert.doesNotMatch(out, /Skipping EVENTS/);
+  });
+
   it('does not succeed if a stream exists, has no messages in any backup, or nothing is found', async () => {
     assert.match((await run(1, 'restore', '--yes')).log, /has no backups of prod/);
     await backUp('--stream', 'ORDERS');

@@ -1,5 +1,6 @@
 import type { ConfigurationKind, ComparedField, PlainValue } from '../../results/configurationResults';
 import type { Integer } from '../../model';
+import { isSecretFieldName } from '../../redact';
 import { formatBytes } from '../../util/formatBytes';
 import { formatDuration } from '../../util/formatDuration';
 import { groupDigits } from '../../util/groupDigits';
@@ -39,6 +40,13 @@ export function describeChange(kind: ConfigurationKind, { field, from, to }: Com
   return values
     .map((integers) => integers.map((value) => formatValue(value, meaning)).join(', ') || 'not set')
     .join(' → ');
+}
+
+/** Formats the old and new value of a field. Hides the values of a secret field. */
+export function formatChangedValues(kind: ConfigurationKind, change: ComparedField): string {
+  if (isSecretFieldName(change.field)) return '…';
+  const values = [change.from, change.to].map((value) => (value === null ? 'not set' : JSON.stringify(value)));
+  return describeChange(kind, change) ?? values.join(' → ');
 }
 
 function findIntegerMeaning(kind: ConfigurationKind, path: string): IntegerMeaning | undefined {

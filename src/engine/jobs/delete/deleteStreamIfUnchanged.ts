@@ -9,7 +9,7 @@ import { ServerLock } from '../run/serverLock';
 import { leaderlessStreamError } from '../run/streamAvailability';
 import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
 import type { IntakePause } from './intake/intakePause';
-import { isStreamUnchanged, readFingerprint, type StreamFingerprint } from './streamFingerprint';
+import { isStreamUnchanged, readFingerprint, type StreamFingerprint } from './intake/streamFingerprint';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
 import { withApi, type ServerTarget } from './withApi';
 

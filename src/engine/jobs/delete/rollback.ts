@@ -1,11 +1,13 @@
+import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import { planRestore } from '../restore/plan/planRestore';
 import { uploadStreams } from '../restore/upload/uploadStreams';
-import type { RestoreRequest } from '../restore/plan/restorePlan';
+import type { EmptyOriginal, RestoreRequest } from '../restore/plan/restorePlan';
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { undecryptableSafetyBackupError } from './assertKeyAvailable';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
+import { withDeleteLock } from './deleteStreamIfUnchanged';
 import type { ServerTarget } from './withApi';
 
 /** Connection and upload options for a rollback. */
@@ -62,6 +64,22 @@ export async function rollBackStream(
     const { code = 'internal', message = `Stream ${stream} was not restored.` } = result?.error ?? {};
     throw new BackupError(code, message, result?.error);
   });
+}
+
+/** Creates a deleted empty stream again, with its durable consumers. Like {@link rollBackStream}, ignores cancellation. */
+export async function recreateEmptyStream(
+  target: ServerTarget,
+  { fingerprint, consumers }: EmptyOriginal,
+  emit: Emit,
+): Promise<void> {
+  const { config } = fingerprint.info;
+  await retryWhileUnavailable(target, `Stream ${config.name} will be rolled back`, emit, () =>
+    // Creating a stream during a restore endangers a standalone server as much as deleting one.
+    withDeleteLock(target, config.name, emit, new AbortController().signal, async (api) => {
+      await api.createStream(withoutServerMetadata(config));
+      for (const consumer of consumers) await api.createConsumer(config.name, withoutServerMetadata(consumer));
+    }),
+  );
 }
 
 /** Returns a request that restores a stream from its safety backup without overrides. */

@@ -5,6 +5,7 @@ import type { StreamConfig, StreamInfo } from '../../model';
 import type { RunEvent } from '../../progress';
 import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
 import { throwIfAborted } from '../../util/abort';
+import { isUnusedStream, stopCreatorAdvice } from '../run/emptyStreams';
 import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';
 import { withoutStreamIdentity, deleteStreamIfUnchanged, withDeleteLock } from './deleteStreamIfUnchanged';
 import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
@@ -14,7 +15,7 @@ import { storesAdvisories, storesApiTraffic } from './intake/ownAdvisories';
 import type { OriginalStream, Replacement } from '../operations/record/operationRecord';
 import { RecordedOperation } from '../operations/record/recordedOperation';
 import { createSafetyBackup, type SafetyBackupRequest } from './createSafetyBackup';
-import { readFingerprint, type StreamFingerprint } from './streamFingerprint';
+import { readFingerprint, type StreamFingerprint } from './intake/streamFingerprint';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
 import { assertRollbackPossible } from './rollback';
 import { withApi } from './withApi';
@@ -30,7 +31,7 @@ const maxAttempts = 3;
 export class SafeDeletion {
   readonly steps: ReplacementStep[] = [];
   /** The fields that the deletion contributes to the operation's result. */
-  readonly report: Pick<ReplacedStream, 'savedIn' | 'warnings' | 'unfinished'> = {};
+  readonly report: Pick<ReplacedStream, 'savedIn' | 'wasEmpty' | 'warnings' | 'unfinished'> = {};
   /** The stream as it was last read. Undefined for a lost stream. */
   original: StreamInfo | undefined;
   private operation: RecordedOperation | undefined;
@@ -74,13 +75,31 @@ export class SafeDeletion {
         return [set, await this.planReplacement?.(set)] as const;
       });
       this.original = before.info;
-      if (await this.step('delete', () => this.deleteBackedUpStream(before, savedIn, replacement))) return;
+      const pause = new IntakePause(before.info.config);
+      if (await this.step('delete', () => this.pauseAndDelete(before, pause, replacement))) return;
       // Remove the outdated backup, because a busy stream would otherwise leave several behind.
       await removeSet(savedIn).catch(() => undefined);
       delete this.report.savedIn;
       if (attempt === maxAttempts) throw keepsChangingError(before.info.config);
       emit({ kind: 'message', level: 'info', text: `Stream ${stream} changed during its safety backup. Retrying.` });
     }
+  }
+
+  /**
+   * Blocks publishers and deletes a stream that has never held a message, without a safety backup. Fails if the stream
+   * no longer matches `planned`, because the plan is the only record of what the deletion loses.
+   *
+   * @param isConfirmed Whether the user accepts that the stream may not be stopped from receiving messages.
+   */
+  async deleteEmptyStream(planned: StreamFingerprint, replacement: Replacement, isConfirmed: boolean): Promise<void> {
+    const { request, stream, signal } = this;
+    this.original = planned.info;
+    await this.step('delete', async () => {
+      if (await this.pauseAndDelete(planned, new IntakePause(planned.info.config, !isConfirmed), replacement)) return;
+      const current = await withApi(withoutStreamIdentity(request, stream), signal, (api) => api.streamInfo(stream));
+      throw emptyStreamChangedError(planned.info, current);
+    });
+    this.report.wasEmpty = true;
   }
 
   /** Deletes a stream whose servers are lost. It cannot be backed up. */
@@ -133,14 +152,20 @@ export class SafeDeletion {
     });
   }
 
-  private async deleteBackedUpStream(
+  /** Returns false if the stream no longer matches `before`. It then exists with its own subjects. */
+  private async pauseAndDelete(
     before: StreamFingerprint,
-    savedIn: string,
+    pause: IntakePause,
     replacement: Replacement | undefined,
   ): Promise<boolean> {
     const { created, config } = before.info;
-    const pause = new IntakePause(config);
-    await this.beginRecord(replacement, { created, config, savedIn, pausedSubject: pause.subject });
+    const { savedIn } = this.report;
+    await this.beginRecord(replacement, {
+      created,
+      config,
+      ...(savedIn !== undefined && { savedIn }),
+      pausedSubject: pause.subject,
+    });
     let isDeleted: boolean;
     try {
       isDeleted = await deleteStreamIfUnchanged(this.request, before, pause, this.emit, this.signal);
@@ -203,6 +228,16 @@ export class SafeDeletion {
       throw new BackupError(code, text.join(' '), { cause: thrown });
     }
   }
+}
+
+function emptyStreamChangedError(planned: StreamInfo, current: StreamInfo): BackupError {
+  const prefix = `Stream ${planned.config.name} was not replaced, because`;
+  const text = !isUnusedStream(current)
+    ? `${prefix} it has received a message since the plan was created. Stop its publishers, then replace it with a safety backup.`
+    : planned.created === current.created
+      ? `${prefix} its settings or consumers have changed since the plan was created. ${stopCreatorAdvice}`
+      : `${prefix} another client has recreated it since the plan was created. ${stopCreatorAdvice}`;
+  return new BackupError('changedMeanwhile', text);
 }
 
 function keepsChangingError(config: StreamConfig): BackupError {

@@ -58,10 +58,7 @@ export function planResolution(
   return runEvents(async (emit) => {
     const { resolution } = request;
     const operation = await readInterruptedOperation(request.folder);
-    if (!resolutionsOf(operation).includes(resolution)) {
-      const text = `Cannot roll back: stream ${operation.stream} was lost and has no safety backup. Finish replacing it instead.`;
-      throw new BackupError('notSupported', text);
-    }
+    if (!resolutionsOf(operation).includes(resolution)) throw noSafetyBackupError(operation);
     const found = await withApi(request, signal, (api) => findOriginalStream(api, operation));
     const originalField = found && { original: { server: found.server, isPaused: found.isPaused } };
     if (found !== undefined && resolution === 'rollBack')
@@ -119,13 +116,19 @@ async function findOriginalStream(
   return { server: identifyServer(api, [live]), isPaused, warnings: await planIntakeWarnings(api, config, kind) };
 }
 
+function noSafetyBackupError({ stream, original }: UnfinishedOperation): BackupError {
+  const text = `Cannot roll back: stream ${stream} was ${original === undefined ? 'lost' : 'empty'} and has no safety backup. Finish replacing it instead.`;
+  return new BackupError('notSupported', text);
+}
+
 /** Returns the restore that a resolution needs. Finishing a deletion needs none. */
 function buildResolutionRestoreRequest(
   request: ResolutionRequest,
   operation: UnfinishedOperation,
 ): RestoreRequest | undefined {
   const { stream, original, replacement } = operation;
-  if (request.resolution === 'rollBack' && original !== undefined) {
+  if (request.resolution === 'rollBack') {
+    if (original?.savedIn === undefined) throw noSafetyBackupError(operation);
     return { ...buildRollbackRequest(request, original.savedIn, stream), existing: 'replace' };
   }
   if (replacement === undefined) return undefined;

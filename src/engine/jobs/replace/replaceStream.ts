@@ -8,6 +8,8 @@ import { probePlacement } from '../restore/plan/probePlacement';
 import { uploadStreams } from '../restore/upload/uploadStreams';
 import {
   createNotRestoredResult,
+  needsConfirmation,
+  type EmptyOriginal,
   type PlannedStream,
   type RestorePlan,
   type RestoreRequest,
@@ -18,8 +20,8 @@ import { withoutStreamIdentity } from '../delete/deleteStreamIfUnchanged';
 import type { Replacement } from '../operations/record/operationRecord';
 import { SafeDeletion } from '../delete/safeDeletion';
 import { recordStreamChanges, type SafetyBackupRequest } from '../delete/createSafetyBackup';
-import { rollBackStream } from '../delete/rollback';
-import { withApi } from '../delete/withApi';
+import { recreateEmptyStream, rollBackStream } from '../delete/rollback';
+import { withApi, type ServerTarget } from '../delete/withApi';
 import type { StreamObservation } from '../../catalog/historyLog';
 import { createChangeObservations } from '../../catalog/recordObservations';
 import { encodeArchiveSample } from '../../catalog/streamSample';
@@ -28,7 +30,10 @@ export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'
 
 type Emit = (event: RunEvent<never>) => void;
 
-/** Replaces one stream: backs it up, deletes it, restores it from the plan, and rolls it back if that fails. */
+/**
+ * Replaces one stream: backs it up unless it is empty or lost, deletes it, restores it from the plan, and rolls it back
+ * if that fails.
+ */
 export async function replaceStream(
   request: ReplaceRequest,
   plan: RestorePlan,
@@ -41,10 +46,12 @@ export async function replaceStream(
   const replacement = buildReplacement(plan, planned);
   const deletion = new SafeDeletion(target, name, () => Promise.resolve(replacement), emit, signal);
   try {
-    if (!request.cleanUp.includes(name)) throw notConfirmedError(name);
+    const isConfirmed = request.cleanUp.includes(name);
+    if (needsConfirmation(planned) && !isConfirmed) throw notConfirmedError(name);
     if (planned.needsPlacementProbe === true) await withApi(target, signal, (api) => probePlacement(api, planned));
     if (planned.unanswered === true) await deletion.deleteWithoutBackup(planned, replacement);
-    else await deletion.backUpAndDelete();
+    else if (planned.emptyOriginal === undefined) await deletion.backUpAndDelete();
+    else await deletion.deleteEmptyStream(planned.emptyOriginal.fingerprint, replacement, isConfirmed);
   } catch (thrown) {
     return reportFailedDeletion(deletion, planned, thrown, emit);
   }
@@ -104,6 +111,10 @@ export async function restoreDeletedStream(
     ]);
     return { ...result, replaced: buildReplacedReport(deletion, 'replaced') };
   }
+  if (planned.emptyOriginal !== undefined) {
+    const now = await rollBackEmptyStream(targetAfterDelete, planned.emptyOriginal, result, deletion, emit);
+    return { ...result, replaced: buildReplacedReport(deletion, now) };
+  }
   const { savedIn } = deletion.report;
   if (savedIn !== undefined) {
     try {
@@ -125,6 +136,32 @@ export async function restoreDeletedStream(
   await deletion.interrupt();
   // A lost stream has no safety backup, so its only copy is the backup that was to be restored.
   return { ...result, replaced: { savedIn: plan.source, ...buildReplacedReport(deletion, 'onlyInBackup') } };
+}
+
+/** Creates an empty stream again after its replacement failed, unless its name is in use. Ends or interrupts `deletion`. */
+async function rollBackEmptyStream(
+  target: ServerTarget,
+  original: EmptyOriginal,
+  { restoredAs: name, error, leftBehind }: StreamRestoreResult,
+  deletion: SafeDeletion,
+  emit: Emit,
+): Promise<ReplacedStream['now']> {
+  let isNameTaken = error?.code === 'streamExists';
+  if (!isNameTaken && leftBehind === 'nothing') {
+    try {
+      await deletion.step('putBack', () => recreateEmptyStream(target, original, emit));
+      await deletion.end();
+      emit({ kind: 'message', level: 'warning', text: `The empty stream ${name} was created again.` });
+      return 'putBack';
+    } catch (thrown) {
+      const { code, message } = toPlainError(thrown);
+      isNameTaken = code === 'streamExists';
+      emit({ kind: 'message', level: 'error', text: `The empty stream ${name} could not be rolled back. ${message}` });
+    }
+  }
+  // If another client has created the stream, the server is in the same situation as before, and nothing is unfinished.
+  await (isNameTaken ? deletion.end() : deletion.interrupt());
+  return 'deleted';
 }
 
 /**

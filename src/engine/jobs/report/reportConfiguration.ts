@@ -1,3 +1,4 @@
+import { formatChangedValues } from '../../config/fields/describeField';
 import type {
   BackupConfigurationResult,
   PlannedChange,
@@ -5,7 +6,6 @@ import type {
 } from '../../results/configurationResults';
 import { countOf } from '../../util/countOf';
 import type { RunReport } from './report';
-import { formatChangedValues } from './reportDrift';
 
 type NamedItem = Pick<PlannedChange, 'stream' | 'consumer'>;
 

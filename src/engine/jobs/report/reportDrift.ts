@@ -1,11 +1,5 @@
-import { describeChange } from '../../config/fields/describeField';
-import type {
-  ComparedConfiguration,
-  ComparedField,
-  CompareWithLiveResult,
-  LiveState,
-} from '../../results/configurationResults';
-import { isSecretFieldName } from '../../redact';
+import { formatChangedValues } from '../../config/fields/describeField';
+import type { ComparedConfiguration, CompareWithLiveResult, LiveState } from '../../results/configurationResults';
 import { countOf } from '../../util/countOf';
 import type { RunReport } from './report';
 
@@ -50,10 +44,4 @@ function describeDrift({ kind, stream, consumer, state, changes }: LiveCompariso
     `${name} differs (files → server):`,
     ...changes.map((each) => `  ${each.field}: ${formatChangedValues(kind, each)}`),
   ];
-}
-
-export function formatChangedValues(kind: LiveComparison['kind'], change: ComparedField): string {
-  if (isSecretFieldName(change.field)) return '…';
-  const values = [change.from, change.to].map((value) => (value === null ? 'not set' : JSON.stringify(value)));
-  return describeChange(kind, change) ?? values.join(' → ');
 }

@@ -16,7 +16,8 @@ export function describeRestorePlan({ context, server, streams, caution, configu
     const changes = configuration?.items.flatMap(({ change }) => (change.stream === planned.name ? change : []));
     if (planned.action === 'update' && changes !== undefined) return describePlannedChanges(changes);
     const warnings = planned.action === 'skip' || planned.action === 'refused' ? planned.unfinished : planned.warnings;
-    return [describePlannedStream(planned), ...(warnings ?? []).map((warning) => `    ${warning}`)];
+    const notes = [...(warnings ?? []), ...(planned.skipWarning === undefined ? [] : [planned.skipWarning])];
+    return [describePlannedStream(planned), ...notes.map((note) => `    ${note}`)];
   };
   return [
     `Plan for ${context} (${describeKnownServer(server)}):`,
@@ -55,6 +56,7 @@ export function statusOfRestorePlan({ streams }: RestorePlan): RunStatus {
 
 function statusOfErrors(errors: readonly PlainError[], hasOtherStreams: boolean): RunStatus {
   if (errors.some(({ code }) => isDamageCode(code))) return 'damaged';
+  if (errors.some(({ code }) => code === 'streamNotEmpty')) return 'incomplete';
   return !hasOtherStreams ? 'failed' : errors.length > 0 ? 'incomplete' : 'ok';
 }
 
@@ -93,7 +95,7 @@ export function reportRestore(
     return {
       status: status === 'ok' ? 'incomplete' : status,
       details,
-      summary: `The restore ${hasResult ? 'is incomplete' : 'failed'}. ${totals}`,
+      summary: `The restore ${hasResult || status === 'incomplete' ? 'is incomplete' : 'failed'}. ${totals}`,
     };
   }
   if (
@@ -128,6 +130,7 @@ function describeStreamResult(stream: StreamRestoreResult): string[] {
     ...differences.map((each) => `${describeDifference(each)}.`),
     ...explained.map((each) => `${describeDifference(each)}: ${each.because}.`),
     ...describeExpiredMessages(stream),
+    ...(outcome === 'skipped' ? (stream.warnings ?? []) : []),
     ...(outcome === 'restored' && stream.compared === 'notCompared'
       ? [`${name} was not compared with its backup. ${stream.notComparedBecause ?? ''}`]
       : []),
@@ -144,13 +147,14 @@ export function describeExpiredMessages({ restoredAs, expired }: StreamRestoreRe
   return [`${restoredAs}: ${count} had expired. ${keepExpiredAdvice}`];
 }
 
-function describeOriginal(name: string, { now, savedIn }: ReplacedStream): string {
+function describeOriginal(name: string, { now, savedIn, wasEmpty }: ReplacedStream): string {
   const backupNote = savedIn === undefined ? 'It has no safety backup.' : `Its safety backup is ${savedIn}`;
   switch (now) {
     case 'asItWas':
       return `The existing stream ${name} is unchanged.`;
     case 'replaced':
-      return `The original stream ${name} was deleted. ${backupNote}`;
+    case 'deleted':
+      return `The original stream ${name} was deleted. ${wasEmpty ? 'It had never held a message.' : backupNote}`;
     case 'putBack':
       return `Stream ${name} was rolled back to its previous state.`;
     case 'onlyInBackup':

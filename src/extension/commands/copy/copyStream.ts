@@ -1,5 +1,5 @@
 import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Copies } from '../../services/runs/copies';
+import type { Copies, CopyRequest } from '../../services/runs/copies';
 import { t } from '../../ui/l10n';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
@@ -62,8 +62,8 @@ export function createCopyStreamCommand(
   };
 }
 
-function readExistingOption(raw: RawOptions): 'fail' | 'replace' {
+function readExistingOption(raw: RawOptions): CopyRequest['existing'] {
   const value = readOptionalString(raw, 'existing') ?? 'fail';
-  if (value === 'fail' || value === 'replace') return value;
-  throw invalidOptionError('existing', t('must be "fail" or "replace"'));
+  if (value === 'fail' || value === 'replace' || value === 'replace-empty') return value;
+  throw invalidOptionError('existing', t('must be "fail", "replace" or "replace-empty"'));
 }

@@ -81,8 +81,9 @@ export function readRenameTo(value: unknown): RestoreRequest['renameTo'] {
 
 function readExistingOption(raw: RawOptions): ContextRequest<RestoreRequest>['existing'] {
   const value = readOptionalString(raw, 'existing') ?? 'fail';
-  if (value === 'fail' || value === 'skip' || value === 'update' || value === 'replace') return value;
-  throw invalidOptionError('existing', t('must be "fail", "skip", "update" or "replace"'));
+  if (value === 'fail' || value === 'skip' || value === 'update' || value === 'replace' || value === 'replace-empty')
+    return value;
+  throw invalidOptionError('existing', t('must be "fail", "skip", "update", "replace" or "replace-empty"'));
 }
 
 /** Reads the options that override a stream's configuration: placement and any other fields. */

@@ -1,6 +1,7 @@
 import { workspace } from 'vscode';
 import {
   identifySource,
+  needsConfirmation,
   type JsonObject,
   type PlannedStream,
   type RestorePlan,
@@ -115,10 +116,15 @@ export class RestorePrompts {
       : undefined;
   }
 
-  /** Returns the streams to be replaced whose last sequence has changed, because the review can stay open for hours. */
+  /**
+   * Returns the streams to be replaced whose last sequence has changed, because the review can stay open for hours. Omits
+   * the streams that are replaced only if they are still empty.
+   */
   private async findChangedStreams(context: string, streams: readonly PlannedStream[]): Promise<string[]> {
     const plannedSeqs = new Map(
-      streams.flatMap(({ name, replaces }) => (replaces ? [[name, replaces.state.lastSeq] as const] : [])),
+      streams.flatMap(({ name, replaces, emptyOriginal }) =>
+        replaces && !emptyOriginal ? [[name, replaces.state.lastSeq] as const] : [],
+      ),
     );
     if (plannedSeqs.size === 0) return [];
     return (await this.contexts.listStreams(context))
@@ -128,7 +134,7 @@ export class RestorePrompts {
 
   private async run(permit: WritePermit, plan: RestorePlan, sources: readonly RestoreSource[]): Promise<RestoreResult> {
     const { context } = permit;
-    const cleanUp = listReplacedStreams(plan.streams);
+    const cleanUp = listStreamsToConfirm(plan.streams);
     // The plan already contains the effects of each stream's options.
     const request = { context, source: plan.source, existing: 'fail' as const, overrides: {}, cleanUp };
     const result = await this.transfers.restore(permit, { ...request, assumeLost: cleanUp }, plan);
@@ -155,8 +161,8 @@ export class RestorePrompts {
   }
 }
 
-function listReplacedStreams(streams: readonly PlannedStream[]): string[] {
-  return streams.flatMap(({ name, action }) => (action === 'replace' ? [name] : []));
+function listStreamsToConfirm(streams: readonly PlannedStream[]): string[] {
+  return streams.filter(needsConfirmation).map(({ name }) => name);
 }
 
 /** Returns the names of the streams that would be deleted although the cluster does not report them as lost. */
@@ -177,8 +183,9 @@ async function confirmStreamReplacement(
   streams: readonly PlannedStream[],
   changed: readonly string[],
 ): Promise<boolean> {
-  const replaced = listReplacedStreams(streams);
-  const lacksSafetyBackup = (name: string) => streams.some((each) => each.name === name && each.unanswered === true);
+  const replaced = listStreamsToConfirm(streams);
+  const lacksSafetyBackup = (name: string) =>
+    streams.some((each) => each.name === name && (each.unanswered === true || each.emptyOriginal !== undefined));
   const formatPrompt = (name: string) =>
     lacksSafetyBackup(name)
       ? t('{0} will be deleted without a backup and replaced. Type its name to confirm.', escapeInvisible(name))

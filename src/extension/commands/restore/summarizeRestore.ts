@@ -21,8 +21,11 @@ export function summarizeRestore(context: string, result: RestoreResult, formatP
   const cancelled = streams.filter(({ outcome }) => outcome === 'cancelled');
   // If several streams were canceled, only their count is reported.
   const shouldShowCause = (stream: StreamRestoreResult) => stream.outcome !== 'cancelled' || cancelled.length === 1;
+  const emptied = streams.filter(({ replaced }) => replaced?.now === 'replaced' && replaced.wasEmpty);
   const describeOriginalStream = ({ restoredAs, replaced }: StreamRestoreResult) =>
-    replaced === undefined ? '' : describeReplacedStream(restoredAs, replaced, formatPath);
+    replaced === undefined || (replaced.now === 'replaced' && replaced.wasEmpty)
+      ? ''
+      : describeReplacedStream(restoredAs, replaced, formatPath);
   const replaced = streams.filter(
     (stream) => stream.replaced?.now === 'replaced' && stream.replaced.savedIn !== undefined,
   );
@@ -42,6 +45,12 @@ export function summarizeRestore(context: string, result: RestoreResult, formatP
         isOriginalPossiblyMissing(stream) || groupedReplacements.has(stream) ? '' : describeOriginalStream(stream),
         hasLeftovers(stream) ? describeLeftBehind(stream.restoredAs, stream.leftBehind) : '',
       ]),
+    emptied.length === 0
+      ? ''
+      : t(
+          'Replaced {0}, which had never held a message.',
+          formatStreamNameOrCount(emptied.map(({ restoredAs }) => restoredAs)),
+        ),
     groupedReplacements.size === 0
       ? ''
       : t(
@@ -133,6 +142,8 @@ function describeReplacedStream(stream: string, replaced: ReplacedStream, format
   switch (now) {
     case 'asItWas':
       return t('{0} is unchanged.', stream);
+    case 'deleted':
+      return t('The original stream {0}, which had never held a message, was deleted.', stream);
     case 'replaced':
       return savedIn === ''
         ? t('The original stream {0}, which did not respond, was deleted.', stream)

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { AckPolicy } from 'nats';
 import { deleteStreamIfUnchanged } from '../../../../src/engine/jobs/delete/deleteStreamIfUnchanged';
 import { IntakePause } from '../../../../src/engine/jobs/delete/intake/intakePause';
-import { readFingerprint, type StreamFingerprint } from '../../../../src/engine/jobs/delete/streamFingerprint';
+import { readFingerprint, type StreamFingerprint } from '../../../../src/engine/jobs/delete/intake/streamFingerprint';
 import { withApi } from '../../../../src/engine/jobs/delete/withApi';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { describeKnownServer } from '../../../../src/engine/jobs/run/knownServer';

@@ -1,6 +1,6 @@
 import { createPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
-import { toBackupError } from '../../../errors';
+import { BackupError, toBackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -26,8 +26,12 @@ export class IntakePause {
    * Prepares to block publishing to a stream. Sends no request.
    *
    * @param original The stream's configuration on the server.
+   * @param isRequired Whether the operation must fail if the stream can still receive messages.
    */
-  constructor(readonly original: StreamConfig) {
+  constructor(
+    readonly original: StreamConfig,
+    private readonly isRequired = false,
+  ) {
     this.warnings = buildCopiedMessageWarnings(original);
   }
 
@@ -40,10 +44,17 @@ export class IntakePause {
    * Replaces the stream's subjects with the placeholder subject. If the server rejects the update, adds a warning
    * instead.
    *
-   * @throws BackupError if the server is unavailable or does not reply
+   * @throws BackupError if the server is unavailable or does not reply; `confirmationRequired` if the pause is required
+   * and the stream can still receive messages
    */
   async start(api: JetStreamApi): Promise<void> {
-    if (!acceptsPublishes(this.original)) return;
+    if (acceptsPublishes(this.original)) await this.swapSubjects(api);
+    if (!this.isRequired || this.warnings.length === 0) return;
+    const advice = 'To accept that, specify its name in the option "confirm".';
+    throw new BackupError('confirmationRequired', [...this.warnings, advice].join(' '), { option: 'confirm' });
+  }
+
+  private async swapSubjects(api: JetStreamApi): Promise<void> {
     this.state = 'unconfirmed';
     try {
       await api.updateStream(withoutServerMetadata(this.config));

@@ -33,6 +33,12 @@ export async function planIntakeWarnings(
   return [...copyWarnings, publisherWarning, ...(storesAdvisories(config) ? [advisoryWarning] : [])];
 }
 
+/** Returns whether replacing its subjects would stop a stream from receiving any message. Changes nothing. */
+export async function canStopIntake(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
+  if (buildCopiedMessageWarnings(config).length > 0) return false;
+  return !acceptsPublishes(config) || (await probeSubjectSwap(api, config)) === undefined;
+}
+
 /** Returns whether clients can publish to the stream. Mirrors have no subjects, and sealed streams reject messages. */
 export function acceptsPublishes({ subjects = [], sealed }: StreamConfig): boolean {
   return subjects.length > 0 && sealed !== true;

@@ -32,8 +32,8 @@ export interface OriginalStream {
   /** Creation time, as the server reports it. */
   created: string;
   config: StreamConfig;
-  /** Absolute path of the safety backup. */
-  savedIn: string;
+  /** Absolute path of the safety backup. Undefined if the stream had never held a message. */
+  savedIn?: string;
   /** The subject that temporarily replaces the stream's subjects. */
   pausedSubject: string;
 }
@@ -98,7 +98,7 @@ function mapPaths(record: OperationRecord, mapLocal: (path: string) => string): 
   const { original, replacement } = record;
   return {
     ...record,
-    ...(original && { original: { ...original, savedIn: map(original.savedIn) } }),
+    ...(original?.savedIn !== undefined && { original: { ...original, savedIn: map(original.savedIn) } }),
     ...(replacement && { replacement: { ...replacement, source: map(replacement.source) } }),
   };
 }
@@ -106,7 +106,8 @@ function mapPaths(record: OperationRecord, mapLocal: (path: string) => string): 
 function isOperationRecord(json: JsonObject): boolean {
   const { kind, stream, server, original, replacement } = json;
   const isOriginalValid =
-    hasStringFields(original, 'created', 'savedIn', 'pausedSubject') &&
+    hasStringFields(original, 'created', 'pausedSubject') &&
+    (typeof original['savedIn'] === 'string' || (kind === 'replace' && original['savedIn'] === undefined)) &&
     isObject(original['config']) &&
     isStringArray(original['config']['subjects'] ?? []);
   const isReplacementValid =

@@ -33,6 +33,7 @@ export function describeOperation(operation: UnfinishedOperation): string {
     : kind === 'replace'
       ? 'The stream may be missing or incomplete.'
       : 'The stream was deleted.';
-  const backup = original === undefined ? 'It has no safety backup.' : `Its safety backup is ${original.savedIn}.`;
+  const backup =
+    original?.savedIn === undefined ? 'It has no safety backup.' : `Its safety backup is ${original.savedIn}.`;
   return `${subject}, started at ${started}, did not finish. ${state} ${backup}`;
 }

@@ -13,7 +13,7 @@ import type { UnreachableStream } from './streamAvailability';
  */
 export function planRestoreOverMissingStream(
   planned: PlannedStream,
-  { assumeLost = [] }: Pick<RestoreRequest, 'assumeLost'>,
+  { existing, assumeLost = [] }: Pick<RestoreRequest, 'existing' | 'assumeLost'>,
   { listing, unreachable }: ListedAccount,
   server: TargetServer,
 ): PlannedStream {
@@ -22,7 +22,8 @@ export function planRestoreOverMissingStream(
   const reason = Object.entries(listing.keptOffline ?? {}).find(([stream]) => stream === name)?.[1];
   if (reason !== undefined) return reject(keptOfflineError(name, reason));
   const found = unreachable.get(name);
-  if (found === undefined) return reject(nameTakenError(name));
+  // A stream without a leader may hold messages.
+  if (found === undefined || existing === 'replace-empty') return reject(nameTakenError(name));
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
   if (found.kind !== 'peersOffline' && !assumeLost.includes(name)) return reject(notKnownLostError(name, found));
   const [placementWarning] = checkPlacement(upload.config, server);

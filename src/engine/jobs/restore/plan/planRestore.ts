@@ -1,6 +1,7 @@
 import { BackupError, toBackupError } from '../../../errors';
 import { withReadLock } from '../../../backupSet/manifest/readLocks';
 import type { SourceStream } from '../../../backupSet/read/source';
+import type { StreamInfo } from '../../../model';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { originStreamNamesOf, sortOriginsFirst } from '../../../config/names/origins';
 import { connectServer } from '../../../nats/connection/connect';
@@ -22,6 +23,8 @@ import { replicasByPlacement } from '../checks/checkPlacement';
 import { computeStoredBytes, addStoredBytes } from '../checks/storedBytes';
 import type { StoredBytes, TargetServer } from '../checks/targetServer';
 import { addDependentWarnings } from './dependents';
+import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
+import { describeSkippedEmptyStream, isUnusedStream } from '../../run/emptyStreams';
 import { buildInterestRetentionWarnings } from './interest';
 import { resolveNewNames } from './newNames';
 import { subtractStreamUsage, planReplacement, partitionReplacedStreams } from './replacement';
@@ -69,6 +72,9 @@ export function planRestore(request: RestoreRequest, signal: AbortSignal): Async
 const standaloneRestoreWarning =
   'Do not create or delete streams during the restore. Doing so can crash a standalone server.';
 
+const filledByRunWarning =
+  'The existing stream will copy messages from a stream that is restored before it, so it gets a safety backup.';
+
 type Emit = (event: PlanEvent) => void;
 
 async function createPlan(request: RestoreRequest, emit: Emit, signal: AbortSignal): Promise<RestorePlan> {
@@ -104,11 +110,13 @@ async function planWithWorkers(
   const connection = await connectServer(request.settings, { purpose: 'shared', signal });
   try {
     const api = await JetStreamApi.open(connection);
-    const toReplace = new Set(request.existing === 'replace' ? chosen.map(restoredNameOf) : []);
+    const isEmptyOnly = request.existing === 'replace-empty';
+    const toReplace = new Set(request.existing === 'replace' || isEmptyOnly ? chosen.map(restoredNameOf) : []);
     const origins = chosen.flatMap(({ config }) => (config === undefined ? [] : originStreamNamesOf(config)));
     const found = await readTarget(api, { restored: chosen.map(restoredNameOf), origins }, toReplace, signal);
     const { account, listing } = found;
     await api.detectLeaderVersions(listing.streams);
+    if (isEmptyOnly) for (const live of listing.streams) if (!isUnusedStream(live)) toReplace.delete(live.config.name);
     const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
     const listed = new Set(staying.map(({ config }) => config.name));
     const updates = request.existing === 'update' ? chosen.filter(({ name }) => listed.has(name)) : [];
@@ -148,14 +156,19 @@ async function planWithWorkers(
       request.askServer === false
         ? server.validations
         : await validateNewStreamsOnServer(api, preparedStreams, server, signal);
-    const checked = await planStreams(preparedStreams, request, { ...server, validations });
+    const kept = new Map(staying.map((live) => [live.config.name, live]));
+    const checked = await planStreams(preparedStreams, request, { ...server, validations }, kept);
     const streamsWithWarnings = await addDependentWarnings(api, checked, request.before ?? [], staying);
     const replaced = new Map(going.map((live) => [live.config.name, live]));
+    const run = [...(request.before ?? []), ...checked];
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);
       if (server.unresponsiveStreams.has(stream.name))
         return planRestoreOverMissingStream(stream, request, found, server);
-      return live === undefined ? stream : await planReplacement(api, stream, live, listing.streams, request);
+      if (live === undefined) return stream;
+      const isFilled = isEmptyOnly && isFilledByRun(live, run);
+      const annotated = isFilled ? { ...stream, warnings: [filledByRunWarning, ...stream.warnings] } : stream;
+      return await planReplacement(api, annotated, live, listing.streams, request, isEmptyOnly && !isFilled);
     });
     const streams = (await planServerOwnedObjects(api, planned, request.before ?? [], found)).map((stream) => ({
       ...stream,
@@ -221,6 +234,7 @@ async function planStreams(
   preparedStreams: readonly PreparedStream[],
   request: RestoreRequest,
   server: TargetServer,
+  kept: ReadonlyMap<string, StreamInfo>,
 ): Promise<PlannedStream[]> {
   let { plannedBytes: bytes } = server;
   const ordered = sortOriginsFirst(preparedStreams, (each) =>
@@ -233,7 +247,7 @@ async function planStreams(
     const planned =
       'error' in each
         ? { ...each, ...createRejectedStream(each.name, each.error) }
-        : await planStream(each, request, { ...server, plannedBytes: bytes });
+        : await planStream(each, request, { ...server, plannedBytes: bytes }, kept.get(each.name));
     streams.push(planned);
     if (planned.action !== 'restore' || planned.upload === undefined) continue;
     server.streams.set(planned.upload.config);
@@ -242,10 +256,12 @@ async function planStreams(
   return streams;
 }
 
+/** @param live The existing stream of the same name, if it responds and is not replaced. */
 async function planStream(
   { warnings, ...stream }: PreparedUpload,
   request: RestoreRequest,
   server: TargetServer,
+  live: StreamInfo | undefined,
 ): Promise<PlannedStream> {
   const { name, upload } = stream;
   const { summary, source, config } = upload;
@@ -253,8 +269,12 @@ async function planStream(
   const isRestoredBefore = uploadsOf(request.before ?? []).some((each) => each.config.name === name);
   const exists = isRestoredBefore || (server.present.has(name) && !server.unresponsiveStreams.has(name));
   const base = { ...stream, exists, trimmed: false, expected: statisticsOfArchive(summary, missingConsumers.length) };
-  if (exists && request.existing === 'skip') return { ...base, action: 'skip', warnings };
+  if (exists && request.existing === 'skip') {
+    const skipWarning = live && describeSkippedEmptyStream(live, summary.messages);
+    return { ...base, action: 'skip', warnings, ...(skipWarning !== undefined && { skipWarning }) };
+  }
   try {
+    if (live !== undefined && request.existing === 'replace-empty') throw streamNotEmptyError(live);
     if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
     const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
     const check = await checkAgainstServer(toRestore, server);

@@ -6,6 +6,7 @@ import { planIntakeWarnings } from '../../delete/intake/intakeWarnings';
 import { checkClusterSize } from '../checks/checkClusterSize';
 import { describeStreamPlacement } from '../checks/checkPlacement';
 import { describeConsumerChanges } from './consumerChanges';
+import { planEmptyReplacement } from './emptyReplacement';
 import { describeMessagesLost, findNewerMessages } from './messagesLost';
 import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
 
@@ -48,6 +49,7 @@ export function subtractStreamUsage(account: AccountInfo, streams: readonly Stre
  * Converts a planned restore into a replacement of `live`, with warnings about the consequences.
  *
  * @param listed All listed streams of the account.
+ * @param isEmpty Whether `live` has never held a message, and is to be deleted without a safety backup.
  */
 export async function planReplacement(
   api: JetStreamApi,
@@ -55,6 +57,7 @@ export async function planReplacement(
   live: StreamInfo,
   listed: readonly StreamInfo[],
   { askServer, safetyFolder, isRollback }: Pick<RestoreRequest, 'askServer' | 'safetyFolder' | 'isRollback'>,
+  isEmpty: boolean,
 ): Promise<PlannedStream> {
   const { upload } = planned;
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
@@ -66,23 +69,30 @@ export async function planReplacement(
   const isPlacementVerified = !api.clustered || fitsExistingPlacement(live, upload.config);
   const clusterSizeError = isPlacementVerified ? undefined : checkClusterSize(upload.config, api, listed);
   if (clusterSizeError !== undefined) return rejectPlannedStream(planned, clusterSizeError);
-  const newerMessages = await findNewerMessages(api, live, upload);
   const consumers = await api.readConsumerListing(live.config.name);
   const publisherWarnings = isInternal ? [] : await planIntakeWarnings(api, live.config);
+  const replacement: PlannedStream = {
+    ...planned,
+    action: 'replace',
+    exists: true,
+    ...(isPlacementVerified ? {} : { needsPlacementProbe: true }),
+  };
+  if (isEmpty) {
+    const empty = await planEmptyReplacement(api, live, consumers, upload);
+    return { ...replacement, ...empty, warnings: [...empty.warnings, ...publisherWarnings, ...planned.warnings] };
+  }
+  const newerMessages = await findNewerMessages(api, live, upload);
   const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
   const { state } = live;
   const lostMessages = Math.min(state.messages, newerMessages.count + (planned.filtered?.dropped ?? 0));
   const deletionWarnings = isRollback === true ? [] : [describeMessagesLost(live, newerMessages)];
   return {
-    ...planned,
-    action: 'replace',
-    exists: true,
+    ...replacement,
     replaces: {
       state,
       lostMessages: newerMessages.hasReusedSequences && newerMessages.count === 0 ? state.messages : lostMessages,
       changedConsumers: consumerChanges.count,
     },
-    ...(isPlacementVerified ? {} : { needsPlacementProbe: true }),
     warnings: [...deletionWarnings, ...consumerChanges.warnings, ...publisherWarnings, ...planned.warnings],
   };
 }

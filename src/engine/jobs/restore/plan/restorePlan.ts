@@ -4,12 +4,14 @@ import type { SourceStream } from '../../../backupSet/read/source';
 import { BackupError, toPlainError, type PlainError } from '../../../errors';
 import type {
   ArchiveSummary,
+  ConsumerConfig,
   ConnectionSettings,
   JsonObject,
   MessageFilter,
   StreamConfig,
   StreamState,
 } from '../../../model';
+import type { StreamFingerprint } from '../../delete/intake/streamFingerprint';
 import type { RunEvent } from '../../../progress';
 import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
@@ -32,9 +34,10 @@ export interface RestoreRequest {
   before?: readonly PlannedStream[];
   /**
    * How to handle an existing stream. `update` applies the backup's configuration and sends no messages. `replace`
-   * backs up the stream, deletes it and restores the backup; use `restore` to run such a plan.
+   * backs up the stream, deletes it and restores the backup; use `restore` to run such a plan. `replace-empty`
+   * replaces only a stream that has never held a message, without a safety backup, and rejects any other.
    */
-  existing: 'fail' | 'skip' | 'update' | 'replace';
+  existing: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty';
   overrides: RestoreOverrides;
   /** New name of the only restored stream, or new names keyed by the names in the backup. */
   renameTo?: string | Record<string, string>;
@@ -102,6 +105,10 @@ export interface PlannedStream {
   needsPlacementProbe?: true;
   /** The existing stream, and the effect of replacing it. Present if `action` is `replace` and the stream responds. */
   replaces?: ReplacementEffect;
+  /** Present if the existing stream has never held a message, and is replaced without a safety backup. */
+  emptyOriginal?: EmptyOriginal;
+  /** Warning that a skipped stream is empty although its backup has messages. */
+  skipWarning?: string;
   /** Exact numbers of the backup's messages that the request's filter keeps and drops. Absent without a filter. */
   filtered?: { kept: number; dropped: number };
   /**
@@ -132,6 +139,21 @@ export interface ReplacementEffect {
   lostMessages: number;
   /** Number of existing consumers that are moved or deleted. */
   changedConsumers: number;
+}
+
+/** An existing stream that had never held a message when the plan was created. */
+export interface EmptyOriginal {
+  /** The state that the stream must still have when it is deleted. */
+  fingerprint: StreamFingerprint;
+  /** The durable consumers, which a rollback creates again. */
+  consumers: ConsumerConfig[];
+  /** Whether the stream cannot be stopped from receiving messages, so that the user must confirm its name. */
+  needsConfirmation: boolean;
+}
+
+/** Returns whether a stream is replaced only if the user confirms its name. */
+export function needsConfirmation({ action, emptyOriginal }: PlannedStream): boolean {
+  return action === 'replace' && (emptyOriginal?.needsConfirmation ?? true);
 }
 
 /** A source stream with the archive, configuration and state that a restore requires. */
@@ -250,6 +272,7 @@ export function createNotRestoredResult(planned: PlannedStream): StreamRestoreRe
     differences: [],
     explained: [],
     leftBehind: 'nothing',
+    ...(planned.skipWarning !== undefined && { warnings: [planned.skipWarning] }),
     ...(planned.error === undefined ? {} : { error: planned.error }),
   };
 }

@@ -19,6 +19,7 @@ import {
   type RestoreRequest,
 } from '../plan/restorePlan';
 import { isSmallUpload } from './restoreScheduler';
+import { stopCreatorAdvice } from '../../run/emptyStreams';
 import type { RunMeter } from '../../run/runMeter';
 import type { ServerLockHandle } from '../../run/serverLock';
 import type { RestoreTaskResult, RestoreTaskSuccess } from '../../../transfer/threads/transferTasks';
@@ -84,7 +85,7 @@ export class StreamRestorer {
     const confirmed = this.request.cleanUp.includes(name);
     const abortSignal = confirmed ? this.cleanupSignal : this.querySignal;
     const leftBehind = await cleanUpFailedRestore(this.api, upload, possibleLeftover, confirmed, abortSignal);
-    const error = this.signal.aborted ? canceledError(name) : uploadResult.error;
+    const error = this.signal.aborted ? canceledError(name) : explainTakenName(name, uploadResult.error);
     // Error messages from the server do not end with a period.
     const reason = /[.!?]$/.test(error.message) ? error.message : `${error.message}.`;
     this.emit({ kind: 'message', level: 'error', text: `${reason} ${describeLeftBehind(name, leftBehind)}` });
@@ -276,6 +277,13 @@ function createDelayedSignal(signal: AbortSignal, milliseconds: number): AbortSi
   const delayedController = new AbortController();
   onAbort(signal, () => void setTimeout(() => delayedController.abort(), milliseconds).unref());
   return delayedController.signal;
+}
+
+/** Adds the cause and the remedy if the stream's name, which was free or freed for this restore, is in use. */
+function explainTakenName(stream: string, error: PlainError): PlainError {
+  if (error.code !== 'streamExists') return error;
+  const message = `Stream ${stream} already exists, because another client created it after the restore was planned. ${stopCreatorAdvice}`;
+  return { ...error, message };
 }
 
 function canceledError(stream: string): PlainError {

@@ -105,6 +105,7 @@ function describeAllRow(review: RestoreReview): RowView {
   const offered = new Set(review.rows.flatMap((row) => listActions(row, review.target.streams)));
   const labels: [RowAction, string][] = [
     ['restore', t('Restore missing streams')],
+    ['replaceEmpty', t('Replace empty streams')],
     ['replace', t('Replace existing streams')],
     ['update', t('Update configurations only')],
     ['skip', t('Skip all streams')],

@@ -1,4 +1,4 @@
-import type { PlannedStream } from '../../../../engine';
+import { describeSkippedEmptyStream, type PlannedStream } from '../../../../engine';
 import { formatBytes, groupDigits } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import type { Cell, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
@@ -44,6 +44,7 @@ export function labelOf(action: RowAction, isLost = false): string {
     restore: t('Restore'),
     rename: t('Restore under a new name'),
     replace: isLost ? t('Replace without a backup') : t('Replace'),
+    replaceEmpty: t('Replace empty stream'),
     update: t('Update configuration only'),
     skip: t('Skip'),
   };
@@ -67,8 +68,16 @@ export function listNotes(review: RestoreReview, choice: RowChoice): RawNote[] {
   return [
     ...failures.map((text) => ({ severity: 'error' as const, text })),
     ...(information === undefined ? [] : [{ severity: 'info' as const, text: information }]),
-    ...warnings.map((text) => ({ severity: 'warning' as const, text })),
+    ...[...warnings, ...describeSkip(review, choice)].map((text) => ({ severity: 'warning' as const, text })),
   ];
+}
+
+function describeSkip({ target }: RestoreReview, { row, action, name }: RowChoice): string[] {
+  const { config, state } = target.streams.get(name) ?? {};
+  const { messages } = row.backedUp?.manifestEntry ?? row.backedUp?.state ?? {};
+  if (action !== 'skip' || config === undefined || state === undefined || typeof messages !== 'number') return [];
+  const warning = describeSkippedEmptyStream({ config, state }, messages);
+  return warning === undefined ? [] : [warning];
 }
 
 function describeAction({ target }: RestoreReview, { row, action, name }: RowChoice): string | undefined {

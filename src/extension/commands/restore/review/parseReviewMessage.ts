@@ -2,7 +2,7 @@ import { isObject } from '../../../../engine/helpers';
 import type { FieldName, LinkName, ReviewMessage, RowAction, RowId } from '../../../../webview/protocol/restoreReview';
 import { isInteger, parseListMessage } from '../../../ui/listView';
 
-const actions: readonly RowAction[] = ['restore', 'rename', 'replace', 'update', 'skip'];
+const actions: readonly RowAction[] = ['restore', 'rename', 'replace', 'replaceEmpty', 'update', 'skip'];
 const links: readonly LinkName[] = ['compare', 'showConfiguration', 'resolveOperation'];
 
 /** The fields that can have the same value for all streams. */

@@ -59,7 +59,7 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
     const defaultInactive = isFixed ? false : 'copiesInSameAccount';
     const options: StreamRequest['options'] = {
       source: row.from.source,
-      existing: action === 'replace' ? 'replace' : 'fail',
+      existing: action === 'replace' ? 'replace' : action === 'replaceEmpty' ? 'replace-empty' : 'fail',
       overrides,
       inactive: row.typed.outputs === undefined ? defaultInactive : row.typed.outputs === 'inactive',
       // A promoted mirror already has the subjects of the bucket whose name it gets.

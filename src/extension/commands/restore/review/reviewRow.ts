@@ -1,4 +1,11 @@
-import type { JsonObject, PlannedStream, SourceStream, StreamConfig, StreamState } from '../../../../engine';
+import {
+  isUnusedStream,
+  type JsonObject,
+  type PlannedStream,
+  type SourceStream,
+  type StreamConfig,
+  type StreamState,
+} from '../../../../engine';
 import { bucketOf, bucketSubjectsOf } from '../../../../engine/helpers';
 import type { FieldName, RowAction } from '../../../../webview/protocol/restoreReview';
 
@@ -59,7 +66,11 @@ export function listActions(row: ReviewRow, existing: ExistingStreams): [RowActi
   const found = existing.get(targetOf(row));
   if (row.preset.as !== undefined) return [found === undefined ? 'restore' : 'replace'];
   if (found === undefined) return ['restore', 'skip'];
-  return found.isLost ? ['skip', 'rename', 'replace'] : ['skip', 'rename', 'replace', 'update'];
+  if (found.isLost) return ['skip', 'rename', 'replace'];
+  const { config, state } = found;
+  return config !== undefined && state !== undefined && isUnusedStream({ config, state })
+    ? ['skip', 'replaceEmpty', 'rename', 'replace', 'update']
+    : ['skip', 'rename', 'replace', 'update'];
 }
 
 /** Returns the chosen action, or the default if the stream was created or deleted since the user chose. */

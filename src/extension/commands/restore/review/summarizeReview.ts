@@ -12,7 +12,8 @@ import { isUpload } from './reviewRow';
 export function summarizeReview(review: RestoreReview): Pick<ReviewView, 'status' | 'button'> {
   const actions = new Set(review.choices.map(({ action }) => action));
   const isDestructive = review.choices.some(
-    ({ action, row }) => action === 'replace' && review.planOf(row)?.planned?.action !== 'refused',
+    ({ action, row }) =>
+      (action === 'replace' || action === 'replaceEmpty') && review.planOf(row)?.planned?.action !== 'refused',
   );
   const isUpdateOnly = actions.has('update') && ![...actions].some(isUpload);
   const label = isDestructive ? t('Delete and Replace') : isUpdateOnly ? t('Preview Changes') : t('Restore');
@@ -61,7 +62,11 @@ function describePlan(review: RestoreReview): string {
       (names) => t('This deletes {0} on the server. No backup will be taken.', names),
     ),
     about(
-      replaced.filter(({ unanswered }) => !unanswered),
+      replaced.filter(({ emptyOriginal }) => emptyOriginal !== undefined),
+      (names) => t('This deletes {0} on the server, without a safety backup and only if still empty.', names),
+    ),
+    about(
+      replaced.filter(({ unanswered, emptyOriginal }) => !unanswered && emptyOriginal === undefined),
       (names) => t('This deletes {0} on the server, after a safety backup.', names),
     ),
     lost === 0 ? [] : t('Up to {0} will be lost.', countOf(lost, 'message')),

@@ -1,8 +1,8 @@
-import { canonicalStreamConfig } from '../../config/text/canonicalJson';
-import type { StreamInfo } from '../../model';
-import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { stringifyJson } from '../../util/json/losslessJson';
-import { hasOnlyOwnAdvisories } from './intake/ownAdvisories';
+import { canonicalStreamConfig } from '../../../config/text/canonicalJson';
+import type { ConsumerListing, StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { stringifyJson } from '../../../util/json/losslessJson';
+import { hasOnlyOwnAdvisories } from './ownAdvisories';
 
 /** The parts of a stream that must not change between its safety backup and its deletion. */
 export interface StreamFingerprint {
@@ -17,10 +17,13 @@ export interface StreamFingerprint {
  * @throws BackupError `streamNotFound`, or the error of a request
  */
 export async function readFingerprint(api: JetStreamApi, stream: string): Promise<StreamFingerprint> {
-  const { consumers, missing } = await api.readConsumerListing(stream);
-  const durable = consumers.flatMap(({ config }) => (config.durable_name === undefined ? [] : stringifyJson(config)));
+  const listing = await api.readConsumerListing(stream);
   // Read last, so that a message that arrives while the consumers are listed is noticed.
-  const info = await api.streamInfo(stream);
+  return toFingerprint(await api.streamInfo(stream), listing);
+}
+
+export function toFingerprint(info: StreamInfo, { consumers, missing }: ConsumerListing): StreamFingerprint {
+  const durable = consumers.flatMap(({ config }) => (config.durable_name === undefined ? [] : stringifyJson(config)));
   return { info, consumers: [...durable.sort(), ...missing].join('\n') };
 }
 
