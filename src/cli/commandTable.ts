@@ -31,6 +31,7 @@ export const commandTable = {
       'no-consumers',
       'incremental',
       'memory-streams',
+      'expect-resets',
       'parallel',
       'window-size',
       'check',
@@ -53,6 +54,7 @@ export const commandTable = {
     flags: [
       ...selection,
       ...([
+        'before',
         'existing',
         'rename-to',
         'until',
@@ -68,6 +70,7 @@ export const commandTable = {
       'restore --context new-cluster --name prod --directory /mnt/backups --yes',
       'restore --context prod --directory s3://acme-backups/nats --identity key.txt',
       'restore --context prod --existing replace-empty --yes',
+      'restore --context prod --before 2026-03-01T02:30:00Z --existing replace-empty',
       'restore --context prod --stream ORDERS --existing replace --confirm ORDERS',
       'restore --context prod --stream ORDERS --until 2026-03-01T10:00:00Z --existing replace',
       'restore /mnt/backups/prod/2026-03-01T02-30-00Z --context staging --replicas 1 --dry-run',
@@ -115,7 +118,16 @@ export const commandTable = {
     summary: 'Delete the backup sets that a retention rule does not need',
     description:
       "Applies the rule to each stream, and deletes the sets that no stream needs. A stream's last good backup is always kept.",
-    flags: ['keep-last', 'keep-daily', 'keep-weekly', 'keep-monthly', 'rehash', 'safety-directory', ...approval],
+    flags: [
+      'keep-last',
+      'keep-daily',
+      'keep-weekly',
+      'keep-monthly',
+      'keep-deleted',
+      'rehash',
+      'safety-directory',
+      ...approval,
+    ],
     examples: [
       'prune --name prod --keep-last 3 --dry-run',
       'prune --directory /mnt/backups --name prod --keep-daily 7 --keep-weekly 4 --keep-monthly 12 --yes',

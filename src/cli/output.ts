@@ -8,6 +8,8 @@ export type Outcome = RunReport &
   ({ result: object } | { error: PlainError }) & {
     /** True if the command has written its result to standard output, to which nothing may be added. */
     isPrinted?: true;
+    /** Lines that follow the summary of an error, such as the commands to run instead. */
+    nextSteps?: string[];
   };
 
 type LogLevel = 'info' | 'warning' | 'error';
@@ -42,7 +44,7 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
   if ('error' in outcome) {
     const { code } = outcome.error;
     const codeNote = code === 'invalidOption' || code === 'cancelled' ? '' : ` [${code}]`;
-    printLines(process.stderr, [...outcome.details, outcome.summary + codeNote]);
+    printLines(process.stderr, [...outcome.details, outcome.summary + codeNote, ...(outcome.nextSteps ?? [])]);
     return;
   }
   // On a terminal, the log and the result appear together.

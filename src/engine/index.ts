@@ -46,7 +46,11 @@ export { CatalogReader, readCatalog } from './catalog/catalogReader';
 export { readLocation } from './catalog/readLocation';
 export { applyLiveState, findOpenResets, latestBackupOf } from './catalog/liveState';
 export type { RetentionRule } from './catalog/retentionSlots';
-export { selectDefaultRestorePoints } from './catalog/selectDefaultRestorePoints';
+export {
+  AmbiguousRestoreError,
+  selectDefaultRestorePoints,
+  type RestoreAlternative,
+} from './catalog/selectDefaultRestorePoints';
 export type { Gap } from './catalog/gapLog';
 export { assessSet, type SetHealth } from './catalog/setHealth';
 export { readSetDrills, type SetDrills } from './catalog/readSetDrills';

@@ -29,6 +29,7 @@ export async function runBackup(invocation: Invocation, signal: AbortSignal): Pr
     context: await resolveBackupName(invocation),
     backupFolder: directory,
     ...{ streams, exclude, data, consumers, parallel, incremental, memoryStreams, resolveSettings, workerFile },
+    expectResets: flags['expect-resets'],
     checkMessages: flags.check === true,
     keepPartial: true,
     toolVersion: readVersion(),

@@ -1,4 +1,5 @@
-import type { RecoveryReport, RunbookCommand } from '../../engine';
+import { basename } from 'node:path';
+import type { RecoveryReport, RestoreAlternative, RunbookCommand } from '../../engine';
 import { groupBy } from '../../engine/helpers';
 import { storageFlags } from '../flags';
 import type { Invocation } from '../readArguments';
@@ -19,11 +20,8 @@ export function formatCommandLines(
   { invocation, context, report }: Assessment,
 ): string[] {
   if (elsewhere) return [];
-  const { name, directory } = invocation.flags;
-  const connection = context === undefined ? '<CONNECTION OPTIONS>' : `--context ${quote(context)}`;
-  const location = [...(name ? ['--name', name] : []), ...(directory ? ['--directory', invocation.directory] : [])];
-  location.push(...formatStorageFlags(invocation));
-  const tool = (...words: string[]) => `jetstream-backup ${[...words, ...location].map(quote).join(' ')} ${connection}`;
+  const connection = formatConnection(context);
+  const tool = (...words: string[]) => formatToolCommand(words, invocation, context);
   const flagEach = (flag: string, each: RunbookCommand['targets']) => each.flatMap(({ stream = '' }) => [flag, stream]);
   const first = targets.slice(0, maxLines);
   switch (id) {
@@ -46,6 +44,48 @@ export function formatCommandLines(
     default:
       return [];
   }
+}
+
+/** Returns a sentence and a command line for another way to restore from the location of an invocation. */
+export function describeAlternative(invocation: Invocation, alternative: RestoreAlternative): string[] {
+  const goal =
+    'source' in alternative
+      ? `stream ${alternative.stream} from ${basename(alternative.source)} instead`
+      : 'before' in alternative
+        ? 'the state from before the latest loss'
+        : 'only the other streams';
+  return [`To restore ${goal}, run:`, `  ${formatRestoreCommand(invocation, alternative)}`];
+}
+
+function formatRestoreCommand(invocation: Invocation, alternative: RestoreAlternative): string {
+  const { flags, streams = [], exclude = [] } = invocation;
+  const context = flags.server === undefined ? flags.context : undefined;
+  if ('source' in alternative) {
+    const { source, stream } = alternative;
+    return formatToolCommand(['restore', source, '--stream', stream, '--existing', 'replace'], invocation, context);
+  }
+  const excluded = 'exclude' in alternative ? [...exclude, ...alternative.exclude] : exclude;
+  const words = [
+    'restore',
+    ...('before' in alternative ? ['--before', alternative.before] : []),
+    ...streams.flatMap((each) => ['--stream', each]),
+    ...excluded.flatMap((each) => ['--exclude', each]),
+    '--existing',
+    flags.existing ?? 'replace-empty',
+  ];
+  return formatToolCommand(words, invocation, context);
+}
+
+function formatToolCommand(words: readonly string[], invocation: Invocation, context: string | undefined): string {
+  const { name, directory } = invocation.flags;
+  const location = [...(name ? ['--name', name] : []), ...(directory ? ['--directory', invocation.directory] : [])];
+  const quoted = [...words, ...location, ...formatStorageFlags(invocation)].map(quote);
+  return `jetstream-backup ${quoted.join(' ')} ${formatConnection(context)}`;
+}
+
+/** Never repeats the connection flags, which can contain secrets. */
+function formatConnection(context: string | undefined): string {
+  return context === undefined ? '<CONNECTION OPTIONS>' : `--context ${quote(context)}`;
 }
 
 /** Returns the object storage flags that were specified, which the suggested commands need too. */

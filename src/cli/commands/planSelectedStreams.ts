@@ -9,11 +9,18 @@ import {
   selectDefaultRestorePoints,
   type RestoreRequest,
 } from '../../engine';
-import { hasPatternsOrExclusions, isStreamPattern, isStreamSelected, selectStreams } from '../../engine/helpers';
+import {
+  hasPatternsOrExclusions,
+  isStreamPattern,
+  isStreamSelected,
+  parseMessagePosition,
+  selectStreams,
+} from '../../engine/helpers';
 import { createEventLogger } from '../output';
 import type { Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 import { usageError } from '../usageError';
+import { describeAlternative } from './formatCommandLines';
 import type { AnnotatedPlan, TargetRequest } from './runRestorePlan';
 
 /**
@@ -27,6 +34,7 @@ export async function planSelectedStreams(
   signal: AbortSignal,
 ): Promise<AnnotatedPlan> {
   const { source, directory } = invocation;
+  const before = readBeforeTime(invocation);
   if (source !== undefined) return await planFromSource(invocation, { ...request, source }, signal);
   const name = await resolveBackupName(invocation);
   const backups = await readLocation(directory, name, { signal });
@@ -37,7 +45,11 @@ export async function planSelectedStreams(
       `${directory} has no backups of ${name}. ${advice}${await describeBackupNames(directory)}`,
     );
   }
-  const { points, notes, gaps, unavailable } = await selectDefaultRestorePoints(backups, invocation);
+  const { points, notes, omissions, alternatives, gaps, unavailable } = selectDefaultRestorePoints(backups, {
+    streams: invocation.streams,
+    exclude: invocation.exclude,
+    before,
+  });
   if (points.size === 0) {
     const errors = [...unavailable.values()];
     const reasons =
@@ -53,16 +65,25 @@ export async function planSelectedStreams(
     createEventLogger(invocation),
   );
   const rejected = [...unavailable].map(([stream, error]) => createRejectedStream(stream, error));
-  const replacesStream = plan.streams.some(({ action }) => action === 'replace');
-  const otherHistoryNote = `If the backups named ${name} are of this server, their next one reports the replacement as a reset. Accept it with status --accept-reset.`;
+  const commands = alternatives.flatMap((alternative) => describeAlternative(invocation, alternative));
   return {
     plan: { ...plan, streams: [...plan.streams, ...rejected] },
-    notes: replacesStream && name !== plan.context ? [...notes, otherHistoryNote] : notes,
+    notes: [...notes, ...(omissions.length === 0 ? commands : [])],
     gaps: [
+      ...(omissions.length === 0 ? [] : [...omissions, ...commands]),
       ...gaps,
       ...describeUnmatchedPatterns(invocation, [...backups.catalog.histories.keys(), ...unavailable.keys()]),
     ],
   };
+}
+
+/** Returns the value of `--before` in milliseconds since 1970. */
+function readBeforeTime({ flags: { before }, source }: Invocation): number | undefined {
+  if (before === undefined) return undefined;
+  if (source !== undefined) throw usageError('--before selects the backups, so it cannot be combined with a source.');
+  const position = parseMessagePosition(before.trim());
+  if (position !== undefined && 'time' in position) return Date.parse(position.time);
+  throw usageError('--before must be a time such as 2026-03-01T10:00:00Z or "2026-03-01 10:00" (local time).');
 }
 
 async function planFromSource(

@@ -18,15 +18,17 @@ import { findSafetyLocation } from '../locations';
 import { createEventLogger, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
-import { readInteger, usageError } from '../usageError';
+import { readDuration, readInteger, usageError } from '../usageError';
 import { noBackupsError } from './list';
+
+const dayMs = 24 * 60 * 60 * 1000;
 
 const ruleFlags = {
   keepLast: 'keep-last',
   daily: 'keep-daily',
   weekly: 'keep-weekly',
   monthly: 'keep-monthly',
-} as const satisfies Record<keyof RetentionRule, string>;
+} as const satisfies Partial<Record<keyof RetentionRule, string>>;
 
 export async function runPrune(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   const { directory, flags } = invocation;
@@ -64,6 +66,8 @@ function readRetentionRule({ flags }: Invocation): RetentionRule {
     const text = flags[flag];
     return text === undefined ? [] : [[field, readInteger(flag, text, 1, 9999)] as const];
   });
-  if (entries.length > 0) return Object.fromEntries(entries);
+  const age = flags['keep-deleted'];
+  const deleted = age === undefined ? {} : { keepDeletedDays: readDuration('keep-deleted', age) / dayMs };
+  if (entries.length > 0) return { ...Object.fromEntries(entries), ...deleted };
   throw usageError('Specify what to keep with --keep-last, --keep-daily, --keep-weekly or --keep-monthly.');
 }

@@ -20,6 +20,7 @@ import { usageError } from '../usageError';
 
 /** Flags of a restore that have no effect on a resolution, which repeats the recorded operation. */
 const restoreOnlyFlags = [
+  'before',
   'existing',
   'rename-to',
   'until',

@@ -1,4 +1,11 @@
-import { identifySource, parseMessageFilter, type RestoreRequest } from '../../engine';
+import {
+  AmbiguousRestoreError,
+  identifySource,
+  parseMessageFilter,
+  reportError,
+  toPlainError,
+  type RestoreRequest,
+} from '../../engine';
 import { workerFile } from '../installation';
 import { findBackupLocation, findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
@@ -6,6 +13,7 @@ import type { Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
 import { usageError } from '../usageError';
+import { describeAlternative } from './formatCommandLines';
 import { planSelectedStreams } from './planSelectedStreams';
 import { runResolve } from './resolve';
 import { restoreFromMirror } from './restoreFromMirror';
@@ -32,7 +40,13 @@ export async function runRestore(invocation: Invocation, signal: AbortSignal): P
   };
   if (flags['from-mirror'] !== undefined)
     return await restoreFromMirror(invocation, flags['from-mirror'], request, signal);
-  return await runRestorePlan(invocation, request, await planSelectedStreams(invocation, request, signal), signal);
+  try {
+    return await runRestorePlan(invocation, request, await planSelectedStreams(invocation, request, signal), signal);
+  } catch (error) {
+    if (!(error instanceof AmbiguousRestoreError)) throw error;
+    const nextSteps = error.alternatives.flatMap((alternative) => describeAlternative(invocation, alternative));
+    return { ...reportError(error), error: toPlainError(error), nextSteps };
+  }
 }
 
 function readExistingMode({ flags: { existing = 'fail' } }: Invocation): RestoreRequest['existing'] {

@@ -25,8 +25,10 @@ export async function restoreFromMirror(
   signal: AbortSignal,
 ): Promise<Outcome> {
   const { flags, source } = invocation;
-  if (source !== undefined || ['stream', 'exclude', 'existing', 'rename-to'].some((flag) => flag in flags)) {
-    throw usageError('--from-mirror cannot be combined with a source, --stream, --exclude, --existing or --rename-to.');
+  if (source !== undefined || ['stream', 'exclude', 'before', 'existing', 'rename-to'].some((flag) => flag in flags)) {
+    throw usageError(
+      '--from-mirror cannot be combined with a source, --stream, --exclude, --before, --existing or --rename-to.',
+    );
   }
   const { settings, safetyFolder, parallel, workerFile, overrides } = target;
   const log = createEventLogger(invocation);

@@ -3,7 +3,8 @@ import type { MessageRange } from '../results/recoveryResults';
 import { groupBy } from '../util/groupBy';
 import type { Catalog } from './catalog';
 import { appendToHistory } from './historyLog';
-import type { Reset } from './streamHistory';
+import type { ResetAcceptance } from './judgement/records';
+import type { Reset } from './judgement/streamHistory';
 import { encodeSample } from './streamSample';
 
 /**
@@ -39,13 +40,21 @@ export async function acceptResets(
  * backup location is pruned separately.
  */
 export async function recordAcceptances(context: string, resets: readonly Reset[]): Promise<void> {
-  const entries = resets.flatMap(({ lost }) => {
-    const [first, last] = [lost[0], lost.at(-1)];
-    if (first === undefined || last === undefined) return [];
-    const acceptance = { stream: first.stream, from: first.time, through: last.time };
-    return [...new Set(lost.map(({ set }) => dirname(set.directory)))].map((folder) => ({ folder, acceptance }));
+  const entries = resets.flatMap((reset) => {
+    const folders = new Set(reset.lost.map(({ set }) => dirname(set.directory)));
+    return [...folders].map((folder) => ({ folder, acceptance: toAcceptance(reset) }));
   });
   for (const [folder, group] of groupBy(entries, (each) => each.folder)) {
     await appendToHistory(folder, context, { acceptances: group.map(({ acceptance }) => acceptance) });
   }
+}
+
+/** Returns the record that accepts a reset. Release fe4dc63 reads it too, and ignores `seenAt`. */
+export function toAcceptance({ stream, lost, lastSeen, seenAt }: Reset): ResetAcceptance {
+  return {
+    stream,
+    from: Math.min(lost[0]?.time ?? lastSeen, lastSeen),
+    through: lost.at(-1)?.time ?? lastSeen,
+    seenAt,
+  };
 }

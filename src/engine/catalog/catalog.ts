@@ -1,11 +1,17 @@
 import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
-import { groupBy } from '../util/groupBy';
-import { mapYielding, EventLoopYielder } from '../util/eventLoopYielder';
-import { isStreamSelected } from '../util/streamSelection';
+import { mapYielding } from '../util/eventLoopYielder';
 import { Chains } from './chains';
 import { mergeHistoryLogs, type HistoryLog } from './historyLog';
-import { messageRangeOf, toVerifiedBackup, type CatalogSet, type RestorePoint } from './restorePoint';
-import { buildHistory, type StreamHistory } from './streamHistory';
+import {
+  isDataRestorePoint,
+  messageRangeOf,
+  toVerifiedBackup,
+  type CatalogSet,
+  type RestorePoint,
+} from './restorePoint';
+import { Evidence, wouldContainStream } from './judgement/evidence';
+import { buildHistory, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
+import { StreamReplay, type Step } from './judgement/streamReplay';
 
 /** Tolerance for timestamps in the future, because machines that share a backup location have different clocks. */
 const clockSkewMs = 60_000;
@@ -36,12 +42,10 @@ export class Catalog {
   /** The sets that are neither safety backups nor dated in the future, newest first. */
   readonly regularSets: readonly CatalogSet[];
 
-  /** Time at which a backup last found none of its streams, in milliseconds since 1970, by stream name. */
-  private readonly absences = new Map<string, number>();
-
   private constructor(
     readonly input: CatalogInput,
     readonly chains: Chains,
+    readonly evidence: Evidence,
   ) {
     this.regularSets = input.sets
       .filter((set) => set.safety === undefined && !this.isFuture(set))
@@ -49,28 +53,11 @@ export class Catalog {
   }
 
   static async build(input: CatalogInput): Promise<Catalog> {
-    const catalog = new Catalog(input, await Chains.build(input.sets));
     const { sets, log, now } = input;
-    const yielder = new EventLoopYielder();
-    const points = new Map<string, RestorePoint[]>();
-    for (const set of sets.filter((each) => !catalog.isFuture(each))) {
-      await yielder.yieldIfDue();
-      groupBy(set.points, ({ stream }) => stream, points);
-    }
-    const pastObservations = log.observations.filter(({ time }) => time <= now + clockSkewMs);
-    const observations = groupBy(pastObservations, ({ stream }) => stream);
-    for (const { stream, time, sample, isConfirmed } of pastObservations) {
-      if (sample === undefined && !isConfirmed)
-        catalog.absences.set(stream, Math.max(time, catalog.absences.get(stream) ?? 0));
-    }
-    const acceptances = groupBy(log.acceptances, ({ stream }) => stream);
-    await mapYielding(points, ([stream, streamPoints]) => {
-      const events = { observations: observations.get(stream) ?? [], acceptances: acceptances.get(stream) ?? [] };
-      catalog.histories.set(
-        stream,
-        buildHistory(stream, streamPoints, events, (point) => catalog.isGood(point)),
-      );
-    });
+    const pastSets = sets.filter((set) => !isFuture(set, now));
+    const evidence = await Evidence.collect(pastSets, log, now + clockSkewMs);
+    const catalog = new Catalog(input, await Chains.build(sets), evidence);
+    await mapYielding(evidence.points.keys(), (stream) => catalog.histories.set(stream, catalog.buildHistory(stream)));
     return catalog;
   }
 
@@ -95,8 +82,26 @@ export class Catalog {
     });
   }
 
-  isFuture({ started, finished }: CatalogSet): boolean {
-    return !(Math.max(started, finished) <= this.input.now + clockSkewMs);
+  /** Replays the recorded events of a stream together with further ones, such as its live state. */
+  replay(stream: string, further: readonly Step[] = []): StreamReplay {
+    return new StreamReplay(stream, [...this.evidence.listSteps(stream), ...further], {
+      isGood: (point) => this.isGood(point),
+      isJudged: (from, to) => this.evidence.isJudged(from, to),
+    });
+  }
+
+  /** Derives the history of a stream from its recorded events and further ones. */
+  buildHistory(stream: string, further?: readonly Step[]): StreamHistory {
+    return buildHistory(this.replay(stream, further), {
+      points: this.evidence.points.get(stream) ?? [],
+      acceptances: this.evidence.acceptances.get(stream) ?? [],
+      isGood: (point) => this.isGood(point),
+      now: this.input.now,
+    });
+  }
+
+  isFuture(set: CatalogSet): boolean {
+    return isFuture(set, this.input.now);
   }
 
   isGood(point: RestorePoint): boolean {
@@ -137,26 +142,42 @@ export class Catalog {
   }
 
   /**
-   * Returns the sorted names of the streams that no longer existed at a later backup of the account, or of patterns that
-   * match them. Their restore points are restored only if chosen, and are not overdue. A stream with an open reset is
-   * not listed.
+   * Returns the sorted names of the deleted streams. Their restore points are restored only if chosen, and are not
+   * overdue. A lost stream has an open reset, and is not listed.
    */
-  listMissingStreams(): string[] {
-    return [...this.histories]
-      .filter(([stream, { resets }]) => resets.length === 0 && this.isAbsentFromLaterBackup(stream))
-      .map(([stream]) => stream)
-      .sort();
+  listDeletedStreams(): string[] {
+    return [...this.histories].flatMap(([stream, history]) => (isDeleted(history) ? stream : [])).sort();
   }
 
-  /** Returns whether the last backup that selected a stream did not find it, and no backup has seen it since. */
-  isAbsentFromLaterBackup(stream: string): boolean {
-    const lastSeen = Math.max(
-      this.histories.get(stream)?.points.at(-1)?.time ?? 0,
-      this.findLastFailedSet(stream)?.started ?? 0,
-    );
-    const wouldContainStream = ({ started, scope, mayLackStreams, failures }: CatalogSet) =>
-      started > lastSeen && !mayLackStreams && !failures.has(stream) && isStreamSelected(stream, scope);
-    return (this.absences.get(stream) ?? 0) > lastSeen || this.regularSets.some(wouldContainStream);
+  /** Returns the streams that a backup failed to save, unless a later backup shows that they no longer exist. */
+  listFailedStreams(): string[] {
+    const names = new Set(this.regularSets.flatMap(({ failures }) => [...failures.keys()]));
+    return [...names].filter((stream) => {
+      const failed = this.findLastFailedSet(stream);
+      if (failed === undefined) return false;
+      const history = this.histories.get(stream);
+      return history === undefined
+        ? !this.regularSets.some((set) => set.started > failed.started && wouldContainStream(set, stream))
+        : history.missingSince === undefined;
+    });
+  }
+
+  /**
+   * Returns the time before which the backups predate the latest loss, in milliseconds since 1970. Several jobs can
+   * reveal one loss, so this is the start of the first backup that did. Returns undefined if no reset is open.
+   */
+  findLatestLossTime(streams: Iterable<string>): number | undefined {
+    const resets = [...streams].flatMap((stream) => this.histories.get(stream)?.resets ?? []);
+    const lastIntact = resets.reduce((time, { lastSeen }) => Math.max(time, lastSeen), -Infinity);
+    const times = resets
+      .filter(({ seenAt, lastSeen }) => seenAt > lastIntact || lastSeen === lastIntact)
+      .map(({ seenAt, after }) => after?.set.started ?? seenAt);
+    return times.length === 0
+      ? undefined
+      : Math.max(
+          lastIntact + 1,
+          times.reduce((a, b) => Math.min(a, b)),
+        );
   }
 
   /** Returns the newest set that failed to save a stream completely, although the stream existed. */
@@ -168,7 +189,7 @@ export class Catalog {
 
   /**
    * Selects the backup from which each stream should be recovered, keyed by stream name. If a stream unexpectedly lost
-   * its messages, this is the last good backup before the loss.
+   * its messages, this is the last good backup before the latest loss.
    */
   async selectRecoveryBackups(): Promise<Map<string, VerifiedBackup>> {
     const backups = new Map<string, VerifiedBackup>();
@@ -182,24 +203,35 @@ export class Catalog {
   /** Returns the sets that {@link selectRecoveryBackups} and {@link findLastAccountBackup} refer to. */
   findReferencedSets(): Set<CatalogSet> {
     const sets = new Set([this.findLastAccountBackup('messages'), this.findLastAccountBackup('configuration')]);
-    for (const { latest, onlyCopy, resets } of this.histories.values()) {
+    for (const { latest, onlyCopy, resets, partialLosses } of this.histories.values()) {
       sets.add(latest?.set).add(onlyCopy?.set);
-      for (const { before } of resets) sets.add(before?.set);
+      for (const { before } of [...resets, ...partialLosses]) sets.add(before?.set);
     }
     return new Set([...sets].filter((set) => set !== undefined));
   }
 }
 
-function selectBackup({ latest, onlyCopy, resets, baseline }: StreamHistory): VerifiedBackup | undefined {
-  const recoverableResets = resets.filter(({ before }) => before !== undefined);
-  const [first] = recoverableResets;
+function isFuture({ started, finished }: CatalogSet, now: number): boolean {
+  return !(Math.max(started, finished) <= now + clockSkewMs);
+}
+
+/** Returns the backup from which a stream should be recovered, with its open resets. */
+export function selectBackup(history: StreamHistory): VerifiedBackup | undefined {
+  const { latest, onlyCopy, resets, baseline } = history;
   const lastState = baseline && { baseline: messageRangeOf(baseline) };
-  if (first?.before !== undefined) {
-    const reset: StreamReset = {
-      ...{ seenAt: new Date(first.seenAt).toISOString(), reason: first.reason, count: recoverableResets.length },
-      ...(latest && { latest: toVerifiedBackup(latest) }),
-    };
-    return { ...toVerifiedBackup(first.before), reset, ...lastState };
-  }
-  return latest === undefined ? onlyCopy && toVerifiedBackup(onlyCopy) : { ...toVerifiedBackup(latest), ...lastState };
+  const selected = selectReset(history) ?? resets.findLast(({ lost }) => lost.some(isDataRestorePoint));
+  const point = selected?.before ?? selected?.lost.findLast(isDataRestorePoint);
+  if (selected === undefined || point === undefined)
+    return latest === undefined
+      ? onlyCopy && toVerifiedBackup(onlyCopy)
+      : { ...toVerifiedBackup(latest), ...lastState };
+  const others = resets.flatMap(({ before }) => (before && before !== point ? toVerifiedBackup(before) : [])).reverse();
+  const reset: StreamReset = {
+    seenAt: new Date(selected.seenAt).toISOString(),
+    reason: selected.reason,
+    count: resets.length,
+    ...(latest && { latest: toVerifiedBackup(latest) }),
+    ...(others.length > 0 && { others }),
+  };
+  return { ...toVerifiedBackup(point), ...(selected.before === undefined && { isDamaged: true }), reset, ...lastState };
 }

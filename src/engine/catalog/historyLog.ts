@@ -1,41 +1,24 @@
 import { randomBytes } from 'node:crypto';
-import type { JsonObject } from '../model';
-import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import { storageOf } from '../storage/storageOf';
 import { inParallel } from '../util/inParallel';
 import { stringifyJson } from '../util/json/losslessJson';
 import { catalogPath, folderExists, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
-
-/** The state of a stream between two backups, recorded before or after an operation. */
-export interface StreamObservation {
-  stream: string;
-  /** Time at which the stream's state was recorded, in milliseconds since the Unix epoch. */
-  time: number;
-  /** Stream state as encoded by `encodeSample`. Undefined if the stream did not exist. */
-  sample?: JsonObject;
-  /** Whether the user confirmed the change that led to this state. If so, lost messages are not reported as a reset. */
-  isConfirmed: boolean;
-}
+import {
+  decodeAcceptances,
+  decodeFindings,
+  decodeObservations,
+  type Finding,
+  type ResetAcceptance,
+  type StreamObservation,
+} from './judgement/records';
 
 /**
- * Record that the user accepted a stream's loss of messages (a reset). The reset is identified by the period in which
- * the backups of the lost messages were taken.
- */
-export interface ResetAcceptance {
-  stream: string;
-  /** Start of the period, in milliseconds since the Unix epoch. */
-  from: number;
-  /** Inclusive end of the period, in milliseconds since the Unix epoch. */
-  through: number;
-}
-
-/**
- * Events other than backups that affected a context's streams. If the log is lost, more resets are reported, but no
- * additional sets are pruned.
+ * The changes, decisions and findings that were recorded outside of a set. The next set repeats those that still matter.
  */
 export interface HistoryLog {
   observations: StreamObservation[];
   acceptances: ResetAcceptance[];
+  findings: Finding[];
 }
 
 const folderName = 'history';
@@ -49,11 +32,11 @@ const maxFileBytes = 64 * 1024 * 1024;
  * @throws BackupError An error of the storage.
  */
 export async function appendToHistory(contextFolder: string, context: string, log: Partial<HistoryLog>): Promise<void> {
-  const { observations = [], acceptances = [] } = log;
-  if (observations.length + acceptances.length === 0 || !(await folderExists(contextFolder))) return;
+  const { observations = [], acceptances = [], findings = [] } = log;
+  if (observations.length + acceptances.length + findings.length === 0 || !(await folderExists(contextFolder))) return;
   // Name the file after the time in microseconds, to preserve the order of entries written in the same millisecond.
   const name = `${Math.round((performance.timeOrigin + performance.now()) * 1000)}-${randomBytes(4).toString('hex')}.json`;
-  await writeCatalogFile(contextFolder, [folderName, name], { context, observations, acceptances });
+  await writeCatalogFile(contextFolder, [folderName, name], { context, observations, acceptances, findings });
 }
 
 /**
@@ -62,11 +45,7 @@ export async function appendToHistory(contextFolder: string, context: string, lo
  * @throws BackupError `storageDenied`, `storageUnavailable`
  */
 export async function readHistory(contextFolder: string, context: string): Promise<HistoryLog> {
-  const files = await readHistoryFiles(contextFolder, context);
-  return {
-    observations: files.flatMap(({ observations }) => observations),
-    acceptances: files.flatMap(({ acceptances }) => acceptances),
-  };
+  return mergeHistoryLogs((await readHistoryFiles(contextFolder, context)).map(({ log }) => log));
 }
 
 /** Combines the logs of several folders. */
@@ -77,41 +56,59 @@ export function mergeHistoryLogs(logs: readonly HistoryLog[]): HistoryLog {
       ...new Map(logs.flatMap(({ observations }) => observations).map((each) => [stringifyJson(each), each])).values(),
     ],
     acceptances: logs.flatMap(({ acceptances }) => acceptances),
+    findings: logs.flatMap(({ findings }) => findings),
   };
 }
 
-/** Deletes history files whose entries all predate `oldest`, in milliseconds since the Unix epoch. Never throws. */
+/**
+ * Copies the files of a history log that another folder lacks, so that both reach the same judgement.
+ *
+ * @throws BackupError An error of the storage.
+ */
+export async function copyHistory(sourceFolder: string, targetFolder: string, context: string): Promise<void> {
+  const existing = new Set(await listHistoryFiles(targetFolder));
+  for (const { name, log } of await readHistoryFiles(sourceFolder, context, (each) => !existing.has(each)))
+    await writeCatalogFile(targetFolder, [folderName, name], { context, ...log });
+}
+
+/**
+ * Deletes the files that were written before every remaining set, whose verdicts repeat what still matters. Never throws.
+ *
+ * @param oldest Start of the oldest set, in milliseconds since 1970.
+ */
 export async function trimHistory(contextFolder: string, context: string, oldest: number): Promise<void> {
-  for (const { path, observations, acceptances } of await readHistoryFiles(contextFolder, context).catch(() => [])) {
-    const isNeeded =
-      observations.some(({ time }) => time >= oldest) || acceptances.some(({ through }) => through >= oldest);
-    if (!isNeeded)
-      await storageOf(path)
-        .remove(path)
-        .catch(() => undefined);
+  const isOlder = (name: string) => parseInt(name, 10) / 1000 < oldest;
+  for (const { name, log } of await readHistoryFiles(contextFolder, context, isOlder).catch(() => [])) {
+    // The clock of the file's writer may have been behind.
+    const times = [...log.observations.map(({ time }) => time), ...log.acceptances.map(({ through }) => through)];
+    if (times.some((time) => time >= oldest)) continue;
+    const path = catalogPath(contextFolder, folderName, name);
+    await storageOf(path)
+      .remove(path)
+      .catch(() => undefined);
   }
 }
 
-async function readHistoryFiles(contextFolder: string, context: string): Promise<(HistoryLog & { path: string })[]> {
-  const names = (await listCatalogFolder(contextFolder, folderName)).files.map(({ name }) => name);
-  const paths = names
-    .filter((name) => name.endsWith('.json'))
-    .map((name) => catalogPath(contextFolder, folderName, name));
-  const files = await inParallel(paths, maxConcurrentReads, async (path) => {
-    const json = await readCatalogFile(path, maxFileBytes);
+async function listHistoryFiles(contextFolder: string): Promise<string[]> {
+  const { files } = await listCatalogFolder(contextFolder, folderName);
+  return files.map(({ name }) => name).filter((name) => name.endsWith('.json'));
+}
+
+async function readHistoryFiles(
+  contextFolder: string,
+  context: string,
+  isSelected: (name: string) => boolean = () => true,
+): Promise<{ name: string; log: HistoryLog }[]> {
+  const names = (await listHistoryFiles(contextFolder)).filter(isSelected);
+  const files = await inParallel(names, maxConcurrentReads, async (name) => {
+    const json = await readCatalogFile(catalogPath(contextFolder, folderName, name), maxFileBytes);
     if (json?.['context'] !== context) return [];
-    const entries = (list: string) => listOf(json[list]).map(objectOf);
-    const observations = entries('observations').map(toObservation);
-    return [{ path, observations, acceptances: entries('acceptances').map(toAcceptance) }];
+    const log = {
+      observations: decodeObservations(json),
+      acceptances: decodeAcceptances(json),
+      findings: decodeFindings(json),
+    };
+    return [{ name, log }];
   });
   return files.flat();
-}
-
-function toObservation({ stream, time, sample, isConfirmed }: JsonObject): StreamObservation {
-  const observation = { stream: textOf(stream), time: numberOf(time), isConfirmed: isConfirmed === true };
-  return sample === undefined ? observation : { ...observation, sample: objectOf(sample) };
-}
-
-function toAcceptance({ stream, from, through }: JsonObject): ResetAcceptance {
-  return { stream: textOf(stream), from: numberOf(from), through: numberOf(through) };
 }

@@ -1,7 +1,7 @@
 import type { Catalog } from './catalog';
 import { isDataRestorePoint, type RestorePoint } from './restorePoint';
 import { RetentionSlots } from './retentionSlots';
-import { groupCompetingPoints, type StreamHistory } from './streamHistory';
+import { groupCompetingPoints, type StreamHistory } from './judgement/streamHistory';
 
 /**
  * Returns the restore points of a stream that protect against a mistyped or lost key: the last good one from before

@@ -10,6 +10,7 @@ import { mapYielding } from '../util/eventLoopYielder';
 import { decodeScope } from './backupScope';
 import { ignoreUnreadable } from './catalogFolder';
 import { recipientsIdOf } from './decryptionLog';
+import { decodeSetVerdict, decodeStreamVerdict } from './judgement/records';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 import { decodeSample, encodeSample } from './streamSample';
 
@@ -33,6 +34,7 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
     mayLackStreams: manifest.mayLackStreams !== undefined,
     failures: new Map(manifest.streams.flatMap(({ name, error }) => (error === undefined ? [] : [[name, error]]))),
     ...(manifest.chain && { chainDepth: manifest.chain.depth }),
+    ...(manifest.verdict && { verdict: decodeSetVerdict(manifest.verdict) }),
     points: [],
   };
   const fileCounts = new Map<string, number>();
@@ -45,12 +47,14 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
   );
   const chainPoints = listChainPoints(directory, manifest);
   set.points = await inParallel(savedStreams, maxConcurrentReads, async (entry): Promise<RestorePoint> => {
-    const { name: stream, takenAt = started, folder, increment } = entry;
+    const { name: stream, takenAt = started, folder, increment, sample, verdict } = entry;
     const reference = chainPoints.get(stream)?.reference;
     const isListed = fileCounts.get(`${dataFolder}/${folder}`) === filesPerStream;
     return {
       ...{ set, stream, takenAt, time: Date.parse(takenAt) },
       sample: folder === undefined ? undefined : decodeSample(await readSample(directory, entry), entry),
+      ...(folder === undefined && sample && { listedState: decodeSample(sample) }),
+      ...(verdict && { verdict: decodeStreamVerdict(verdict) }),
       consumers: options['consumers'] === false ? undefined : entry.consumers + entry.missingConsumers.length,
       isComplete: !isPartial(entry) && entry.notRestorable === undefined,
       wasVerified: folder === undefined || (entry.verified && isListed),

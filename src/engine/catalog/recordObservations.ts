@@ -1,7 +1,8 @@
 import { contextFolderName } from '../backupSet/layout/names';
 import type { StreamInfo } from '../model';
 import { joinPath } from '../storage/address';
-import { appendToHistory, type StreamObservation } from './historyLog';
+import { appendToHistory } from './historyLog';
+import type { StreamObservation } from './judgement/records';
 import { encodeLiveSample } from './streamSample';
 
 /**

@@ -3,6 +3,7 @@ import type { PlainError } from '../errors';
 import type { MessageRange, SafetyReason, VerifiedBackup } from '../results/recoveryResults';
 import { numberOf } from '../nats/api/replies';
 import type { BackupScope } from './backupScope';
+import type { SetVerdict, StreamVerdict } from './judgement/records';
 import type { StreamSample } from './streamSample';
 
 /** A backup set, as its manifest describes it. */
@@ -32,6 +33,8 @@ export interface CatalogSet {
   mayLackStreams: boolean;
   /** Errors of the requested streams that were not saved or only in part, by stream name. */
   failures: ReadonlyMap<string, PlainError>;
+  /** Absent in a safety backup, and in the sets of release fe4dc63 and earlier. */
+  verdict?: SetVerdict;
   points: RestorePoint[];
 }
 
@@ -45,6 +48,9 @@ export interface RestorePoint {
   time: number;
   /** Stream state at the time of the backup. Undefined if only the configuration was saved. */
   sample: StreamSample | undefined;
+  /** Stream state as the server listed it. Present only if the set has a verdict and just the configuration was saved. */
+  listedState?: StreamSample;
+  verdict?: StreamVerdict;
   /** Number of consumers in the archive. Undefined if the backup left consumers out. */
   consumers: number | undefined;
   /**

@@ -4,20 +4,22 @@ import { countOf } from '../util/countOf';
 import { joinNames } from '../util/joinNames';
 import { mapYielding } from '../util/eventLoopYielder';
 import { Catalog } from './catalog';
-import { findReset } from './findReset';
+import { findLegacyLoss } from './judgement/findLegacyLoss';
 import { findPointsBeforeKeyChange } from './keyChanges';
 import { isDataRestorePoint, type CatalogSet, type RestorePoint } from './restorePoint';
-import { RetentionSlots, type RetentionRule, type SlotReason } from './retentionSlots';
-import { groupCompetingPoints, type StreamHistory } from './streamHistory';
+import { dayMs, RetentionSlots, type RetentionRule, type SlotReason } from './retentionSlots';
+import { groupCompetingPoints, isDeleted, type StreamHistory } from './judgement/streamHistory';
 
-const minSafetyAgeMs = 30 * 24 * 60 * 60 * 1000;
+const minSafetyAgeMs = 30 * dayMs;
 
-type KeepReason =
+export type KeepReason =
   | 'newestPartial'
   | SlotReason
   | 'beforeReset'
   | 'afterReset'
   | 'beforeKeyChange'
+  | 'beforePartialLoss'
+  | 'deleted'
   | 'unverified'
   | 'onlyCopy'
   | 'recentSafety'
@@ -37,6 +39,8 @@ const explanations: Readonly<Record<KeepReason, (streams: string, rule: Retentio
   daily: (streams) => `The last backup of ${streams} on its day.`,
   weekly: (streams) => `The last backup of ${streams} in its week.`,
   monthly: (streams) => `The last backup of ${streams} in its month.`,
+  beforePartialLoss: (streams) => `The last good backup of ${streams} before a loss of messages in the last 30 days.`,
+  deleted: (streams) => `The last backup of ${streams} before a deletion.`,
   afterReset: (streams) => `The backup of ${streams} that revealed a reset that is still open.`,
   recentSafety: (streams) => `A safety backup of ${streams} that is less than 30 days old.`,
   neededSafety: (streams) => `A safety backup of ${streams} that no later good backup replaces.`,
@@ -46,6 +50,10 @@ const explanations: Readonly<Record<KeepReason, (streams: string, rule: Retentio
 
 export interface RetentionDecision {
   isKept: boolean;
+  /** The most important reason for which a restore point of the set is kept, if there is one. */
+  reason?: KeepReason;
+  /** The deleted streams whose last backup is removed with the set. */
+  lastBackupOf?: string[];
   /** Explanation of the decision. */
   why: string;
   /** Present if the set is kept only until newer backups have been checked. */
@@ -79,40 +87,75 @@ export async function applyRetention(catalog: Catalog, rule: RetentionRule): Pro
   return { ...plan, assumedGoodPoints: new Set([...plan.assumedGoodPoints, ...withoutDrills.assumedGoodPoints]) };
 }
 
+interface PointDecisions {
+  /** The reason for keeping each restore point that is needed. */
+  reasons: Map<RestorePoint, KeepReason>;
+  /** The last restore point of each deleted stream that the rule no longer keeps. */
+  released: Set<RestorePoint>;
+}
+
 async function planRetention(catalog: Catalog, rule: RetentionRule): Promise<RetentionPlan> {
-  const reasons = new Map<RestorePoint, KeepReason>();
+  const points: PointDecisions = { reasons: new Map(), released: new Set() };
   await mapYielding(catalog.histories.values(), (history) => {
-    const keep = (point: RestorePoint | undefined, reason: KeepReason | undefined) => {
-      if (point !== undefined && reason !== undefined) reasons.set(point, reason);
-    };
-    for (const group of groupCompetingPoints(history)) {
-      const slots = new RetentionSlots(rule);
-      for (const point of group.toReversed()) {
-        const reason = catalog.isGood(point)
-          ? slots.assignSlot(point)
-          : slots.isCovered(point)
-            ? undefined
-            : 'unverified';
-        const isPartial = point.sample === undefined || point.consumers === undefined || !point.isComplete;
-        keep(point, reason === 'newest' && isPartial ? 'newestPartial' : reason);
-      }
-    }
-    for (const point of history.points)
-      if (point.set.safety !== undefined) keep(point, evaluateSafetyBackup(point, history, catalog));
-    for (const { after } of history.resets) if (after !== undefined && !reasons.has(after)) keep(after, 'afterReset');
-    keep(history.latest, 'newest');
-    for (const { before } of history.resets) keep(before, 'beforeReset');
-    for (const point of findPointsBeforeKeyChange(catalog, history))
-      if (!reasons.has(point)) keep(point, 'beforeKeyChange');
+    if (isReleased(history, rule, catalog.input.now)) releaseStream(history, points, catalog.input.now);
+    else retainStream(history, points.reasons, catalog, rule);
   });
   const decisions = await mapYielding(
     catalog.input.sets,
-    (set) => [set, decideRetention(set, reasons, catalog, rule)] as const,
+    (set) => [set, decideRetention(set, points, catalog, rule)] as const,
   );
   return {
     decisions: new Map(decisions),
-    assumedGoodPoints: new Set([...reasons.keys()].filter((point) => catalog.isGood(point))),
+    assumedGoodPoints: new Set([...points.reasons.keys()].filter((point) => catalog.isGood(point))),
   };
+}
+
+function isReleased(history: StreamHistory, { keepDeletedDays = Infinity }: RetentionRule, now: number): boolean {
+  const { points, missingSince = now } = history;
+  // A stream that has only safety backups is never reported as lost, so its deletion must have been confirmed.
+  const isKnownDeleted = isDeleted(history) && points.some(({ set }) => (set.safety ?? 'delete') === 'delete');
+  return isKnownDeleted && now - missingSince >= keepDeletedDays * dayMs;
+}
+
+function releaseStream({ points, latest }: StreamHistory, { reasons, released }: PointDecisions, now: number): void {
+  const safetyPoints = points.filter(({ set }) => set.safety !== undefined);
+  for (const point of safetyPoints) if (now - point.time < minSafetyAgeMs) reasons.set(point, 'recentSafety');
+  for (const point of [latest, points.at(-1)]) if (point !== undefined) released.add(point);
+}
+
+function retainStream(
+  history: StreamHistory,
+  reasons: Map<RestorePoint, KeepReason>,
+  catalog: Catalog,
+  rule: RetentionRule,
+): void {
+  const keep = (point: RestorePoint | undefined, reason: KeepReason | undefined) => {
+    if (point !== undefined && reason !== undefined) reasons.set(point, reason);
+  };
+  const keepToo = (point: RestorePoint | undefined, reason: KeepReason) => {
+    if (point !== undefined && !reasons.has(point)) keep(point, reason);
+  };
+  // The rule does not apply to a deleted stream, whose backups would otherwise never be superseded.
+  const wasDeleted = isDeleted(history);
+  for (const group of groupCompetingPoints(history)) {
+    const slots = new RetentionSlots(wasDeleted ? {} : rule);
+    for (const point of group.toReversed()) {
+      const reason = catalog.isGood(point)
+        ? slots.assignSlot(point)
+        : slots.isCovered(point)
+          ? undefined
+          : 'unverified';
+      const isPartial = point.sample === undefined || point.consumers === undefined || !point.isComplete;
+      keep(point, reason !== 'newest' ? reason : wasDeleted ? 'deleted' : isPartial ? 'newestPartial' : 'newest');
+    }
+  }
+  for (const point of history.points)
+    if (point.set.safety !== undefined) keep(point, evaluateSafetyBackup(point, history, catalog));
+  for (const { after } of history.resets) keepToo(after, 'afterReset');
+  keep(history.latest, wasDeleted ? 'deleted' : 'newest');
+  for (const { before } of history.resets) keep(before, 'beforeReset');
+  for (const { before } of history.partialLosses) keepToo(before, 'beforePartialLoss');
+  for (const point of findPointsBeforeKeyChange(catalog, history)) keepToo(point, 'beforeKeyChange');
 }
 
 function evaluateSafetyBackup(point: RestorePoint, history: StreamHistory, catalog: Catalog): KeepReason | undefined {
@@ -142,13 +185,13 @@ function hasUnconfirmedMessageLoss({ set, stream, sample, time }: RestorePoint, 
     sample !== undefined &&
     first !== undefined &&
     first.time > time &&
-    findReset(stream, sample, first.sample, first.time) !== undefined
+    findLegacyLoss(stream, sample, first) !== undefined
   );
 }
 
 function decideRetention(
   set: CatalogSet,
-  reasons: ReadonlyMap<RestorePoint, KeepReason>,
+  { reasons, released }: PointDecisions,
   catalog: Catalog,
   rule: RetentionRule,
 ): RetentionDecision {
@@ -159,8 +202,11 @@ function decideRetention(
     const streams = names.length <= 3 ? joinNames(names) : countOf(names.length, 'stream');
     if (names.length === 0) continue;
     const why = explanations[reason](streams, rule);
-    return { isKept: true, why, ...(reason === 'beforeKeyChange' && { isHeldBack: true }) };
+    return { isKept: true, why, reason, ...(reason === 'beforeKeyChange' && { isHeldBack: true }) };
   }
   if (!isSetFolderName(basename(set.directory))) return { isKept: true, why: 'It was renamed, so it is kept.' };
-  return { isKept: false, why: 'Newer verified backups replace everything in it.' };
+  const lastBackupOf = set.points.filter((point) => released.has(point)).map(({ stream }) => stream);
+  if (lastBackupOf.length === 0) return { isKept: false, why: 'Newer verified backups replace everything in it.' };
+  const why = `It has the last backup of ${joinNames(lastBackupOf)}, and the time for keeping deleted streams has passed.`;
+  return { isKept: false, why, lastBackupOf };
 }

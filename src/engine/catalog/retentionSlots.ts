@@ -7,9 +7,11 @@ export interface RetentionRule {
   /** Number of recent weeks for which the last backup is kept. Weeks start on Monday. */
   weekly?: number;
   monthly?: number;
+  /** Days for which a deleted stream keeps its last backup, from the first backup that missed it. Default: indefinitely. */
+  keepDeletedDays?: number;
 }
 
-const dayMs = 24 * 60 * 60 * 1000;
+export const dayMs = 24 * 60 * 60 * 1000;
 
 /**
  * Functions that map a time to the number of its month, week or day. Periods are in UTC, so that all machines that

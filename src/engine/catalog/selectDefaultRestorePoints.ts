@@ -4,9 +4,22 @@ import { createMissingParentError } from '../backupSet/read/ancestorFinder';
 import { BackupError } from '../errors';
 import type { VerifiedBackup } from '../results/recoveryResults';
 import { countOf } from '../util/countOf';
+import { groupBy } from '../util/groupBy';
+import { joinNames } from '../util/joinNames';
 import { isStreamSelected, selectStreams, type StreamSelection } from '../util/streamSelection';
 import type { Catalog } from './catalog';
+import { isDeleted, selectReset, type Reset, type StreamHistory } from './judgement/streamHistory';
+import { selectLatestPoint } from './judgement/streamReplay';
 import type { ContextBackups } from './readLocation';
+import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from './restorePoint';
+
+/** Another way to restore, which the caller can show as a command. `before` is a time (RFC 3339, UTC). */
+export type RestoreAlternative = { stream: string; source: string } | { before: string } | { exclude: string[] };
+
+export interface DefaultRestoreRequest extends StreamSelection {
+  /** Time before which the restore points must have been taken, in milliseconds since 1970. Default: any time. */
+  before?: number | undefined;
+}
 
 /** The restore points of a restore for which the user named no backup. */
 export interface DefaultRestorePoints {
@@ -14,71 +27,206 @@ export interface DefaultRestorePoints {
   points: Map<string, VerifiedBackup>;
   /** Sentences about the choice, such as a stream that is left out because it was deleted. */
   notes: string[];
+  /** Sentences about backed-up messages that the restore leaves out, although the user may need them. */
+  omissions: string[];
+  /** The restores that bring back the messages from before the other open resets. */
+  alternatives: RestoreAlternative[];
   /** Sentences about ignored sets that may hold the only or the latest backup of a selected stream. */
   gaps: string[];
   /** The selected streams that have no restore point to use, each with the reason. */
   unavailable: Map<string, BackupError>;
 }
 
-/**
- * Selects the latest good restore point of each selected stream. A stream that was deleted before a later backup is
- * included only if it is named, and a safety backup never is.
- *
- * @throws BackupError `invalidOption` if a stream has restore points from both before and after an open reset.
- */
-export async function selectDefaultRestorePoints(
-  location: ContextBackups,
-  selection: StreamSelection,
-): Promise<DefaultRestorePoints> {
-  const { catalog } = location;
-  const backups = await catalog.selectRecoveryBackups();
-  const deleted = new Set(catalog.listMissingStreams());
-  const failed = catalog.regularSets
-    .flatMap(({ failures }) => [...failures.keys()])
-    .filter((stream) => catalog.findLastFailedSet(stream) !== undefined && !catalog.isAbsentFromLaterBackup(stream));
-  const selected = selectStreams([...catalog.histories.keys(), ...failed], selection).sort();
-  assertNoOpenReset(selected, backups);
-  const result: DefaultRestorePoints = { points: new Map(), notes: [], gaps: [], unavailable: new Map() };
-  for (const stream of selected) {
-    const backup = backups.get(stream);
-    const isNamed = selection.streams?.includes(stream) === true;
-    if (backup?.safety !== undefined) {
-      const text = `The only copy of stream ${stream} is a safety backup. To restore it, specify the source ${backup.directory}`;
-      if (isNamed) result.unavailable.set(stream, new BackupError('notABackup', text));
-      else result.notes.push(text);
-    } else if (deleted.has(stream) && backup?.reset === undefined && !isNamed) {
-      result.notes.push(
-        `Stream ${stream} is left out, because it no longer existed at a later backup. Name it to restore it.`,
-      );
-    } else if (backup === undefined) {
-      result.unavailable.set(stream, noRestorePointError(catalog, stream));
-    } else {
-      result.points.set(stream, backup);
-      result.notes.push(
-        ...describeOlderChoice(catalog, stream, backup),
-        ...describeOmittedConsumers(catalog, stream, backup),
-      );
-    }
+/** The error for a restore that would have to choose between the messages from before and after a reset. */
+export class AmbiguousRestoreError extends BackupError {
+  constructor(
+    message: string,
+    readonly alternatives: readonly RestoreAlternative[],
+  ) {
+    super('invalidOption', message, { option: 'source' });
   }
-  return { ...result, gaps: describeIgnoredSets(location, selection, result.points) };
 }
 
-function assertNoOpenReset(streams: readonly string[], backups: ReadonlyMap<string, VerifiedBackup>): void {
-  const describe = ({ directory, messages }: VerifiedBackup) => `${directory} (${countOf(messages, 'message')})`;
-  const choices = streams.flatMap((stream) => {
-    const before = backups.get(stream);
-    if (before?.reset?.latest === undefined) return [];
-    const { reason, latest } = before.reset;
-    return `Stream ${stream} was reset: ${reason}. Before the reset: ${describe(before)}. After it: ${describe(latest)}.`;
-  });
-  if (choices.length === 0) return;
+/**
+ * Selects a restore point for each selected stream, and lists everything that this choice leaves out. A deleted stream
+ * is included only if it is named, and a safety backup never is.
+ *
+ * @throws AmbiguousRestoreError if a stream has messages in restore points on both sides of an open reset.
+ */
+export function selectDefaultRestorePoints(
+  location: Pick<ContextBackups, 'catalog' | 'unreadableSets'>,
+  request: DefaultRestoreRequest,
+): DefaultRestorePoints {
+  const { catalog } = location;
+  const known = [...new Set([...catalog.histories.keys(), ...catalog.listFailedStreams()])].sort();
+  const selected = selectStreams(known, request).sort();
+  if (request.before === undefined) assertUnambiguous(catalog, selected);
+  const result: DefaultRestorePoints = {
+    points: new Map(),
+    notes: [],
+    omissions: [],
+    alternatives: [],
+    gaps: [],
+    unavailable: new Map(),
+  };
+  for (const stream of selected) {
+    const history = catalog.histories.get(stream);
+    const point = history && selectPoint(catalog, history, request.before);
+    const isNamed = request.streams?.includes(stream) === true;
+    const reason = history && explainExclusion(history, point, request.before);
+    if (reason !== undefined && !isNamed) {
+      result.notes.push(`Stream ${stream} is left out, because ${reason}`);
+    } else if (history === undefined || point === undefined) {
+      result.unavailable.set(stream, noRestorePointError(catalog, stream, request.before));
+    } else {
+      result.points.set(stream, toVerifiedBackup(point));
+      explainChoice({ catalog, history, point, request }, result);
+    }
+  }
+  const unselected = known.filter((stream) => !isStreamSelected(stream, request));
+  if (unselected.length > 0) result.notes.push(`These streams are not selected: ${joinNames(unselected)}.`);
+  return { ...result, gaps: describeIgnoredSets(location, request, result.points) };
+}
+
+function selectPoint(catalog: Catalog, history: StreamHistory, before = Infinity): DataRestorePoint | undefined {
+  if (before === Infinity) return selectReset(history)?.before ?? history.latest;
+  const earlier = listRegularPoints(history).filter((point) => point.time < before && catalog.isGood(point));
+  return selectLatestPoint(earlier.filter(({ isComplete }) => isComplete));
+}
+
+/** Returns the end of a sentence that explains why a stream is restored only if it is named, or not at all. */
+function explainExclusion(
+  history: StreamHistory,
+  point: DataRestorePoint | undefined,
+  before = Infinity,
+): string | undefined {
+  const { points, onlyCopy, resets, missingSince = Infinity } = history;
+  if (onlyCopy !== undefined && resets.length === 0)
+    return `its only copy is a safety backup. To restore it, specify the source ${onlyCopy.set.directory}`;
+  if (isDeleted(history) && missingSince < before)
+    return 'it no longer existed at a later backup. Name it to restore it.';
+  const isTooNew = point === undefined && points.every(({ time }) => time >= before);
+  return isTooNew ? `it has no backup from before ${new Date(before).toISOString()}.` : undefined;
+}
+
+function assertUnambiguous(catalog: Catalog, streams: readonly string[]): void {
+  const choices = new Map<string, string>();
+  for (const stream of streams) {
+    const history = catalog.histories.get(stream);
+    const reset = history && selectReset(history);
+    if (history?.latest === undefined || history.latest.sample.messages === 0 || reset === undefined) continue;
+    const earlier = history.resets.flatMap(({ before }) => (before === undefined ? [] : describePoint(before)));
+    const candidates = `After the reset: ${describePoint(history.latest)}. Before it: ${joinNames(earlier.reverse())}.`;
+    choices.set(stream, `Stream ${stream} was reset: ${reset.reason}. ${candidates}`);
+  }
+  if (choices.size === 0) return;
   const advice = 'Specify the backup to restore as the source, exclude the stream, or accept the reset.';
-  throw new BackupError('invalidOption', `${choices.join(' ')} ${advice}`, { option: 'source' });
+  throw new AmbiguousRestoreError([...choices.values(), advice].join(' '), [
+    { before: new Date(catalog.findLatestLossTime(streams) ?? 0).toISOString() },
+    ...(choices.size < streams.length ? [{ exclude: [...choices.keys()] }] : []),
+  ]);
+}
+
+interface Choice {
+  catalog: Catalog;
+  history: StreamHistory;
+  point: DataRestorePoint;
+  request: DefaultRestoreRequest;
+}
+
+/** Lists the newer restore points that a choice passes over, and the messages behind the stream's other resets. */
+function explainChoice(choice: Choice, { notes, omissions, alternatives }: DefaultRestorePoints): void {
+  const { catalog, history, point, request } = choice;
+  const { stream, time, sample } = point;
+  const { before = Infinity } = request;
+  const ownReset = history.resets.find(({ lost }) => lost.includes(point));
+  if (ownReset !== undefined) notes.push(`Stream ${stream} is restored from before its reset: ${ownReset.reason}.`);
+
+  const newer = listRegularPoints(history).filter((each) => each.time > time);
+  for (const [reason, group] of groupBy(newer, (each) => explainPassingOver(choice, each, ownReset))) {
+    const isOmission = !reason.isIntended && group.some((each) => hasOtherMessages(each, point));
+    (isOmission ? omissions : notes).push(
+      `Stream ${stream} is restored from an older backup, because ${describeSets(group)} ${group.length === 1 ? reason.one : reason.many}.`,
+    );
+  }
+  const failedSet = catalog.findLastFailedSet(stream);
+  if (failedSet !== undefined && failedSet.started > time && !newer.some(({ set }) => set === failedSet))
+    notes.push(
+      `Stream ${stream} is restored from an older backup, because its backup failed in ${failedSet.directory}`,
+    );
+
+  for (const { lost, before: last, hadMessages, reason, seenAt } of history.resets) {
+    if (lost.includes(point) || !hadMessages || seenAt > before) continue;
+    const opening = `Stream ${stream} was also reset at ${new Date(seenAt).toISOString()}: ${reason}.`;
+    const text =
+      last === undefined
+        ? `Stream ${stream} was reset: ${reason}. It has no good backup from before the reset.`
+        : `${opening} The last good backup before that is not restored: ${describePoint(last)}.`;
+    const isIntended = before < Infinity && sample.messages > 0;
+    (isIntended ? notes : omissions).push(text);
+    if (last !== undefined) alternatives.push({ stream, source: last.set.directory });
+  }
+  for (const { reason, before: last } of history.partialLosses)
+    if (last.time < time)
+      notes.push(`Stream ${stream} lost messages before this backup: ${reason}. They are in ${last.set.directory}`);
+  if (point.consumers === undefined) notes.push(describeOmittedConsumers(choice));
+}
+
+/** Reasons for passing over a newer restore point. Unless that is intended, its messages count as left out. */
+const passReasons = {
+  later: { one: 'is later than the requested time', many: 'are later than the requested time', isIntended: true },
+  failedDrill: { one: 'failed a drill', many: 'failed a drill', isIntended: false },
+  damaged: { one: 'is damaged', many: 'are damaged', isIntended: false },
+  incomplete: { one: 'is incomplete', many: 'are incomplete', isIntended: false },
+  afterReset: { one: 'is from after the reset', many: 'are from after the reset', isIntended: false },
+  noConsumers: {
+    one: 'has the same messages but no consumers',
+    many: 'have the same messages but no consumers',
+    isIntended: true,
+  },
+  replaced: {
+    one: 'holds a state that a later restore replaced',
+    many: 'hold a state that a later restore replaced',
+    isIntended: true,
+  },
+} as const;
+
+function explainPassingOver(
+  { catalog, point, request: { before = Infinity } }: Choice,
+  newer: DataRestorePoint,
+  reset: Reset | undefined,
+): (typeof passReasons)[keyof typeof passReasons] {
+  if (newer.time >= before) return passReasons.later;
+  if (catalog.input.drillFailures.has(newer)) return passReasons.failedDrill;
+  if (!catalog.isGood(newer)) return passReasons.damaged;
+  if (!newer.isComplete) return passReasons.incomplete;
+  if (reset !== undefined && newer.time >= reset.seenAt) return passReasons.afterReset;
+  const isSame = newer.consumers === undefined && newer.sample.lastSeq === point.sample.lastSeq;
+  return isSame ? passReasons.noConsumers : passReasons.replaced;
+}
+
+/** Returns whether a newer restore point ends with a message that the chosen one does not have. */
+function hasOtherMessages({ sample: newer }: DataRestorePoint, { sample: chosen }: DataRestorePoint): boolean {
+  return newer.messages > 0 && (newer.lastSeq !== chosen.lastSeq || newer.lastTime !== chosen.lastTime);
+}
+
+function listRegularPoints({ points }: StreamHistory): DataRestorePoint[] {
+  return points.filter(isDataRestorePoint).filter(({ set }) => set.safety === undefined);
+}
+
+function describePoint({ set, sample }: DataRestorePoint): string {
+  return `${set.directory} (${countOf(sample.messages, 'message')})`;
+}
+
+function describeSets(points: readonly DataRestorePoint[]): string {
+  const directories = points.map(({ set }) => set.directory);
+  if (directories.length <= 3) return joinNames(directories);
+  return `the ${directories.length} backups from ${directories[0]} to ${basename(directories.at(-1) ?? '')}`;
 }
 
 /** Describes the unreadable and future sets, unless a later backup is known to cover every selected stream. */
 function describeIgnoredSets(
-  { catalog, unreadableSets }: ContextBackups,
+  { catalog, unreadableSets }: Pick<ContextBackups, 'catalog' | 'unreadableSets'>,
   selection: StreamSelection,
   points: ReadonlyMap<string, VerifiedBackup>,
 ): string[] {
@@ -104,52 +252,37 @@ function describeIgnoredSets(
   ];
 }
 
-/** Returns a note if the restore point is not the stream's newest one. */
-function describeOlderChoice(catalog: Catalog, stream: string, { reset, takenAt }: VerifiedBackup): string[] {
-  if (reset !== undefined) return [`Stream ${stream} is restored from before its reset: ${reset.reason}.`];
-  const opening = `Stream ${stream} is restored from an older backup, because`;
-  const failedSet = catalog.findLastFailedSet(stream);
-  if (failedSet !== undefined && failedSet.started > Date.parse(takenAt))
-    return [`${opening} its backup failed in ${failedSet.directory}`];
-  const newest = catalog.histories
-    .get(stream)
-    ?.points.findLast(({ set, sample }) => set.safety === undefined && sample !== undefined);
-  if (newest === undefined || newest.takenAt === takenAt) return [];
-  const reason = !catalog.isGood(newest)
-    ? catalog.input.drillFailures.has(newest)
-      ? 'failed a drill'
-      : 'is damaged'
-    : !newest.isComplete
-      ? 'is incomplete'
-      : newest.consumers === undefined
-        ? 'has the same messages but no consumers'
-        : 'holds a state that a later restore replaced';
-  return [`${opening} ${newest.set.directory} ${reason}.`];
-}
-
-function describeOmittedConsumers(catalog: Catalog, stream: string, { withoutConsumers }: VerifiedBackup): string[] {
-  if (withoutConsumers !== true) return [];
-  const earlier = catalog.histories
-    .get(stream)
-    ?.points.findLast((point) => (point.consumers ?? 0) > 0 && catalog.isGood(point));
+function describeOmittedConsumers({ catalog, history, point }: Choice): string {
+  const earlier = history.points.findLast((each) => (each.consumers ?? 0) > 0 && catalog.isGood(each));
   const advice = earlier === undefined ? '' : ` To create them without their positions, apply ${earlier.set.directory}`;
-  return [`The backup of stream ${stream} was made without consumers.${advice}`];
+  return `The backup of stream ${point.stream} was made without consumers.${advice}`;
 }
 
-function noRestorePointError(catalog: Catalog, stream: string): BackupError {
-  const { points = [] } = catalog.histories.get(stream) ?? {};
+function noRestorePointError(catalog: Catalog, stream: string, before = Infinity): BackupError {
+  const { points: all = [], onlyCopy, resets = [] } = catalog.histories.get(stream) ?? {};
+  const points = all.filter(({ time }) => time < before);
+  if (onlyCopy !== undefined) {
+    const text = `The only copy of stream ${stream} is a safety backup. To restore it, specify the source ${onlyCopy.set.directory}`;
+    return new BackupError('notABackup', text);
+  }
+  if (points.length === 0 && all.length > 0)
+    return new BackupError(
+      'notABackup',
+      `Stream ${stream} has no backup from before ${new Date(before).toISOString()}.`,
+    );
+  const reset = resets.map(({ reason }) => `Stream ${stream} was reset: ${reason}. `).at(-1) ?? '';
   const withData = points.findLast(({ sample }) => sample !== undefined);
   if (withData !== undefined) {
     const missing = catalog.chains.findMissingAncestor(withData);
     if (missing !== undefined) return createMissingParentError(stream, missing, dirname(withData.set.directory));
-    const text = `Every backup of stream ${stream} ${catalog.input.drillFailures.has(withData) ? 'failed a drill or is damaged' : 'is damaged or incomplete'}. To use what is left, specify the source ${withData.set.directory}`;
+    const text = `${reset}Every backup of stream ${stream} ${catalog.input.drillFailures.has(withData) ? 'failed a drill or is damaged' : 'is damaged or incomplete'}. To use what is left, specify the source ${withData.set.directory}`;
     return new BackupError('archiveDamaged', text);
   }
   const [newest, failure] = [points.at(-1), catalog.findLastFailedSet(stream)?.failures.get(stream)];
   if (newest !== undefined) {
     return new BackupError(
       'notABackup',
-      `Only the configuration of stream ${stream} was backed up. Apply it from ${newest.set.directory}`,
+      `${reset}Only the configuration of stream ${stream} was backed up. Apply it from ${newest.set.directory}`,
     );
   }
   if (failure !== undefined)

@@ -4,6 +4,12 @@ import type { HeldMessages, MessageRange } from '../results/recoveryResults';
 
 /** The state of a stream at one moment, reduced to what is needed to detect a reset. */
 export interface StreamSample extends MessageRange {
+  /** Last sequence as the server reported it. `lastSeq` is later if the archive or its index ends later. */
+  serverLastSeq: string;
+  /** Creation time of the stream (RFC 3339). Absent in the records of release fe4dc63 and after a restore. */
+  created?: string;
+  isMirror: boolean;
+  isInMemory: boolean;
   bytes: number;
   /** Number of distinct subjects. 0 if it is unknown. */
   subjects: number;
@@ -15,8 +21,15 @@ export interface StreamSample extends MessageRange {
 
 const stateFields = ['messages', 'bytes', 'first_seq', 'first_ts', 'last_seq', 'last_ts', 'num_subjects'];
 const configFields = [
-  ...['retention', 'num_replicas', 'max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'],
-  ...['allow_rollup_hdrs', 'allow_msg_ttl'],
+  'retention',
+  'storage',
+  'num_replicas',
+  'max_age',
+  'max_msgs',
+  'max_bytes',
+  'max_msgs_per_subject',
+  'allow_rollup_hdrs',
+  'allow_msg_ttl',
 ];
 
 /**
@@ -26,7 +39,8 @@ const configFields = [
 export function encodeSample(config: JsonObject, state: JsonObject): JsonObject {
   const pick = (from: JsonObject, fields: readonly string[]) =>
     fields.flatMap((field) => (from[field] && from[field] !== -1 ? [[field, from[field]] as const] : []));
-  return Object.fromEntries([...pick(state, stateFields), ...pick(config, configFields)]);
+  const fields = Object.fromEntries([...pick(state, stateFields), ...pick(config, configFields)]);
+  return config['mirror'] ? { ...fields, is_mirror: true } : fields;
 }
 
 /**
@@ -65,11 +79,11 @@ export function encodeIncrementSample(
   };
 }
 
-/** Encodes a live stream's state and configuration for storage in the history log. */
-export function encodeLiveSample({ config, state }: StreamInfo): JsonObject {
+/** Encodes a live stream's state and configuration for storage. */
+export function encodeLiveSample({ config, state, created }: StreamInfo): JsonObject {
   const { messages, bytes, firstSeq, firstTime, lastSeq, lastTime } = state;
   const range = { first_seq: firstSeq, first_ts: firstTime, last_seq: lastSeq, last_ts: lastTime };
-  return encodeSample(config, { messages, bytes, ...range });
+  return { ...encodeSample(config, { messages, bytes, ...range }), created };
 }
 
 /**
@@ -84,11 +98,17 @@ export function decodeSample(stored: JsonObject, archived?: HeldMessages & { byt
   const lastSeq = max(announcedLastSeq, BigInt(archived?.lastSeq ?? sequenceOf(stored['archive_last_seq'])));
   const hasFirstTime = numberOf(stored['messages']) > 0 && firstSeq === announcedFirstSeq;
   const [firstTime, lastTime] = [textOf(stored['first_ts']), textOf(stored['last_ts'])];
+  const created = textOf(stored['created']);
   return {
     messages: archived?.messages ?? numberOf(stored['messages']),
     bytes: archived?.bytes ?? numberOf(stored['bytes']),
     firstSeq: String(firstSeq),
     lastSeq: String(lastSeq),
+    // The stored state is empty if an old set's `backup.json` is damaged.
+    serverLastSeq: String(Object.keys(stored).length === 0 ? lastSeq : announcedLastSeq),
+    ...(isKnownTime(created) && { created }),
+    isMirror: stored['is_mirror'] === true,
+    isInMemory: stored['storage'] === 'memory',
     ...(hasFirstTime && isKnownTime(firstTime) && { firstTime }),
     ...(isKnownTime(lastTime) && {
       lastTime,

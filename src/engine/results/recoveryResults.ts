@@ -139,6 +139,8 @@ export interface VerifiedBackup extends MessageRange {
   withoutConsumers?: true;
   /** Present if this is a safety backup, which is reported only if it is the stream's only copy. */
   safety?: SafetyReason;
+  /** Present if no backup from before the stream's reset is good. This is then the last one, and may not be restorable. */
+  isDamaged?: true;
   /**
    * Details of the loss, if the stream has since lost the messages of this backup and the user has not accepted the
    * loss.
@@ -154,10 +156,12 @@ export interface StreamReset {
   reason: string;
   /** Time when the reset was first recorded. Absent if so far only the live stream shows it. */
   seenAt?: string;
-  /** Number of the stream's message losses that are neither repaired nor accepted. This object describes the oldest. */
+  /** Number of the stream's message losses that are neither repaired nor accepted. This object describes the newest that has a good backup. */
   count: number;
   /** The latest good restore point after the reset, if there is one. */
   latest?: VerifiedBackup;
+  /** The last good restore point before each of the other losses, newest first. Absent if there is none. */
+  others?: VerifiedBackup[];
 }
 
 export interface AcceptResetResult {

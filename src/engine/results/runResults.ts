@@ -99,6 +99,10 @@ export interface BackupResult {
    * fail. Absent if there are none.
    */
   resets?: FoundReset[];
+  /** Streams that have lost a tenth or more of their messages without a reset. Absent if there are none. */
+  partialLosses?: FoundReset[];
+  /** Streams whose reset was accepted, because the backup expected it. Absent if there are none. */
+  expectedResets?: string[];
   /** Streams that have disappeared from the account since its previous backup. Absent if there are none. */
   missingStreams?: string[];
   /** Present if the archives are not encrypted, although those of the previous backup in the location are. */
@@ -313,6 +317,8 @@ export interface PrunedSet {
   why: string;
   /** Present if the rule would remove the set, but newer backups must be checked first. `why` names the next step. */
   isHeldBack?: true;
+  /** The deleted streams whose last backup is in this set. Present only if the rule releases them and the set is removed. */
+  lastBackupOf?: string[];
   /** Outcome of the removal. Absent if the set is kept or the user did not confirm its removal. */
   outcome?: RemovedSet['outcome'];
   error?: PlainError;

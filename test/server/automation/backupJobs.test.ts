@@ -30,7 +30,7 @@ describe('backup jobs of the command-line tool', () => {
   }
 
   const backUp = (...args: string[]) => runForResult<Required<BackupResult>>(0, 'backup', ...args);
-  const listMissing = async () => (await readCatalog(folder('backups'), 'prod')).listMissingStreams();
+  const listMissing = async () => (await readCatalog(folder('backups'), 'prod')).listDeletedStreams();
 
   /** Runs a backup against a port that refuses connections. */
   async function failBackup(...args: string[]): Promise<void> {

@@ -137,7 +137,7 @@ describe('retention', () => {
       (await plan({ keepLast: 1 })).map(({ why }) => why),
       [
         'The newest verified backup of A and B.',
-        'The newest verified backup of OLD.',
+        'The last backup of OLD before a deletion.',
         'The last good backup of A before a reset that is still open.',
         'Newer verified backups replace everything in it.',
         'A safety backup that is the only copy of GONE.',

@@ -54,6 +54,7 @@ export async function checkManifest(value: JsonObject, path: string): Promise<Ma
     ...optionalProperty('safety', root.find('safety')?.text() as Manifest['safety']),
     ...optionalProperty('encryption', encryption && parseEncryption(encryption)),
     ...optionalProperty('chain', chain && { depth: chain.get('depth').count() }),
+    ...optionalProperty('verdict', root.find('verdict')?.object()),
     files: await root.get('files').readLongList(parseManifestFile),
   };
   await root.get('streams').assertDistinct(manifest.streams, ({ name }) => name);
@@ -100,6 +101,7 @@ function parseManifestStream(stream: JsonMember): ManifestStream {
     verified: stream.get('verified').oneOf([true, false]),
     ...optionalProperty('takenAt', stream.find('takenAt')?.time()),
     ...optionalProperty('sample', stream.find('sample')?.object()),
+    ...optionalProperty('verdict', stream.find('verdict')?.object()),
     ...optionalProperty('notRestorable', stream.find('notRestorable')?.text()),
     ...optionalProperty('announced', stream.find('announced')?.count()),
     ...optionalProperty('compared', stream.find('compared')?.oneOf<Compared>(['equal', 'differs', 'notCompared'])),

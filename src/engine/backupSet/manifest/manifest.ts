@@ -74,6 +74,8 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   takenAt?: string;
   /** The fields of `backup.json` that the catalog needs, so that it reads one file per set. Undefined in older sets. */
   sample?: JsonObject;
+  /** The catalog's `StreamVerdict`. Absent in older sets. */
+  verdict?: JsonObject;
   /** Reason why no server can restore the archive without modification, even though the archive is intact. */
   notRestorable?: string;
   /** Consumers that were saved at their ack floor, because a temporary consumer read the stream. */
@@ -113,6 +115,8 @@ export interface Manifest {
    * set needs, and 0 if it needs no other set.
    */
   chain?: { depth: number };
+  /** The catalog's `SetVerdict`: how the set compares with its predecessors. Absent in safety backups and older sets. */
+  verdict?: JsonObject;
   /** Every file of the set except the manifest, `.gitignore` and `.gitattributes`. */
   files: ManifestFileEntry[];
 }

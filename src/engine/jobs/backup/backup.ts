@@ -2,6 +2,7 @@ import { assertFilesFitManifest } from '../../backupSet/manifest/manifestLimits'
 import { createRemoteSet } from '../../backupSet/write/writeRemoteSet';
 import { createSet, type BackupSetWriter } from '../../backupSet/write/writeSet';
 import { CatalogReader } from '../../catalog/catalogReader';
+import type { Judgement } from '../../catalog/judgement/judgeRun';
 import type { Encryption } from '../../encryption/fileKeys';
 import { requestKeys } from '../../encryption/keyRequests';
 import { BackupError, isCancelled, messageOf, toBackupError, type ErrorCode } from '../../errors';
@@ -24,8 +25,8 @@ import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import { contextFolderOf, type BackupRequest, type StartedBackupRequest } from './common/backupRequest';
-import { compareWithCatalog } from './compareWithCatalog';
-import { describeLosses } from './describeLosses';
+import { compareWithCatalog, recordFindings } from './compareWithCatalog';
+import { describeLosses, describeExpectedResets } from './describeLosses';
 import { failOrphanedIncrements } from './increments/failOrphanedIncrements';
 import { findPredecessors } from './increments/findPredecessors';
 import { reportPreflight } from './reportPreflight';
@@ -79,17 +80,8 @@ async function runBackup(options: BackupRequest, emit: Emit, signal: AbortSignal
   const result = request.data
     ? await withWorkers(request.workerFile, firstTask, (pool) => connectAndBackUp(pool, request, emit, signal))
     : await connectAndBackUp(undefined, request, emit, signal);
-  if (request.safety !== undefined || signal.aborted) return result;
-  // The set is complete by now, so a cancellation only skips the comparison.
-  const findings = await raceWithAbort(compareWithCatalog(request, result, signal), signal, 'The backup').catch(
-    (error: unknown) => {
-      const text = `Could not compare the backup with earlier ones: ${messageOf(error)}`;
-      if (!isCancelled(error)) emit({ kind: 'message', level: 'warning', text });
-      return {};
-    },
-  );
-  for (const text of describeLosses(findings)) emit({ kind: 'message', level: 'warning', text });
-  return { ...result, ...findings };
+  for (const text of describeLosses(result)) emit({ kind: 'message', level: 'warning', text });
+  return result;
 }
 
 /** Reads the recipients. The temporary backup of a copy must be readable without the user's private key. */
@@ -114,6 +106,8 @@ async function connectAndBackUp(
       : selectStreams(api, request.streams));
     const { streams, unsure } = selected;
     if (unsure) emit({ kind: 'message', level: 'warning', text: mayLackStreams });
+    for (const text of describeExpectedResets(request.expectResets, streams))
+      emit({ kind: 'message', level: 'warning', text });
     await api.detectLeaderVersions(streams);
     throwIfAborted(signal, 'The backup');
     if (request.data) await reportPreflight(api, streams, request, emit);
@@ -145,14 +139,21 @@ async function connectAndBackUp(
 
 /** Backs up the streams into the set, then keeps or discards the set as described in {@link backup}. */
 async function backUpAndFinishSet(set: BackupSetWriter, run: BackupRun): Promise<BackupResult> {
-  const { unreachable, emit } = run;
+  const { request, unreachable, emit } = run;
   try {
     const backups = await writeStreamsToSet(set, run);
     reportSnapshotTimes(backups, emit);
     const all = [...backups, ...unreachable.map((result) => ({ result, missingConsumers: [] }))];
-    const directory = await finishOrDiscardSet(set, run, all);
-    const directoryField = directory === undefined ? {} : { directory };
-    return { ...directoryField, streams: all.map((each) => each.result), seconds: elapsedSecondsOf(run) };
+    const warn = (text: string) => emit({ kind: 'message', level: 'warning', text });
+    const { judgement, findings } = request.safety === undefined ? await compareWithCatalog(run, all, warn) : {};
+    const directory = await finishOrDiscardSet(set, run, all, judgement);
+    const result = { streams: all.map((each) => each.result), seconds: elapsedSecondsOf(run) };
+    if (directory !== undefined) return { directory, ...result, ...findings };
+    if (run.signal.aborted || judgement === undefined) return result;
+    await recordFindings(request, judgement).catch((error: unknown) =>
+      warn(`Could not record the missing streams for status: ${messageOf(error)}`),
+    );
+    return { ...result, ...findings };
   } catch (thrown) {
     await set.discard();
     const error = toBackupError(thrown);
@@ -225,6 +226,7 @@ async function finishOrDiscardSet(
   set: BackupSetWriter,
   { request, api, startedAt, unsure, signal }: BackupRun,
   backups: StreamBackup[],
+  judgement: Judgement | undefined,
 ): Promise<string | undefined> {
   const hasSavedStream = backups.some(
     ({ result }) => result.outcome === 'backedUp' || result.outcome === 'configurationOnly',
@@ -234,7 +236,7 @@ async function finishOrDiscardSet(
     return undefined;
   }
   return await set.finish({
-    ...buildBackupManifest(api, backups, request, startedAt),
+    ...buildBackupManifest(api, backups, request, startedAt, judgement),
     ...(unsure && { mayLackStreams }),
   });
 }

@@ -1,89 +1,149 @@
 import type { Catalog } from '../../catalog/catalog';
-import { recordObservations } from '../../catalog/recordObservations';
+import { appendToHistory } from '../../catalog/historyLog';
+import { needsSequences } from '../../catalog/judgement/compareStates';
+import { judgeRun, type Judgement } from '../../catalog/judgement/judgeRun';
+import type { Finding } from '../../catalog/judgement/records';
+import type { Sighting } from '../../catalog/judgement/streamReplay';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
+import { decodeSample, encodeLiveSample } from '../../catalog/streamSample';
+import { isCancelled, messageOf } from '../../errors';
+import type { StreamInfo } from '../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { readLiveSequences } from '../../nats/api/readLiveSequences';
 import type { BackupResult, FoundReset } from '../../results/runResults';
-import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
+import { raceWithAbort } from '../../util/abort';
+import { inParallel } from '../../util/inParallel';
+import type { StreamSelection } from '../../util/streamSelection';
+import { deploymentOf, identifyServer } from '../run/knownServer';
 import { contextFolderOf, type StartedBackupRequest } from './common/backupRequest';
+import type { SelectedStreams } from './common/backupStreams';
+import { storedSampleOf, type StreamBackup } from './common/buildBackupManifest';
 
-type CatalogFindings = Pick<BackupResult, 'resets' | 'missingStreams' | 'isNoLongerEncrypted'>;
+export type CatalogFindings = Pick<
+  BackupResult,
+  'resets' | 'partialLosses' | 'expectedResets' | 'missingStreams' | 'isNoLongerEncrypted'
+>;
+
+export interface ComparedRun extends SelectedStreams {
+  request: StartedBackupRequest;
+  api: JetStreamApi;
+  startedAt: Date;
+  signal: AbortSignal;
+}
+
+export interface Comparison {
+  judgement: Judgement;
+  findings: CatalogFindings;
+}
 
 /**
- * Compares a finished backup with the earlier ones in its location. Returns newly detected resets and the streams that
- * have disappeared from its selection since the previous backup.
- *
- * @throws BackupError `cancelled`
+ * Compares the streams of a backup with the earlier backups in its location, before the manifest is written. Never
+ * throws: after a failure or a cancellation, the verdict leaves the comparison to later readers of the location.
  */
 export async function compareWithCatalog(
-  request: StartedBackupRequest,
-  result: BackupResult,
-  signal: AbortSignal,
-): Promise<CatalogFindings> {
-  const { backupFolder, settings } = request;
-  const started = Date.now() - result.seconds * 1000;
-  const readCatalog = () => request.catalogReader.read([contextFolderOf(request)], settings.context, { signal });
-  let catalog = await readCatalog();
-  const listed = request.selection ?? (request.streams === undefined ? {} : undefined);
-  const isListed = listed !== undefined && result.mayLackStreams === undefined;
-  const missingStreams = isListed ? await findMissingStreams(catalog, result, listed, started) : [];
-  const time = Date.now();
-  if (missingStreams.length > 0 && result.streams.every(({ name }) => !hasSurvived(catalog, name, result))) {
-    // If every stream has disappeared, record them as reset. A backup of an empty account creates no set from which the
-    // catalog could detect this.
-    const observations = missingStreams.map((stream) => ({ stream, time, isConfirmed: false }));
-    await recordObservations([backupFolder], settings.context, observations);
-    catalog = await readCatalog();
+  run: ComparedRun,
+  backups: readonly StreamBackup[],
+  warn: (text: string) => void,
+): Promise<Comparison> {
+  try {
+    return await raceWithAbort(compare(run, backups), run.signal, 'The backup');
+  } catch (error) {
+    if (!isCancelled(error)) warn(`Could not compare the backup with earlier ones: ${messageOf(error)}`);
+    const verdict = { deployment: deploymentOf(identifyServer(run.api, [])), findings: [], acceptances: [] };
+    return { judgement: { verdict, streams: new Map(), revealed: [], expected: [] }, findings: {} };
   }
-  const resets = [...catalog.histories].flatMap(([stream, history]) =>
-    history.resets.flatMap(({ lost, before, after, seenAt, reason }): FoundReset[] => {
-      const isNew = after === undefined ? seenAt === time : after.set.directory === result.directory;
-      const point = before ?? lost.findLast(({ sample }) => sample.messages > 0);
-      if (!isNew || point === undefined) return [];
-      const { set, sample } = point;
-      return [{ stream, reason, directory: set.directory, isVerified: point === before, messages: sample.messages }];
-    }),
-  );
+}
+
+/**
+ * Stores the findings of a backup that has no set, such as the backup of an empty account.
+ *
+ * @throws BackupError An error of the storage.
+ */
+export async function recordFindings(request: StartedBackupRequest, { revealed, verdict }: Judgement): Promise<void> {
+  const findings = revealed.map((finding) => ({ ...finding, deployment: verdict.deployment }));
+  await appendToHistory(contextFolderOf(request), request.settings.context, { findings });
+}
+
+async function compare(run: ComparedRun, backups: readonly StreamBackup[]): Promise<Comparison> {
+  const { request, api, startedAt, unsure, unselected = [], signal } = run;
+  const started = startedAt.getTime();
+  const catalog = await request.catalogReader.read([contextFolderOf(request)], request.settings.context, { signal });
+  const sightings = await inParallel(backups, maxConcurrentApiRequests, async (backup) => {
+    return [backup.result.name, await readSighting(backup, catalog, run)] as const;
+  });
+  const judgement = await judgeRun(catalog, {
+    started,
+    deployment: deploymentOf(identifyServer(api, [])),
+    sightings: new Map(sightings.flatMap(([name, sighting]) => (sighting === undefined ? [] : [[name, sighting]]))),
+    witnesses: new Map(unselected.map((info) => [info.config.name, toWitness(info, started)])),
+    listed: unsure ? undefined : selectListedStreams(request, backups),
+    expectResets: request.expectResets,
+  });
+  const hasArchives = backups.some(({ result }) => result.outcome === 'backedUp');
+  const previous = catalog.regularSets.find(({ points }) => points.some(isDataRestorePoint));
+  const isNoLongerEncrypted = hasArchives && request.encryption === undefined && previous?.recipientsId !== undefined;
   return {
-    ...(resets.length > 0 && { resets }),
-    ...(missingStreams.length > 0 && { missingStreams }),
-    ...(hasDroppedEncryption(catalog, result) && { isNoLongerEncrypted: true }),
+    judgement,
+    findings: { ...describeJudgement(catalog, judgement), ...(isNoLongerEncrypted && { isNoLongerEncrypted }) },
   };
 }
 
-function hasDroppedEncryption({ regularSets }: Catalog, { directory }: BackupResult): boolean {
-  const [newest, previous] = regularSets.filter(({ points }) => points.some(isDataRestorePoint));
-  return previous?.recipientsId !== undefined && newest?.directory === directory && newest?.recipientsId === undefined;
+/** Returns the streams whose absence this backup shows. A named stream that does not exist fails the backup instead. */
+function selectListedStreams(
+  { selection, streams }: StartedBackupRequest,
+  backups: readonly StreamBackup[],
+): StreamSelection | undefined {
+  if (selection === undefined && streams !== undefined) return undefined;
+  const notFound = backups.flatMap(({ result }) => (result.error?.code === 'streamNotFound' ? result.name : []));
+  return { ...selection, exclude: [...(selection?.exclude ?? []), ...notFound] };
 }
 
-/**
- * Returns the selected streams that this backup is the first to miss, unless they were deleted with this product.
- *
- * @param started Start of this backup. A stream that another run has backed up since may be newer than the listing.
- */
-async function findMissingStreams(
+/** Returns what the backup saw of a stream, or undefined if the stream does not exist. */
+async function readSighting(
+  { result, info, summary, sample: stored }: StreamBackup,
   catalog: Catalog,
-  { directory, streams }: BackupResult,
-  selection: StreamSelection,
-  started: number,
-): Promise<string[]> {
-  const presentStreams = new Set(streams.map(({ name }) => name));
-  const earlierCatalog = directory === undefined ? catalog : await catalog.withoutSets(new Set([directory]));
-  const missing = [...earlierCatalog.histories].filter(([stream, { points, baseline }]) => {
-    if (presentStreams.has(stream) || !isStreamSelected(stream, selection)) return false;
-    const isKnownDeleted = baseline?.lastSeq === '0' && baseline.messages === 0;
-    const last = points.findLast(({ set }) => set.safety === undefined);
-    return (
-      !isKnownDeleted && last !== undefined && last.time <= started && !earlierCatalog.isAbsentFromLaterBackup(stream)
-    );
-  });
-  return missing.map(([stream]) => stream).sort();
+  { api, startedAt }: ComparedRun,
+): Promise<Sighting | undefined> {
+  const { name, outcome, error, messages, bytes, takenAt = startedAt.toISOString() } = result;
+  const time = Date.parse(takenAt);
+  if (outcome === 'configurationOnly' && info !== undefined)
+    return { ...toWitness(info, time), isConfigurationOnly: true };
+  if (outcome !== 'backedUp' || info === undefined || summary === undefined)
+    return error?.code === 'streamNotFound' ? undefined : { time: startedAt.getTime(), sample: undefined };
+  const archived = { messages, bytes, firstSeq: String(summary.firstSeq), lastSeq: String(summary.lastSeq) };
+  const sample = decodeSample(storedSampleOf(info, stored), archived);
+  const history = catalog.histories.get(name);
+  const previous = history?.baseline ?? history?.latest?.sample;
+  if (previous === undefined || !needsSequences(previous, sample)) return { time, sample };
+  const live = await readLiveSequences(api.connection, name).catch(() => undefined);
+  return { time, sample, ranges: live?.ranges ?? 'unavailable' };
 }
 
-/**
- * Returns whether a stream of this backup also existed at an earlier one. A stream that had never received a message at
- * either time does not count, because it cannot be distinguished from a recreated stream.
- */
-function hasSurvived({ histories }: Catalog, stream: string, { directory }: BackupResult): boolean {
-  const points = histories.get(stream)?.points ?? [];
-  const current = points.find(({ set }) => set.directory === directory);
-  return current?.sample?.lastSeq !== '0' && points.some((point) => point !== current && point.sample?.lastSeq !== '0');
+function toWitness(info: StreamInfo, time: number): Sighting {
+  return { time, sample: decodeSample(encodeLiveSample(info)) };
+}
+
+function describeJudgement(catalog: Catalog, { revealed, expected }: Judgement): CatalogFindings {
+  const select = (...kinds: Finding['kind'][]) => revealed.filter(({ kind }) => kinds.includes(kind));
+  const resets = select('reset', 'lost').flatMap((finding) => toFoundReset(catalog, finding) ?? []);
+  const partialLosses = select('partialLoss').flatMap((finding) => toFoundReset(catalog, finding) ?? []);
+  const missingStreams = select('lost', 'deleted')
+    .filter(({ stream }) => !catalog.replay(stream).isDeletionConfirmed)
+    .filter(({ stream }) => catalog.histories.get(stream)?.points.some(({ set }) => set.safety === undefined))
+    .map(({ stream }) => stream);
+  return {
+    ...(resets.length > 0 && { resets }),
+    ...(partialLosses.length > 0 && { partialLosses }),
+    ...(expected.length > 0 && { expectedResets: expected.map(({ stream }) => stream).sort() }),
+    ...(missingStreams.length > 0 && { missingStreams: missingStreams.sort() }),
+  };
+}
+
+function toFoundReset(catalog: Catalog, { stream, reason }: Finding): FoundReset | undefined {
+  const replay = catalog.replay(stream);
+  const good = replay.findLastGoodPoint(replay.current);
+  const point = good ?? replay.current.points.findLast(isDataRestorePoint) ?? replay.current.points.at(-1);
+  if (point === undefined) return undefined;
+  const isVerified = catalog.isGood(point);
+  return { stream, reason, directory: point.set.directory, isVerified, messages: point.sample?.messages ?? 0 };
 }

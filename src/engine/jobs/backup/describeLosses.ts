@@ -1,21 +1,28 @@
+import type { StreamInfo } from '../../model';
 import type { BackupResult, FoundReset } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { joinNames } from '../../util/joinNames';
+import { isStreamSelected } from '../../util/streamSelection';
 
 const maxListedStreams = 5;
 
-/** Returns the warnings about the resets, missing streams and dropped encryption that a backup found. */
+/** Returns the warnings about the resets, partial losses, missing streams and dropped encryption that a backup found. */
 export function describeLosses({
   resets = [],
+  partialLosses = [],
   missingStreams = [],
   isNoLongerEncrypted,
-}: Pick<BackupResult, 'resets' | 'missingStreams' | 'isNoLongerEncrypted'>): string[] {
+}: Pick<BackupResult, 'resets' | 'partialLosses' | 'missingStreams' | 'isNoLongerEncrypted'>): string[] {
   const resetStreams = new Set(resets.map(({ stream }) => stream));
   const missing = missingStreams.filter((stream) => !resetStreams.has(stream));
   const warnings = resets.slice(0, maxListedStreams).map(describeReset);
   if (resets.length > maxListedStreams) warnings.push(`In total, ${countOf(resets.length, 'stream')} were reset.`);
   if (resets.length > 0)
     warnings.push('The backups from before a reset are kept until you restore the data or accept the reset.');
+  for (const { stream, reason, directory } of partialLosses.slice(0, maxListedStreams))
+    warnings.push(`Stream ${stream} lost messages: ${reason}. Its backup in ${directory} is kept for 30 days.`);
+  if (partialLosses.length > maxListedStreams)
+    warnings.push(`In total, ${countOf(partialLosses.length, 'stream')} lost some of their messages.`);
   if (missing.length > 0) {
     const more = missing.length > maxListedStreams ? [`${missing.length - maxListedStreams} more`] : [];
     const names = joinNames([...missing.slice(0, maxListedStreams), ...more]);
@@ -24,6 +31,13 @@ export function describeLosses({
   if (isNoLongerEncrypted)
     warnings.push('This backup is not encrypted, although the previous one is. Check that the recipients are set.');
   return warnings;
+}
+
+/** Returns a warning if resets are expected in every stream of a backup. */
+export function describeExpectedResets(patterns: readonly string[] = [], streams: readonly StreamInfo[]): string[] {
+  const isExpected = ({ config }: StreamInfo) => isStreamSelected(config.name, { streams: patterns });
+  if (streams.length === 0 || !streams.every(isExpected)) return [];
+  return ['This backup cannot detect a wiped server, because resets are expected in all of its streams.'];
 }
 
 function describeReset({ stream, reason, messages, directory, isVerified }: FoundReset): string {

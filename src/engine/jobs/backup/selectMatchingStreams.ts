@@ -10,5 +10,11 @@ export async function selectMatchingStreams(api: JetStreamApi, selection: Stream
   const listed = new Set([...streams.map(({ config }) => config.name), ...unreachable.map(({ name }) => name)]);
   const isUnlisted = (name: string) => !isStreamPattern(name) && !listed.has(name) && isStreamSelected(name, selection);
   const named = await selectStreams(api, selection.streams?.filter(isUnlisted) ?? []);
-  return { ...account, streams: [...streams, ...named.streams], unreachable: [...unreachable, ...named.unreachable] };
+  const unselected = account.streams.filter(({ config }) => !listed.has(config.name));
+  return {
+    ...account,
+    streams: [...streams, ...named.streams],
+    unreachable: [...unreachable, ...named.unreachable],
+    unselected,
+  };
 }

@@ -1,6 +1,7 @@
+import { identifySource } from '../../backupSet/manifest/identifySource';
 import { isPartial } from '../../backupSet/manifest/isPartial';
 import { removeSet } from '../../backupSet/write/removeSet';
-import type { StreamObservation } from '../../catalog/historyLog';
+import type { StreamObservation } from '../../catalog/judgement/records';
 import { recordObservations } from '../../catalog/recordObservations';
 import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
@@ -8,6 +9,7 @@ import type { SafetyReason } from '../../results/recoveryResults';
 import { backup } from '../backup/backup';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { forwardRunEvents } from '../run/forwardRunEvents';
+import { deploymentOf, type KnownServer } from '../run/knownServer';
 import { assertKeyAvailable } from './assertKeyAvailable';
 import { unusableSafetyBackupError } from './rollback';
 import type { ServerTarget } from './withApi';
@@ -25,14 +27,21 @@ export interface SafetyBackupRequest extends ServerTarget, Pick<RestoreRequest, 
 
 /**
  * Records the new state of changed streams in the catalog of every known backup location, so that the change is not
- * reported as a reset. Never throws.
+ * reported as a reset. The catalog ignores it unless `server` is the deployment that is backed up there. Never throws.
  */
 export async function recordStreamChanges(
   request: Omit<SafetyBackupRequest, 'server'>,
+  { server, source }: { server: KnownServer; source?: string },
   observations: StreamObservation[],
 ): Promise<void> {
   const { safetyFolder, otherLocations = [], settings } = request;
-  await recordObservations([safetyFolder, ...otherLocations], settings.context, observations);
+  if (observations.length === 0) return;
+  const target = deploymentOf(server);
+  const targeted = observations.map((observation) => ({ ...observation, target }));
+  // The user may restore through another context than the one that takes the backups.
+  const restoredSet = source === undefined ? undefined : await identifySource(source).catch(() => undefined);
+  for (const context of new Set([settings.context, restoredSet?.set?.context ?? settings.context]))
+    await recordObservations([safetyFolder, ...otherLocations], context, targeted);
 }
 
 type Emit = (event: RunEvent<never>) => void;

@@ -2,7 +2,7 @@ import { toPlainError, type ErrorCode } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { RemovedFrom, RemoveResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/abort';
-import { assertSameStream, identifyServer } from '../run/knownServer';
+import { assertSameStream, identifyServer, type KnownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { withoutStreamIdentity, deleteStream, withDeleteLock } from './deleteStreamIfUnchanged';
 import { DeletionUnknownError } from './deletionErrors';
@@ -58,8 +58,8 @@ async function removeFromStream(
   const { removal, backUpFirst } = request;
   let saved: { savedIn?: string } = {};
   let deletion: SafeDeletion | undefined;
-  const recordDeletion = (original: StreamInfo | undefined) =>
-    recordStreamChanges(request, createChangeObservations(name, original));
+  const recordDeletion = (server: KnownServer, original: StreamInfo | undefined) =>
+    recordStreamChanges(request, { server }, createChangeObservations(name, original));
   try {
     throwIfAborted(signal, `Deleting from stream ${name}`);
     if (removal.kind !== 'stream') {
@@ -73,7 +73,7 @@ async function removeFromStream(
         const info = await api.streamInfo(name);
         if (request.server !== undefined) assertSameStream(request.server, info);
         await deleteStream(api, request, name, emit);
-        await recordDeletion(info);
+        await recordDeletion(identifyServer(api, []), info);
       });
       return { name, outcome: 'removed' };
     }
@@ -83,7 +83,7 @@ async function removeFromStream(
     deletion = new SafeDeletion({ ...request, server }, name, undefined, emit, signal);
     await deletion.backUpAndDelete();
     await deletion.end();
-    await recordDeletion(deletion.original);
+    await recordDeletion(server, deletion.original);
     return { name, outcome: 'removed', ...deletion.report };
   } catch (thrown) {
     const isOutcomeKnown = !(thrown instanceof DeletionUnknownError);

@@ -7,6 +7,7 @@ import { readNextMessage } from '../../nats/api/storedMessages';
 import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
+import { identifyServer } from '../run/knownServer';
 import { DeletionUnknownError } from './deletionErrors';
 import { recordStreamChanges, createSafetyBackup, type SafetyBackupRequest } from './createSafetyBackup';
 import { assertRollbackPossible } from './rollback';
@@ -82,7 +83,12 @@ export async function removeWithinStream(
       },
     );
     const after = removal.kind === 'consumer' ? undefined : await api.streamInfo(stream).catch(() => undefined);
-    if (after !== undefined) await recordStreamChanges(request, createChangeObservations(stream, info, after));
+    if (after !== undefined)
+      await recordStreamChanges(
+        request,
+        { server: identifyServer(api, []) },
+        createChangeObservations(stream, info, after),
+      );
     return removed;
   });
 }

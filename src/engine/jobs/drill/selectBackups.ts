@@ -60,7 +60,7 @@ async function selectLatest(
   selection: StreamSelection,
   signal: AbortSignal,
 ): Promise<BackupSelection> {
-  const found = await selectDefaultRestorePoints(await readLocation(location, context, { signal }), selection);
+  const found = selectDefaultRestorePoints(await readLocation(location, context, { signal }), selection);
   const backups: SelectedBackup[] = [];
   const unavailable = [...found.unavailable].map(([name, error]) => createUnavailableResult(name, error));
   for (const [directory, points] of groupBy([...found.points], ([, point]) => point.directory)) {
@@ -69,7 +69,8 @@ async function selectLatest(
     backups.push(...part.backups);
     unavailable.push(...part.unavailable);
   }
-  return { backups, unavailable, gaps: found.gaps, notes: found.notes };
+  // A drill tests the backups that it selects. `status` reports those that it passes over.
+  return { backups, unavailable, gaps: found.gaps, notes: [...found.notes, ...found.omissions] };
 }
 
 async function selectFromSource(

@@ -1,6 +1,6 @@
 import type { Catalog } from '../../catalog/catalog';
 import type { RestorePoint } from '../../catalog/restorePoint';
-import { buildHistory, type Reset } from '../../catalog/streamHistory';
+import type { Reset } from '../../catalog/judgement/streamHistory';
 import { EventLoopYielder } from '../../util/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
 import { conditionOf } from '../status/listBackups';
@@ -53,21 +53,15 @@ export function describePointProblem(catalog: Catalog, point: RestorePoint): str
   return point.wasVerified ? undefined : 'It was not verified during the backup.';
 }
 
-/** Yields the open resets, and the accepted ones, which the catalog omits. */
+/** Yields the open resets, and the accepted ones. */
 async function* findResets(
   catalog: Catalog,
   yielder: EventLoopYielder,
 ): AsyncGenerator<{ stream: string; isOpen: boolean; reset: Reset }, void> {
-  const { log } = catalog.input;
-  const withAcceptance = new Set(log.acceptances.map(({ stream }) => stream));
-  const observations = groupBy(log.observations, ({ stream }) => stream);
-  for (const [stream, { points, resets: open }] of catalog.histories) {
+  for (const [stream, { resets, acceptedResets }] of catalog.histories) {
     await yielder.yieldIfDue();
-    for (const reset of open) yield { stream, isOpen: true, reset };
-    if (!withAcceptance.has(stream)) continue;
-    const events = { observations: observations.get(stream) ?? [], acceptances: [] };
-    for (const reset of buildHistory(stream, points, events, (point) => catalog.isGood(point)).resets)
-      if (!open.some(({ seenAt }) => seenAt === reset.seenAt)) yield { stream, isOpen: false, reset };
+    for (const reset of resets) yield { stream, isOpen: true, reset };
+    for (const reset of acceptedResets) yield { stream, isOpen: false, reset };
   }
 }
 

@@ -22,7 +22,7 @@ import { SafeDeletion } from '../delete/safeDeletion';
 import { recordStreamChanges, type SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { recreateEmptyStream, rollBackStream } from '../delete/rollback';
 import { withApi, type ServerTarget } from '../delete/withApi';
-import type { StreamObservation } from '../../catalog/historyLog';
+import type { StreamObservation } from '../../catalog/judgement/records';
 import { createChangeObservations } from '../../catalog/recordObservations';
 import { encodeArchiveSample } from '../../catalog/streamSample';
 
@@ -105,7 +105,7 @@ export async function restoreDeletedStream(
   // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
   if (result.outcome === 'restored' || result.actual !== undefined) {
     await deletion.end();
-    await recordStreamChanges(request, [
+    await recordStreamChanges(request, plan, [
       ...deletionObservations,
       ...buildRestoreObservations([planned], [result], time),
     ]);
@@ -224,6 +224,7 @@ export function buildRestoreObservations(
         time,
         sample: encodeArchiveSample(upload.config, upload.source.state, upload.summary),
         isConfirmed: false,
+        isRestored: true,
       },
     ];
   });

@@ -8,7 +8,10 @@ import type { RunReport } from './report';
 /** Summarizes a prune, with one line for each set that it deleted, failed to delete or held back. */
 export function reportPrune({ sets }: PruneBackupsResult): RunReport {
   const attempted = sets.filter(({ outcome }) => outcome !== undefined);
-  const details = attempted.map(({ directory, error }) => error?.message ?? `Deleted ${directory}.`);
+  const details = attempted.map(
+    ({ directory, error, lastBackupOf, why }) =>
+      error?.message ?? `Deleted ${directory}.${lastBackupOf === undefined ? '' : ` ${why}`}`,
+  );
   details.push(...sets.filter(({ isHeldBack }) => isHeldBack).map(({ directory, why }) => `Kept ${directory}. ${why}`));
   const failedCount = attempted.filter(({ outcome }) => outcome === 'failed').length;
   const deletedSummary = `Deleted ${attempted.length - failedCount} of ${countOf(sets.length, 'backup set')}.`;

@@ -71,7 +71,7 @@ async function executePlan(
       const results = (
         await forwardRunEvents(uploadStreams(request, { ...plan, server, streams: batch }, signal), emit)
       ).streams;
-      await recordStreamChanges(request, buildRestoreObservations(batch, results, time));
+      await recordStreamChanges(request, plan, buildRestoreObservations(batch, results, time));
       streams.push(...results);
       continue;
     }

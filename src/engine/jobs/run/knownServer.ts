@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { Deployment } from '../../catalog/judgement/deployment';
 import { BackupError, isBackupError } from '../../errors';
 import type { Credentials, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -8,6 +9,8 @@ import { listRoutes } from '../../nats/connection/listRoutes';
 import { accountOfJwt } from '../../nats/connection/userJwt';
 import { assignedStreamsOf } from './streamAvailability';
 import { countOf } from '../../util/countOf';
+
+const accountPrefix = 'account ';
 
 /**
  * The identity of the server and account that a plan was created for. An address is not sufficient, because a different
@@ -22,6 +25,8 @@ export interface KnownServer {
    * meaningful.
    */
   serverId: string;
+  /** Absent in the operation records of release fe4dc63. */
+  serverName?: string;
   clusterName?: string;
   /**
    * Human-readable account or user from the credentials, or undefined if the credentials identify neither. The value
@@ -67,10 +72,18 @@ export function identifyServer({ connection }: JetStreamApi, streams: readonly S
     addresses: listRoutes(settings),
     apiPrefix: settings.apiPrefix,
     serverId: info.serverId,
+    serverName: info.serverName,
     ...(info.clusterName === undefined ? {} : { clusterName: info.clusterName }),
     ...(account === undefined ? {} : { account }),
     created: new Map(streams.map(({ config, created }) => [config.name, created])),
   };
+}
+
+/** Returns the part of a server's identity that the catalog records. */
+export function deploymentOf(server: KnownServer): Deployment {
+  const { addresses, apiPrefix, serverId, clusterName, serverName = serverId, account } = server;
+  const isAccountKnown = account?.startsWith(accountPrefix) === true;
+  return { addresses, apiPrefix, name: clusterName ?? serverName, serverId, ...(isAccountKnown && { account }) };
 }
 
 /** Describes the target of a plan, for example `cluster east as user app, which has 12 streams`. */
@@ -168,7 +181,7 @@ function describeCluster({ clusterName }: KnownServer): string {
 
 function describeAccount({ user, jwt, seed }: Credentials): string | undefined {
   const account = jwt === undefined ? undefined : accountOfJwt(jwt);
-  if (account !== undefined) return `account ${account}`;
+  if (account !== undefined) return `${accountPrefix}${account}`;
   if (user !== undefined) return `user ${user}`;
   // An NKEY without a JWT identifies a user directly.
   return seed === undefined ? undefined : `NKEY ${createHash('sha256').update(seed).digest('hex').slice(0, 8)}`;

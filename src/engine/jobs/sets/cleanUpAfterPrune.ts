@@ -11,7 +11,7 @@ import { inParallel } from '../../util/inParallel';
 const maxConcurrentRequests = 16;
 
 /**
- * Updates the catalog's files after a prune. Removing the backups between two restore points can make a stream appear
+ * Updates the catalog's files after a prune. Removing the backups between two restore points without a verdict can make a stream appear
  * to have been reset, so such apparent resets are recorded as accepted. Never throws.
  */
 export async function cleanUpAfterPrune(

@@ -141,7 +141,7 @@ async function findRemovalObstacle(
 
 function toPrunedSet(
   { directory, context, started, bytes }: CatalogSet,
-  { isKept, why, isHeldBack }: RetentionDecision,
+  { isKept, why, isHeldBack, lastBackupOf }: RetentionDecision,
 ): PrunedSet {
   return {
     directory,
@@ -151,5 +151,6 @@ function toPrunedSet(
     action: isKept ? 'keep' : 'remove',
     why,
     ...(isHeldBack && { isHeldBack }),
+    ...(lastBackupOf && { lastBackupOf }),
   };
 }

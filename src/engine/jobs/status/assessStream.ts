@@ -2,7 +2,7 @@ import { formatScope } from '../../catalog/backupScope';
 import type { Catalog } from '../../catalog/catalog';
 import type { JobRecord } from '../../catalog/jobs/jobLog';
 import type { RestorePoint } from '../../catalog/restorePoint';
-import type { Reset } from '../../catalog/streamHistory';
+import type { Reset } from '../../catalog/judgement/streamHistory';
 import { countOf } from '../../util/countOf';
 import { formatAge } from '../../util/formatDuration';
 import type { StreamBackupState, StreamStatus } from './backupStatus';
@@ -19,7 +19,7 @@ export function assessStream(
   maxAgeMs = Infinity,
   jobWithLostSet?: JobRecord,
 ): StreamStatus {
-  const { points = [], resets = [], latest: latestWithData } = catalog.histories.get(name) ?? {};
+  const { points = [], resets = [], latest: latestWithData, missingSince } = catalog.histories.get(name) ?? {};
   const regularPoints = points.filter(({ set }) => set.safety === undefined);
   const failedSet = catalog.findLastFailedSet(name);
   // A stream that is backed up without messages on purpose is evaluated by its configuration.
@@ -39,7 +39,7 @@ export function assessStream(
   if (damaged !== undefined) findings.push(['damaged', describeDamage(catalog, damaged)]);
   for (const reset of resets) findings.push(['reset', describeReset(reset)]);
   if (jobWithLostSet !== undefined) findings.push(['overdue', describeLostSet(jobWithLostSet)]);
-  const isMissing = regularPoints.length > 0 && resets.length === 0 && catalog.isAbsentFromLaterBackup(name);
+  const isMissing = regularPoints.length > 0 && resets.length === 0 && missingSince !== undefined;
   if (!isMissing) {
     if (latest === undefined) {
       if (resets.length === 0) findings.push(['overdue', 'It has no good backup.']);

@@ -30,6 +30,18 @@ export interface OpenFailure {
   paths?: string[];
 }
 
+/** A set that prune keeps regardless of its rule. */
+export interface HeldSet {
+  /** Absolute path of the set. */
+  directory: string;
+  /** Total size of the set's files. */
+  bytes: number;
+  /** Sentence that explains why the set is kept. */
+  why: string;
+  /** Sentence that names the action that releases the set. */
+  release: string;
+}
+
 /** The state of one context's backups in one location. */
 export interface BackupStatus {
   context: string;
@@ -48,6 +60,10 @@ export interface BackupStatus {
   lastDrill?: DrillRecord;
   /** The last drill in which every stream passed. Absent if there was none. */
   lastPassedDrill?: DrillRecord;
+  /** Time before which the backups predate the latest loss (RFC 3339, UTC). Present if a reset is open. */
+  lossTime?: string;
+  /** The sets that prune keeps regardless of its rule, oldest first. Absent if there are none. */
+  heldSets?: HeldSet[];
   /** Facts that do not affect the exit code. */
   notes: string[];
   /** Probable mistakes in the request. They do not affect the exit code. */

@@ -85,7 +85,7 @@ export async function listBackups(
   }));
   const listing = { contextFolder, sets: listed, unreadableSets };
   if (streams === undefined) return listing;
-  const missing = new Set(catalog.listMissingStreams());
+  const missing = new Set(catalog.listDeletedStreams());
   const restorePoints = sets
     .flatMap(({ points }) => points.filter(({ stream }) => isStreamSelected(stream, { streams })))
     .sort((a, b) => (a.stream === b.stream ? a.time - b.time : a.stream < b.stream ? -1 : 1))

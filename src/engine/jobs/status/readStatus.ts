@@ -22,6 +22,7 @@ import { readLastFailedRun, type FailedRun } from '../schedule/failedRuns';
 import { assessStream } from './assessStream';
 import type { BackupStatus, StreamStatus } from './backupStatus';
 import { findLostBackups } from './findLostBackups';
+import { findHeldSets } from './findHeldSets';
 import { findOpenJobs } from './findOpenJobs';
 
 export interface StatusRequest extends StreamSelection {
@@ -56,7 +57,8 @@ export async function readStatus(request: StatusRequest, signal?: AbortSignal): 
   const scheduledFailure = await readLastFailedRun({ directory: location, context }, 0);
   const drills = await readDrillRecords(backups.contextFolder, context);
   const status = await assessLocation({ ...backups, jobs, scheduledFailure, drills }, request);
-  return { ...status, notes: [...notes, ...status.notes] };
+  const heldSets = await findHeldSets(backups.catalog, request);
+  return { ...status, notes: [...notes, ...status.notes], ...(heldSets.length > 0 && { heldSets }) };
 }
 
 /** Determines the status from the records of a location, without reading any file. */
@@ -78,10 +80,13 @@ export async function assessLocation(
   for (const { directory } of catalog.input.sets.filter((set) => catalog.isFuture(set)))
     notes.push(`${directory} is ignored because its date is in the future. Check the clocks.`);
   notes.push(...describeUndecryptedBackups(catalog, streams));
+  notes.push(...names.flatMap((name) => describePartialLosses(catalog, name)));
+  const lossTime = catalog.findLatestLossTime(names);
   const warnings = describeUnmatchedPatterns(request, names);
   const [lastDrill, lastPassedDrill] = [drills.at(-1), drills.findLast(({ exitCode }) => exitCode === 0)];
   return {
     ...{ context, directory: contextFolder, streams, failedRuns, unreadableSets, jobs, notes, warnings },
+    ...(lossTime !== undefined && { lossTime: new Date(lossTime).toISOString() }),
     ...(lastDrill && { lastDrill }),
     ...(lastPassedDrill && { lastPassedDrill }),
   };
@@ -90,13 +95,10 @@ export async function assessLocation(
 /** Returns the streams that a regular backup has saved or has failed to save, even if its date is in the future. */
 function listBackedUpStreams(catalog: Catalog): Set<string> {
   const saved = [...catalog.histories].filter(([, { points }]) => points.some(({ set }) => set.safety === undefined));
-  const failed = [...new Set(catalog.regularSets.flatMap(({ failures }) => [...failures.keys()]))].filter(
-    (name) => catalog.findLastFailedSet(name) !== undefined && !catalog.isAbsentFromLaterBackup(name),
-  );
   const future = catalog.input.sets
     .filter((set) => set.safety === undefined && catalog.isFuture(set))
     .flatMap(({ points }) => points.map(({ stream }) => stream));
-  return new Set([...saved.map(([name]) => name), ...failed, ...future]);
+  return new Set([...saved.map(([name]) => name), ...catalog.listFailedStreams(), ...future]);
 }
 
 /** Returns a note for each list of recipients that the latest backups use and that no decryption has confirmed. */
@@ -109,6 +111,16 @@ function describeUndecryptedBackups(catalog: Catalog, streams: readonly StreamSt
     (directory) =>
       `No backup with the encryption keys of ${directory} has been decrypted yet. Verify it with the private key to confirm that it can be restored.`,
   );
+}
+
+/** Returns a note about the latest loss of messages that was too small for a reset. */
+function describePartialLosses({ histories }: Catalog, stream: string): string[] {
+  return (histories.get(stream)?.partialLosses ?? [])
+    .slice(-1)
+    .map(
+      ({ seenAt, reason, before }) =>
+        `${stream}: It lost messages before ${new Date(seenAt).toISOString()}: ${reason}. They are in ${before.set.directory}`,
+    );
 }
 
 /** Returns the folder name from which on a set may hold the newest backup of a stream. Names sort by time. */

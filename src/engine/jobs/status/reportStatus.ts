@@ -1,7 +1,13 @@
+import { basename } from 'node:path';
 import { countOf } from '../../util/countOf';
+import { formatBytes } from '../../util/formatBytes';
 import { formatAge } from '../../util/formatDuration';
+import { groupBy } from '../../util/groupBy';
 import type { RunReport } from '../report/report';
-import type { BackupStatus, OpenFailure, StreamBackupState } from './backupStatus';
+import type { BackupStatus, HeldSet, OpenFailure, StreamBackupState } from './backupStatus';
+
+/** Maximum number of held sets that are named for each action. The result has all of them. */
+const maxNamedSets = 10;
 
 /** Builds the report for a status check. A location without a backup of an existing stream is never `ok`. */
 export function reportStatus(status: BackupStatus): RunReport {
@@ -10,6 +16,7 @@ export function reportStatus(status: BackupStatus): RunReport {
   const current = streams.filter(({ state }) => state !== 'missing');
   const details = [
     ...notes,
+    ...describeHeldSets(status.heldSets ?? []),
     ...(lastDrill === undefined ? [] : [`Last drill, at ${lastDrill.ended}: ${lastDrill.summary}`]),
     ...streams.flatMap(({ name, state, problems }) =>
       state === 'missing'
@@ -53,6 +60,18 @@ export function reportStatus(status: BackupStatus): RunReport {
     `at most ${formatAge(Date.now() - oldest)} old`,
   ];
   return { status: 'ok', details, summary: `The backups are good (${facts.join(', ')}): ${directory}` };
+}
+
+function describeHeldSets(sets: readonly HeldSet[]): string[] {
+  return [...groupBy(sets, ({ release }) => release)].flatMap(([release, group]) => {
+    const size = formatBytes(group.reduce((sum, { bytes }) => sum + bytes, 0));
+    const named = group.slice(0, maxNamedSets);
+    return [
+      `Prune keeps ${countOf(group.length, 'backup set')} (${size}) regardless of its rule. To release ${group.length === 1 ? 'it' : 'them'}: ${release}`,
+      ...named.map(({ directory, bytes, why }) => `  ${basename(directory)} (${formatBytes(bytes)}): ${why}`),
+      ...(named.length < group.length ? [`  Use --json to list the other ${group.length - named.length}.`] : []),
+    ];
+  });
 }
 
 function describeFailure({ selection, ended, problem, paths }: OpenFailure): string[] {

@@ -86,11 +86,14 @@ describe('pruneSets', () => {
     assert.equal((await readRestorePoints(temp())).get('A')?.directory, first);
   });
 
-  it('removes the sets from before a reset only after the reset is accepted, and then deletes the acceptance record', async () => {
+  it('removes the sets from before a reset only after the reset is accepted, and the acceptance once a later set repeats it', async () => {
     const [first = ''] = await writeDailySets(fullStream, { first: 0, last: 0, messages: 0 });
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), []);
     await acceptResets(await readCatalog(temp(), 'test'), new Map([['A', undefined]]));
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), [first]);
+    assert.equal(readdirSync(temp('test', '.catalog', 'history')).length, 1);
+    await writeSet(temp(), Date.now() + 1000, { A: { first: 0, last: 0, messages: 0 } });
+    await runPrune(temp(), { keepLast: 1 });
     assert.deepEqual(readdirSync(temp('test', '.catalog', 'history')), []);
   });
 });

@@ -22,6 +22,8 @@ export interface BackupRequest {
   incremental?: boolean;
   /** Whether to read memory streams through a temporary consumer if the server cannot snapshot them. Default: false. */
   memoryStreams?: boolean;
+  /** Names and patterns of the streams that applications routinely purge or recreate. Their new resets are accepted. */
+  expectResets?: readonly string[] | undefined;
   /** Whether to write an increment even if a full backup would not be much larger. Intended for tests. */
   ignoresIncrementSize?: boolean;
   /** Chunk size in bytes. */

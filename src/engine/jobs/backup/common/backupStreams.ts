@@ -21,6 +21,8 @@ export interface SelectedStreams {
   unreachable: StreamBackupResult[];
   /** True if streams may have been omitted, because streams were created or deleted during the listing. */
   unsure?: true;
+  /** The streams of the account that were listed but not selected. */
+  unselected?: StreamInfo[];
 }
 
 /** Returns the requested streams, or all streams of the account, sorted by name. */

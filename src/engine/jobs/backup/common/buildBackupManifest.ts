@@ -1,5 +1,8 @@
 import type { ManifestIncrement } from '../../../backupSet/manifest/manifest';
 import type { ManifestContent } from '../../../backupSet/write/writeSet';
+import type { Judgement } from '../../../catalog/judgement/judgeRun';
+import type { StreamVerdict } from '../../../catalog/judgement/records';
+import { encodeLiveSample } from '../../../catalog/streamSample';
 import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, JsonObject, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../../results/runResults';
@@ -28,12 +31,18 @@ export interface StreamBackup {
 /** A stream whose configuration and consumers were read. */
 export type ListedStream = StreamBackup & { info: StreamInfo };
 
-/** Builds the manifest of a run. It contains no credentials and identifies the server only by name and version. */
+/** Returns the state that the manifest records for a stream. Without an archive, it is the state in the listing. */
+export function storedSampleOf(info: StreamInfo, archiveSample: JsonObject | undefined): JsonObject {
+  return archiveSample === undefined ? encodeLiveSample(info) : { ...archiveSample, created: info.created };
+}
+
+/** Builds the manifest of a run. It contains no credentials. */
 export function buildBackupManifest(
   api: JetStreamApi,
   backups: StreamBackup[],
   request: StartedBackupRequest,
   startedAt: Date,
+  judgement: Judgement | undefined,
 ): ManifestContent {
   const { serverName, clusterName } = api.server;
   // If a server other than the connected one handles the API, only its API prefix is known.
@@ -60,15 +69,21 @@ export function buildBackupManifest(
     ...(safety && { safety }),
     ...(encryption && hasArchives && { encryption: { format: 'age', recipients: [...encryption.recipients] } }),
     ...(isChain && { chain: { depth: backups.reduce((max, { link }) => Math.max(max, link?.depth ?? 0), 0) } }),
+    ...(judgement && { verdict: judgement.verdict }),
     streams: backups.map(({ result: { increment, ...result }, info, link, summary, sample, missingConsumers }) => ({
       ...result,
       ...(isChain && info && { created: info.created }),
       ...(increment && link && { increment: link.increment }),
-      ...(sample && { sample }),
+      ...(info && { sample: storedSampleOf(info, sample) }),
+      ...verdictFieldOf(judgement?.streams.get(result.name)),
       missingConsumers,
       firstSeq: String(summary?.firstSeq ?? 0n),
       lastSeq: String(summary?.lastSeq ?? 0n),
       consumers: summary?.consumers.length ?? 0,
     })),
   };
+}
+
+function verdictFieldOf(verdict: StreamVerdict | undefined): { verdict?: StreamVerdict } {
+  return verdict === undefined ? {} : { verdict };
 }

@@ -10,6 +10,7 @@ import type { Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { withReadLock } from '../../../backupSet/manifest/readLocks';
 import { assertNotDeleted } from '../../../backupSet/remote/remoteSetState';
+import { copyHistory } from '../../../catalog/historyLog';
 import { VerificationLog } from '../../../catalog/verificationLog';
 import { withFileErrors } from '../../../disk/fileError';
 import { ifExists } from '../../../disk/readJson';
@@ -48,7 +49,8 @@ type Emit = (event: RunEvent<CopyBackupResult>) => void;
 
 /**
  * Copies a backup set atomically to `<target>/<context>/<set name>` and verifies every file. First copies the sets that
- * its increments need, unless the target has them. Never overwrites anything.
+ * its increments need, unless the target has them. Also copies the decisions and findings that the catalog keeps
+ * next to the set. Never overwrites anything.
  *
  * @throws BackupError `notABackup`; `archiveMismatch` or `archiveTruncated` if the set is damaged; `invalidOption` if
  * the target is inside a set; `diskFull`, `fileAccess`, `cancelled`, or an error of the storage.
@@ -71,6 +73,7 @@ async function copyWithAncestors(request: CopySetRequest, emit: Emit, signal: Ab
     ancestors.push((await copy(ancestorRequest, await readManifest(ancestor), emit, signal)).directory);
   }
   const result = await copy(request, manifest, emit, signal);
+  await copyHistory(dirname(source), dirname(result.directory), manifest.context);
   const [removed] = await findMissing();
   if (removed === undefined) return { ...result, ...(ancestors.length > 0 && { ancestors }) };
   const text = `${result.directory} cannot be restored, because the copy of ${removed} was removed during the copy. Copy again.`;

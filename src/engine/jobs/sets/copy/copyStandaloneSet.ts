@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { formatSetFolderName, isSetFolderName } from '../../../backupSet/layout/layout';
 import { listOptionalFolder } from '../../../backupSet/layout/listFolder';
 import { contextFolderName } from '../../../backupSet/layout/names';
@@ -7,6 +8,7 @@ import { withReadLock } from '../../../backupSet/manifest/readLocks';
 import { createRemoteSet } from '../../../backupSet/write/writeRemoteSet';
 import { createSet } from '../../../backupSet/write/writeSet';
 import { ignoreUnreadable } from '../../../catalog/catalogFolder';
+import { copyHistory } from '../../../catalog/historyLog';
 import { BackupError } from '../../../errors';
 import type { RunEvent, RunProgress } from '../../../progress';
 import type { CopyBackupResult } from '../../../results/runResults';
@@ -38,8 +40,9 @@ export function copyStandaloneSet(
 async function copy(request: CopySetRequest, emit: Emit, signal: AbortSignal): Promise<CopyBackupResult> {
   const { source, target, workerFile, acceptsExistingCopy = false } = request;
   const startTime = performance.now();
-  const buildResult = async (directory: string) => {
-    const { files } = await readManifest(directory);
+  const finish = async (directory: string) => {
+    const { files, context } = await readManifest(directory);
+    await copyHistory(dirname(source), dirname(directory), context);
     const bytes = files.reduce((sum, { size }) => sum + size, 0);
     return { directory, files: files.length, bytes, seconds: (performance.now() - startTime) / 1000 };
   };
@@ -53,7 +56,7 @@ async function copy(request: CopySetRequest, emit: Emit, signal: AbortSignal): P
       verifyBackup({ source: directory, parallel: 1, workerFile }, signal),
       emit,
     );
-    if (whole) return { ...(await buildResult(directory)), wasAlreadyCopied: true };
+    if (whole) return { ...(await finish(directory)), wasAlreadyCopied: true };
     throw new BackupError('archiveMismatch', `${directory} already exists and is damaged. Remove it, then copy again.`);
   }
   const options = {
@@ -69,7 +72,7 @@ async function copy(request: CopySetRequest, emit: Emit, signal: AbortSignal): P
     await set.discard();
     throw error;
   });
-  return await buildResult(directory);
+  return await finish(directory);
 }
 
 async function findSetOfSameRun(

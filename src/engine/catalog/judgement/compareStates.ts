@@ -1,0 +1,217 @@
+/** Comparisons of two states of one stream. */
+import type { SequenceRange } from '../../model';
+import { numberOf, textOf } from '../../nats/api/replies';
+import type { MessageRange } from '../../results/recoveryResults';
+import { countOf } from '../../util/countOf';
+import { clipRanges, countSequences } from '../../util/sequenceRanges';
+import { isKnownTime, type StreamSample } from '../streamSample';
+
+/** Minimum share of unexplained losses for a reset, for a reset if they are not the oldest messages, and for a warning. */
+const minLostShare = { reset: 0.9, resetWithoutTrim: 0.5, warning: 0.1 } as const;
+
+/** Allowance for the difference between the clocks of the server and of the machine that took the backup. */
+const clockSkewMs = 60_000;
+
+/** A state of a stream, and the time at which it was recorded, in milliseconds since 1970. */
+export interface TimedState {
+  sample: StreamSample;
+  time: number;
+  /**
+   * Sequences of the stream's messages, which show whether its gaps are among the earlier messages or the new ones.
+   * Absent if they were not requested, and `unavailable` if the server could not list them.
+   */
+  ranges?: readonly SequenceRange[] | 'unavailable' | undefined;
+}
+
+/** A loss of messages that no stream limit explains. */
+export interface Loss {
+  kind: 'reset' | 'partialLoss';
+  /** Clause that describes the evidence. */
+  reason: string;
+}
+
+export type FindLoss = (stream: string, older: StreamSample, newer: TimedState) => Loss | undefined;
+
+/** Returns the unexplained loss or rewind of messages between two states of a stream, if there is one. */
+export function findLoss(stream: string, older: StreamSample, state: TimedState): Loss | undefined {
+  const newer = state.sample;
+  // The index in an archive can end later than the stream does, if the server has cut off a damaged block.
+  const rewind = findRewind({ ...older, lastSeq: older.serverLastSeq }, { ...newer, lastSeq: newer.serverLastSeq });
+  if (rewind !== undefined) return { kind: 'reset', reason: rewind };
+  // Consumers empty work queues and interest streams, and a crash can bring their acknowledged messages back.
+  if (older.messages === 0 || !hasLimitsRetention(newer)) return undefined;
+  if (newer.messages > 0 && BigInt(newer.firstSeq) < BigInt(older.firstSeq))
+    return { kind: 'reset', reason: `its first sequence moved back from ${older.firstSeq} to ${newer.firstSeq}` };
+  const gaps = countEarlierGaps(older, state);
+  const survivors = Math.min(older.messages, countSharedSequences(older, newer) - gaps);
+  const kind = classifyLoss(stream, older, state, survivors, Math.max(0, gaps - countGaps(older)));
+  return kind && { kind, reason: describeSurvivors(older, survivors) };
+}
+
+export function describeSurvivors(older: MessageRange, survivors: number): string {
+  const share = survivors === 0 ? 'none' : `at most ${survivors}`;
+  return `it has ${share} of the ${countOf(older.messages, 'message')} that it had, and no stream limit explains the loss`;
+}
+
+/** Returns whether {@link findLoss} needs the stream's sequences, because new messages could hide a loss. */
+export function needsSequences(older: StreamSample, newer: StreamSample): boolean {
+  const newGaps = countGaps(newer) - countGaps(older);
+  const canHideLoss = countSharedSequences(older, newer) > 0 && BigInt(newer.lastSeq) > BigInt(older.lastSeq);
+  return (
+    canHideLoss &&
+    hasLimitsRetention(newer) &&
+    !overwritesMessages(newer) &&
+    newGaps >= Math.max(1, older.messages * minLostShare.warning)
+  );
+}
+
+/**
+ * Returns a clause that explains how a stream has reissued or lost sequences, or undefined if it has not. The creation
+ * time is not used as evidence: a restore changes it, and a stream that comes up empty on another server keeps it.
+ */
+export function findRewind(older: MessageRange, newer: MessageRange): string | undefined {
+  if (BigInt(newer.lastSeq) < BigInt(older.lastSeq)) {
+    return `it ends at sequence ${newer.lastSeq}, but it had reached ${older.lastSeq}`;
+  }
+  const { firstSeq, firstTime } = newer;
+  if (!isKnownTime(firstTime)) return undefined;
+  const { lastTime, lastTimeSeq = older.lastSeq } = older;
+  const isAfterLast = lastTime !== undefined && BigInt(firstSeq) <= BigInt(lastTimeSeq) && isLater(firstTime, lastTime);
+  const hasDifferentFirstMessage =
+    firstSeq === older.firstSeq && older.firstTime !== undefined && older.firstTime !== firstTime;
+  const isBeforeFirst =
+    BigInt(firstSeq) > BigInt(older.firstSeq) &&
+    Date.parse(firstTime) + clockSkewMs < Date.parse(older.firstTime ?? '');
+  if (isBeforeFirst)
+    return `its first message (sequence ${firstSeq}) is older than its previous first message (sequence ${older.firstSeq})`;
+  return isAfterLast || hasDifferentFirstMessage ? `sequence ${firstSeq} is now a different message` : undefined;
+}
+
+/**
+ * Returns whether two states prove that a stream existed for the whole time between them: they share a message, or the
+ * creation time is unchanged and the last sequence did not fall.
+ *
+ * @param older Its sample is undefined for a set of release fe4dc63 that has no messages.
+ */
+export function hasSurvived(older: { sample: StreamSample | undefined; time: number }, newer: StreamSample): boolean {
+  const { sample, time } = older;
+  if (sample !== undefined && findRewind({ ...sample, lastSeq: sample.serverLastSeq }, newer) !== undefined)
+    return false;
+  if (sample !== undefined && hasMessageOf(sample, newer)) return true;
+  if (newer.created === undefined) return false;
+  if (sample?.created !== undefined) return sample.created === newer.created;
+  // Without the earlier creation time, the stream must be older than the earlier state. Prefer the server's clock.
+  return Date.parse(newer.created) <= (sample?.lastTime === undefined ? time : Date.parse(sample.lastTime));
+}
+
+/**
+ * Returns whether `newer` has the messages of `lost` again, provided that it has no reset compared with `lost`. The
+ * absence of a reset alone does not prove that the messages are back.
+ *
+ * @param previous The state before `newer`. A stream that was rewound and then grew has different messages.
+ */
+export function hasRegainedMessages(
+  lost: StreamSample,
+  newer: StreamSample,
+  previous: StreamSample | undefined,
+): boolean {
+  if (!hasMessageOf(lost, newer)) return false;
+  if (previous === undefined || previous.messages === 0) return true;
+  if (newer.lastTime === lost.lastTime && newer.lastTime !== previous.lastTime) return true;
+  const hasFilledGaps =
+    BigInt(previous.serverLastSeq) >= BigInt(lost.serverLastSeq) &&
+    newer.firstSeq === previous.firstSeq &&
+    countGaps(newer) < countGaps(previous);
+  return (
+    hasFilledGaps ||
+    BigInt(newer.firstSeq) < BigInt(previous.firstSeq) ||
+    findRewind({ ...previous, lastSeq: previous.serverLastSeq }, newer) !== undefined
+  );
+}
+
+/** Returns whether the first message of `newer` was published before `older` was recorded. */
+export function hasMessageOf(older: MessageRange, { firstTime }: MessageRange): boolean {
+  return isKnownTime(firstTime) && older.lastTime !== undefined && !isLater(firstTime, older.lastTime);
+}
+
+export function hasLimitsRetention({ config }: StreamSample): boolean {
+  return (textOf(config['retention']) || 'limits') === 'limits';
+}
+
+/** Returns whether a stream is so close to `max_msgs` or `max_bytes` that it may have discarded its oldest messages. */
+export function isNearSizeLimit({ config, messages, bytes }: StreamSample): boolean {
+  const isNear = (field: string, value: number) => numberOf(config[field]) > 0 && 2 * value >= numberOf(config[field]);
+  return messages > 0 && (isNear('max_msgs', messages) || isNear('max_bytes', bytes));
+}
+
+/** Returns whether the messages that a stream has lost from its start can have exceeded `max_age`. */
+export function haveOldestExpired(older: StreamSample, { sample, time }: TimedState, survivors: number): boolean {
+  const maxAgeMs = numberOf(sample.config['max_age']) / 1e6;
+  if (maxAgeMs <= 0) return false;
+  const lostTime = survivors === 0 ? older.lastTime : older.firstTime;
+  return lostTime === undefined || Date.parse(lostTime) + maxAgeMs <= time + clockSkewMs;
+}
+
+/** Returns whether rollups or a per-subject limit can have replaced the messages of `older`. */
+export function wereMessagesOverwritten(stream: string, older: StreamSample, newer: StreamSample): boolean {
+  if (newer.messages === 0 || !overwritesMessages(newer)) return false;
+  // A rollup can replace a whole stream. Buckets roll up only one subject at a time.
+  if (newer.config['allow_rollup_hdrs'] === true && !/^(KV|OBJ)_/.test(stream)) return true;
+  // Overwriting replaces the messages of a subject, but keeps the subject.
+  const countField = older.subjects > 0 && newer.subjects > 0 ? 'subjects' : 'messages';
+  return older[countField] - newer[countField] < older[countField] * minLostShare.reset;
+}
+
+/** Returns the number of sequences from the first one of `newer` to the last one of `older`. */
+export function countSharedSequences(older: MessageRange, newer: MessageRange): number {
+  return newer.messages === 0 ? 0 : Math.max(0, Number(BigInt(older.lastSeq) - BigInt(newer.firstSeq) + 1n));
+}
+
+/** @param lostInMiddle Number of lost messages that are newer than a surviving one. No limit of age or size explains them. */
+function classifyLoss(
+  stream: string,
+  older: StreamSample,
+  state: TimedState,
+  survivors: number,
+  lostInMiddle: number,
+): Loss['kind'] | undefined {
+  const newer = state.sample;
+  const isTrimExplained = haveOldestExpired(older, state, survivors) || isNearSizeLimit(newer);
+  if (overwritesMessages(newer) && (isTrimExplained || wereMessagesOverwritten(stream, older, newer))) return undefined;
+  const total = newer.config['allow_msg_ttl'] === true ? older.withoutTtl : older.messages;
+  const lost = Math.min(total - survivors, isTrimExplained ? lostInMiddle : Infinity);
+  if (lost <= 0) return undefined;
+  if (lost >= total * minLostShare.reset) return 'reset';
+  if (overwritesMessages(newer)) return undefined;
+  if (Math.min(lost, lostInMiddle) >= total * minLostShare.resetWithoutTrim) return 'reset';
+  return lost >= total * minLostShare.warning ? 'partialLoss' : undefined;
+}
+
+/** Returns the number of sequences that the newer state lacks, from its first one to the last one of `older`. */
+function countEarlierGaps(older: StreamSample, { sample: newer, ranges }: TimedState): number {
+  const shared = countSharedSequences(older, newer);
+  const atLeast = Math.max(0, shared - newer.messages);
+  if (ranges === undefined) return atLeast;
+  // A stream without earlier gaps is not one from which applications delete, so its new messages are presumably complete.
+  if (ranges === 'unavailable') return countGaps(older) > 0 ? atLeast : Math.min(shared - 1, countGaps(newer));
+  // The sequences were listed after the backup, and the oldest messages may have expired since.
+  const earlier = clipRanges(ranges, 0, Number(older.lastSeq));
+  const first = earlier[0]?.[0];
+  return first === undefined ? atLeast : Math.max(atLeast, Number(older.lastSeq) - first + 1 - countSequences(earlier));
+}
+
+function countGaps(range: MessageRange): number {
+  return Math.max(0, countSharedSequences(range, range) - range.messages);
+}
+
+function overwritesMessages({ config }: StreamSample): boolean {
+  return config['allow_rollup_hdrs'] === true || numberOf(config['max_msgs_per_subject']) > 0;
+}
+
+/**
+ * Returns whether `a` is later than `b`. Both must be in the server's format: UTC, with up to nine decimals and no
+ * trailing zeros.
+ */
+function isLater(a: string, b: string): boolean {
+  return a.replace('Z', '') > b.replace('Z', '');
+}

@@ -1,0 +1,160 @@
+import { mapYielding } from '../../util/eventLoopYielder';
+import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
+import type { Catalog } from '../catalog';
+import type { Deployment } from './deployment';
+import type { Finding, ResetAcceptance, SetVerdict, StreamVerdict } from './records';
+import { isAccepted, partialLossPeriodMs } from './streamHistory';
+import { missingReason, type Ending, type Run, type Sighting, type Step, type StreamReplay } from './streamReplay';
+
+/** What a backup or a connected command has just seen on a server. */
+export interface RunEvidence {
+  /** Start of the run, in milliseconds since 1970. */
+  started: number;
+  deployment: Deployment;
+  /** The selected streams that exist, by name. */
+  sightings: ReadonlyMap<string, Sighting>;
+  /** Other streams of the account, by name. They are not judged, but can prove that the server kept its data. */
+  witnesses?: ReadonlyMap<string, Sighting> | undefined;
+  /** The streams that are missing unless they are in `sightings`. Undefined if the listing was unreliable. */
+  listed: StreamSelection | undefined;
+  /** Patterns of the streams that applications routinely purge or recreate. */
+  expectResets?: readonly string[] | undefined;
+}
+
+export interface Judgement {
+  /** The verdict for the run's manifest. */
+  verdict: SetVerdict;
+  /** The verdict for each restore point of the run, by stream name. */
+  streams: Map<string, StreamVerdict>;
+  /** The findings that this run is the first to make. */
+  revealed: Finding[];
+  /** The resets that this run revealed and accepted, because they were expected. */
+  expected: Finding[];
+}
+
+/**
+ * Compares what a run saw with the earlier evidence and decisions. This is the only place that decides whether a stream
+ * was reset, lost or deleted. The result depends only on the arguments.
+ */
+export async function judgeRun(catalog: Catalog, evidence: RunEvidence): Promise<Judgement> {
+  const { started, deployment, sightings, listed, expectResets = [] } = evidence;
+  const run: Run = { started, deployment, isNew: true };
+  const replayWith = (stream: string, sighting: Sighting | undefined) => {
+    const isAbsent =
+      listed !== undefined && isStreamSelected(stream, listed) && !hasLaterPoint(catalog, stream, started);
+    const absence: Step[] = isAbsent ? [{ kind: 'absence', time: started, run }] : [];
+    return catalog.replay(stream, sighting === undefined ? absence : [{ ...sighting, kind: 'sighting', run }]);
+  };
+  const names = new Set([...catalog.evidence.listStreams(), ...sightings.keys()]);
+  const replays = await mapYielding(names, (stream) => replayWith(stream, sightings.get(stream)));
+  const witnesses = await mapYielding(evidence.witnesses ?? [], ([stream, sighting]) => replayWith(stream, sighting));
+  const isProvablyDeleted = createDeletionTest([
+    ...replays.filter(({ stream }) => sightings.has(stream)),
+    ...witnesses,
+  ]);
+  const ledgers = await mapYielding(replays, (replay) => new Ledger(catalog, replay, isProvablyDeleted));
+
+  const isRevealed = ({ stream, seenAt }: Finding) => seenAt === (sightings.get(stream)?.time ?? started);
+  const isDeclared = ({ stream }: Finding) => isStreamSelected(stream, { streams: expectResets });
+  const found = ledgers.flatMap((ledger) => ledger.listFindings()).filter(isRevealed);
+  const resets = found.filter(({ kind }) => kind === 'reset' || kind === 'lost');
+  // A wipe also resets the declared streams, so the declaration does not apply if anything else was lost.
+  const isRoutine = resets.every((finding) => finding.kind === 'reset' && isDeclared(finding));
+  const expected = isRoutine ? resets : [];
+  const isReported = (finding: Finding) =>
+    !(isRoutine && finding.kind !== 'deleted' && isRevealed(finding) && isDeclared(finding));
+
+  const since = Math.min(catalog.evidence.since, started);
+  const verdict: SetVerdict = {
+    deployment,
+    since,
+    findings: ledgers.flatMap((ledger) => ledger.listFindings()).filter(isReported),
+    acceptances: ledgers.flatMap((ledger) => ledger.summarizeClosedResets(since) ?? []),
+    ...(expectResets.length > 0 && { expectResets: [...expectResets] }),
+  };
+  const streams = new Map<string, StreamVerdict>();
+  for (const { stream, verdict: own } of replays)
+    if (own !== undefined && sightings.has(stream) && !hasLaterPoint(catalog, stream, sightings.get(stream)?.time))
+      streams.set(stream, own);
+  return { verdict, streams, revealed: found.filter(isReported), expected };
+}
+
+/** Returns whether another run has backed up a stream since a time. Such a stream can be newer than this run's listing. */
+function hasLaterPoint({ histories }: Catalog, stream: string, time = Infinity): boolean {
+  return (histories.get(stream)?.points.at(-1)?.time ?? 0) > time;
+}
+
+type DeletionTest = (missing: Ending) => boolean;
+
+/**
+ * Returns a test of whether a missing stream was deleted, which requires that another stream has survived since the
+ * missing one was last seen. A mirror refills itself, and a file stream outlives a restart that a memory stream does not.
+ */
+function createDeletionTest(present: readonly StreamReplay[]): DeletionTest {
+  const survivors = present.flatMap(({ witness }) => (witness?.sample?.isMirror === false ? witness : []));
+  const findEarliest = (list: typeof survivors) => list.reduce((time, { since }) => Math.min(time, since), Infinity);
+  const anySince = findEarliest(survivors);
+  const memorySince = findEarliest(survivors.filter(({ sample }) => sample?.isInMemory));
+  return ({ era, findings: [{ lastSeen }] }) => {
+    const last = era.points.at(-1);
+    return ((last?.sample ?? last?.listedState)?.isInMemory === true ? memorySince : anySince) <= lastSeen;
+  };
+}
+
+/** The findings and decisions about one stream that still matter, in the form in which a new set repeats them. */
+class Ledger {
+  private readonly acceptances: readonly ResetAcceptance[];
+  private readonly resets: { finding: Finding; isOpen: boolean; delimitsPoints: boolean }[] = [];
+  /** Time until which every reset of the stream is closed. */
+  private readonly closedUntil: number;
+
+  constructor(
+    private readonly catalog: Catalog,
+    private readonly replay: StreamReplay,
+    isProvablyDeleted: DeletionTest,
+  ) {
+    this.acceptances = catalog.evidence.acceptances.get(replay.stream) ?? [];
+    const oldestPointTime = catalog.histories.get(replay.stream)?.points[0]?.time ?? Infinity;
+    for (const ending of replay.endings) {
+      const { era, restoredAt, isRecorded } = ending;
+      const { stream, kind, lastSeen, seenAt, reason } = ending.findings[0];
+      if (!isRecorded && seenAt === replay.missingSince && kind === 'lost' && isProvablyDeleted(ending)) continue;
+      const hasAcceptance = isAccepted(ending, this.acceptances);
+      const finding: Finding = { stream, kind, lastSeen, seenAt, reason };
+      if (restoredAt !== undefined) finding.restoredAt = restoredAt;
+      if (hasAcceptance) finding.isAccepted = true;
+      const delimitsPoints = restoredAt === undefined ? era.points.length > 0 : oldestPointTime < restoredAt;
+      this.resets.push({ finding, isOpen: restoredAt === undefined && !hasAcceptance, delimitsPoints });
+    }
+    const openSince = this.resets.find(({ isOpen }) => isOpen)?.finding.lastSeen ?? Infinity;
+    this.closedUntil = [...this.resets.map(({ finding }) => finding), ...this.acceptances]
+      .flatMap(({ seenAt = Infinity }) => (seenAt <= openSince && seenAt < Infinity ? seenAt : []))
+      .reduce((latest, time) => Math.max(latest, time), -Infinity);
+  }
+
+  listFindings(): Finding[] {
+    const { stream, lastSeen, missingSince, partialLosses } = this.replay;
+    const { histories, input } = this.catalog;
+    const resets = this.resets
+      .filter(({ finding, isOpen, delimitsPoints }) => isOpen || delimitsPoints || finding.seenAt > this.closedUntil)
+      .map(({ finding }) => finding);
+    const findings = [...resets, ...partialLosses.filter(({ seenAt }) => input.now - seenAt < partialLossPeriodMs)];
+    // Record the time of a deletion, because the set that first missed the stream will be pruned.
+    if (missingSince !== undefined && histories.has(stream) && !resets.some(({ seenAt }) => seenAt === missingSince))
+      findings.push({
+        stream,
+        kind: 'deleted',
+        lastSeen: Math.max(0, lastSeen),
+        seenAt: missingSince,
+        reason: missingReason,
+      });
+    return findings;
+  }
+
+  /** Returns one acceptance for all closed resets, so that a verdict does not grow with the age of the location. */
+  summarizeClosedResets(since: number): ResetAcceptance | undefined {
+    const { closedUntil } = this;
+    if (closedUntil === -Infinity) return undefined;
+    return { stream: this.replay.stream, from: since, through: closedUntil, seenAt: closedUntil };
+  }
+}

@@ -1,0 +1,135 @@
+import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
+import type { StreamSample } from '../streamSample';
+import type { Finding, ResetAcceptance } from './records';
+import { selectLatestPoint, type Ending, type StreamReplay } from './streamReplay';
+
+/** Time for which a partial loss is reported, and the restore point before it is kept. */
+export const partialLossPeriodMs = 30 * 24 * 60 * 60 * 1000;
+
+/** An unexpected loss or rewind of a stream's messages, or the loss of the stream. */
+export interface Reset extends Pick<Finding, 'stream' | 'lastSeen' | 'seenAt' | 'reason'> {
+  /** The restore points from before the reset and since the previous one, oldest first. Never empty. */
+  lost: RestorePoint[];
+  /** The last good restore point in `lost`. Undefined if all are damaged or have only the configuration. */
+  before: DataRestorePoint | undefined;
+  /** Whether a backup has saved a message in the period of `lost`. */
+  hadMessages: boolean;
+  /** The restore point that revealed the reset. Undefined if there is none, or it was pruned. */
+  after: RestorePoint | undefined;
+}
+
+/** A loss of messages that is too small for a reset. */
+export interface PartialLoss extends Pick<Finding, 'seenAt' | 'reason'> {
+  /** The last good restore point before the loss. */
+  before: DataRestorePoint;
+}
+
+export interface StreamHistory {
+  /** All restore points that are not dated in the future, including safety backups, oldest first. */
+  points: RestorePoint[];
+  /** The latest good restore point of the stream as it exists now. Never a safety backup. */
+  latest: DataRestorePoint | undefined;
+  /** The newest good safety backup, if the stream has no other good restore point. */
+  onlyCopy: DataRestorePoint | undefined;
+  /** The resets that are neither repaired nor accepted, oldest first. */
+  resets: Reset[];
+  acceptedResets: Reset[];
+  /** The partial losses of the last 30 days, oldest first. */
+  partialLosses: PartialLoss[];
+  /** Time at which a backup first missed the stream, in milliseconds since 1970. Undefined if it has existed since. */
+  missingSince: number | undefined;
+  /** The stream's last known state, if that is not the state in {@link latest}. */
+  baseline: StreamSample | undefined;
+}
+
+export interface HistoryInput {
+  /** All restore points of the stream, including safety backups. */
+  points: readonly RestorePoint[];
+  acceptances: readonly ResetAcceptance[];
+  isGood: (point: RestorePoint) => boolean;
+  now: number;
+}
+
+/** Applies the user's decisions to the replay of a stream, and selects its latest restore point. */
+export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamHistory {
+  const points = input.points.toSorted((a, b) => a.time - b.time);
+  const isUsable = (point: RestorePoint): point is DataRestorePoint =>
+    isDataRestorePoint(point) && point.isComplete && input.isGood(point);
+  const listRegularPoints = () => points.filter(isUsable).filter(({ set }) => set.safety === undefined);
+  const unrestored = replay.endings.filter(({ era, restoredAt }) => restoredAt === undefined && era.points.length > 0);
+  const listResets = (areAccepted: boolean) =>
+    unrestored
+      .filter((each) => isAccepted(each, input.acceptances) === areAccepted)
+      .map((each) => toReset(each, replay));
+  const resets = listResets(false);
+  const latest =
+    selectLatestPoint(replay.current.points.filter(isUsable)) ??
+    (resets.length > 0 ? undefined : selectLatestPoint(listRegularPoints()));
+  const hasCopy = latest !== undefined || resets.some(({ before }) => before !== undefined);
+  const partialLosses = replay.partialLosses.flatMap(({ lastSeen, seenAt, reason }) => {
+    if (input.now - seenAt >= partialLossPeriodMs) return [];
+    const before = listRegularPoints().findLast(({ time }) => time <= lastSeen);
+    return before === undefined ? [] : { seenAt, reason, before };
+  });
+  return {
+    points,
+    latest,
+    onlyCopy: hasCopy ? undefined : points.filter(isUsable).findLast(({ set }) => set.safety !== undefined),
+    resets,
+    acceptedResets: listResets(true),
+    partialLosses,
+    missingSince: replay.missingSince,
+    baseline: replay.tip?.sample === latest?.sample ? undefined : replay.tip?.sample,
+  };
+}
+
+/** Returns whether the user has accepted a reset, as any location or job has recorded it. */
+export function isAccepted({ era, findings }: Ending, acceptances: readonly ResetAcceptance[]): boolean {
+  const lastPointTime = era.points.findLast(isDataRestorePoint)?.time ?? NaN;
+  const covers = ({ from, through, seenAt }: ResetAcceptance, finding: Finding) =>
+    seenAt === undefined
+      ? from <= lastPointTime && lastPointTime <= through
+      : from <= finding.lastSeen && (finding.lastSeen < seenAt || finding.seenAt <= seenAt);
+  return findings.some((finding) => finding.isAccepted === true || acceptances.some((each) => covers(each, finding)));
+}
+
+/** Returns whether a stream is missing from the latest backup that selected it, and is not lost. */
+export function isDeleted({ missingSince, resets }: StreamHistory): boolean {
+  return missingSince !== undefined && resets.length === 0;
+}
+
+/**
+ * Returns the open reset whose restore point recovers a stream: the newest one that has a good restore point,
+ * preferably from a period with messages.
+ */
+export function selectReset({ resets }: StreamHistory): Reset | undefined {
+  const recoverable = resets.filter(({ before }) => before !== undefined);
+  return recoverable.findLast(({ hadMessages }) => hadMessages) ?? recoverable.at(-1);
+}
+
+/**
+ * Returns the groups of restore points to which the retention rule is applied separately. Backups from before and after
+ * an open reset never supersede each other.
+ */
+export function groupCompetingPoints({ points, resets }: StreamHistory): RestorePoint[][] {
+  const lost = new Set(resets.flatMap((reset) => reset.lost));
+  const others = points.filter((point) => point.set.safety === undefined && !lost.has(point));
+  return [others, ...resets.map((reset) => reset.lost)];
+}
+
+function toReset(
+  { era, findings: [{ stream, lastSeen, seenAt, reason }], after }: Ending,
+  replay: StreamReplay,
+): Reset {
+  const hadMessages = era.hadMessages || era.points.some(({ sample }) => (sample?.messages ?? 0) > 0);
+  return {
+    stream,
+    lost: era.points,
+    before: replay.findLastGoodPoint(era),
+    hadMessages,
+    after,
+    lastSeen,
+    seenAt,
+    reason,
+  };
+}

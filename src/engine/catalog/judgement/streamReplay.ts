@@ -1,0 +1,313 @@
+import { groupBy } from '../../util/groupBy';
+import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
+import { decodeSample, type StreamSample } from '../streamSample';
+import {
+  findLoss,
+  hasMessageOf,
+  hasRegainedMessages,
+  hasSurvived,
+  type FindLoss,
+  type TimedState,
+} from './compareStates';
+import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
+import { findLegacyLoss } from './findLegacyLoss';
+import type { Finding, StreamObservation, StreamVerdict } from './records';
+
+/** A backup, or a connected command that reads the live state. */
+export interface Run {
+  /** Start time in milliseconds since 1970. */
+  started: number;
+  /** Undefined for a set without a verdict. */
+  deployment: Deployment | undefined;
+  /** Present if the run is being judged now, so that no recorded verdict applies to it. */
+  isNew?: true;
+}
+
+/** The state of a stream as a run saw it. */
+export interface Sighting extends Omit<TimedState, 'sample'> {
+  /** Undefined if the stream existed, but its state is unknown. */
+  sample: StreamSample | undefined;
+  /** Whether the state can only prove that the stream survived, because the run saved no messages. */
+  isConfigurationOnly?: boolean;
+}
+
+/** An event in the life of a stream. */
+export type Step =
+  | (Sighting & { kind: 'sighting'; run: Run; point?: RestorePoint })
+  | { kind: 'absence'; time: number; run: Run }
+  | { kind: 'observation'; time: number; observation: StreamObservation }
+  | { kind: 'finding' | 'restoration'; time: number; finding: Finding };
+
+/** An unbroken run of a stream's restore points between two resets. A restore of the lost messages resumes it. */
+export interface Era {
+  /** Restore points, oldest first. */
+  points: RestorePoint[];
+  /** Whether the stream is known to have had a message that is worth restoring. */
+  hadMessages: boolean;
+}
+
+/** The end of an era. */
+export interface Ending {
+  era: Era;
+  /** The reset, followed by the same reset as other jobs or locations have recorded it. */
+  findings: [Finding, ...Finding[]];
+  /** Whether a backup has recorded the reset. Otherwise it follows from the states alone. */
+  isRecorded: boolean;
+  /** The restore point that revealed the reset, if there is one. */
+  after?: RestorePoint;
+  restoredAt?: number;
+}
+
+export interface ReplayRules {
+  isGood(point: RestorePoint): boolean;
+  /** Returns whether a recorded verdict covers the period between two times, which is then not judged again. */
+  isJudged(from: number, to: number): boolean;
+}
+
+/** At the same time, a recorded reset precedes the state that revealed it. */
+const stepOrder: Readonly<Record<Step['kind'], number>> = {
+  finding: 0,
+  restoration: 1,
+  sighting: 2,
+  absence: 2,
+  observation: 2,
+};
+
+/** Replays the steps of one stream in the order of their times, and splits its restore points into eras. */
+export class StreamReplay {
+  current: Era = { points: [], hadMessages: false };
+  /** Every reset, oldest first. */
+  readonly endings: Ending[] = [];
+  readonly partialLosses: Finding[] = [];
+  /** The last known state in the current era. The next state is compared with it. */
+  tip: TimedState | undefined;
+  /** Time at which the stream was last known to exist. */
+  lastSeen = -Infinity;
+  /** Time at which a backup first missed the stream. Undefined if it has existed since. */
+  missingSince: number | undefined;
+  /** Whether the last change of the stream was a deletion that the user confirmed. */
+  isDeletionConfirmed = false;
+  /** The last state that a run saw, and the time since which the stream has provably survived. */
+  witness: { sample: StreamSample | undefined; time: number; since: number } | undefined;
+  private currentSince = -Infinity;
+  /** The deployment that the latest run read. */
+  private deployment: Deployment | undefined;
+  /** Observations of other deployments, about which the next run decides. */
+  private pending: StreamObservation[] = [];
+
+  constructor(
+    readonly stream: string,
+    steps: readonly Step[],
+    private readonly rules: ReplayRules,
+  ) {
+    for (const step of steps.toSorted((a, b) => a.time - b.time || stepOrder[a.kind] - stepOrder[b.kind])) {
+      if (step.kind === 'sighting') this.applySighting(step);
+      else if (step.kind === 'absence') this.applyAbsence(step.run);
+      else if (step.kind === 'observation') this.applyOrDefer(step.observation);
+      else if (step.kind === 'finding') this.applyFinding(step.finding);
+      else this.applyRestoration(step.finding, step.time);
+    }
+  }
+
+  /** The facts that the restore point of the last step must record. */
+  get verdict(): StreamVerdict | undefined {
+    return this.witness && { survivedSince: this.witness.since, hadMessages: this.current.hadMessages };
+  }
+
+  /** Returns the good restore point that best preserves the last state of an era. */
+  findLastGoodPoint({ points }: Era): DataRestorePoint | undefined {
+    const good = points.filter(isDataRestorePoint).filter((point) => this.rules.isGood(point));
+    return selectLatestPoint(good.filter(({ isComplete }) => isComplete)) ?? good.at(-1);
+  }
+
+  private applySighting({ sample, isConfigurationOnly, time, ranges, run, point }: Step & { kind: 'sighting' }): void {
+    const state = sample === undefined || isConfigurationOnly === true ? undefined : { sample, time, ranges };
+    if (sample !== undefined) this.decidePending(run, sample, state);
+    if (!this.isJudged(run, this.tip?.time ?? this.lastSeen)) {
+      if (state !== undefined) this.compare(state, run.deployment === undefined ? findLegacyLoss : findLoss);
+      const ending = this.endings.at(-1);
+      // A lost stream that never had a message is back as soon as it exists.
+      if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && !ending.era.hadMessages)
+        this.resume(ending, time);
+    }
+    this.markPresent(time);
+    this.deployment = run.deployment;
+    this.tip = state ?? this.tip;
+    this.current.hadMessages =
+      point?.verdict?.hadMessages ?? (this.current.hadMessages || (state?.sample.messages ?? 0) > 0);
+    if (sample !== undefined || point !== undefined) {
+      const { witness } = this;
+      const since =
+        point?.verdict?.survivedSince ??
+        (witness && sample && hasSurvived(witness, sample) ? witness.since : run.started);
+      this.witness = { sample, time, since };
+    }
+    if (point === undefined) return;
+    this.current.points.push(point);
+    for (const ending of this.endings) if (ending.findings[0].seenAt === time) ending.after = point;
+  }
+
+  private applyAbsence(run: Run): void {
+    this.decidePending(run, undefined, undefined);
+    this.deployment = run.deployment;
+    if (this.missingSince !== undefined) return;
+    // Release fe4dc63 counts every missing stream as deleted. For a new run, `judgeRun` looks for proof of a deletion.
+    if (run.deployment !== undefined && !this.isDeletionConfirmed && !this.isJudged(run, this.lastSeen))
+      this.end(this.createFinding('lost', this.lastSeen, run.started, missingReason));
+    this.missingSince = run.started;
+  }
+
+  private applyOrDefer(observation: StreamObservation): void {
+    const { target, time } = observation;
+    if (target !== undefined && !isSameDeployment(target, this.deployment)) this.pending.push(observation);
+    else this.applyObservation(observation, this.rules.isJudged(this.tip?.time ?? this.lastSeen, time));
+  }
+
+  private applyObservation(observation: StreamObservation, isJudged: boolean): void {
+    const { time, sample: stored, isConfirmed, isRestored, target } = observation;
+    const state = { sample: decodeSample(stored ?? {}), time };
+    const before = this.current;
+    if (!isJudged) {
+      const find = target === undefined ? findLegacyLoss : findLoss;
+      this.compare(state, find, { isConfirmed, isRestored, isMissing: stored === undefined });
+    }
+    this.tip = state;
+    if (isRestored || target === undefined) this.witness = undefined;
+    if (stored === undefined) {
+      this.isDeletionConfirmed = isConfirmed;
+      if (isConfirmed) this.current.hadMessages = false;
+      else this.missingSince ??= time;
+      return;
+    }
+    // Release fe4dc63 also recorded restores to other servers, so its observations do not show that the stream exists.
+    if (target !== undefined || isConfirmed || this.current !== before) this.markPresent(time);
+    this.isDeletionConfirmed = false;
+    if (isRestored && state.sample.messages > 0) this.current.hadMessages = true;
+  }
+
+  /** Applies the pending observations that a run shows to be about the deployment that is backed up, and drops the others. */
+  private decidePending(run: Run, sample: StreamSample | undefined, state: TimedState | undefined): void {
+    if (this.pending.length === 0) return;
+    const groups = groupBy(this.pending, ({ target }) => target?.serverId);
+    const isRecreated = this.witness?.sample?.created !== sample?.created;
+    const mayBeRestoredHere = ({ isRestored, target }: StreamObservation) =>
+      isRestored && target && (isRecreated || mayBeSameDeployment(target, run.deployment));
+    if (this.pending.some(mayBeRestoredHere)) this.witness = undefined;
+    const isJudged = this.isJudged(run, this.tip?.time ?? this.lastSeen);
+    const undecided: StreamObservation[] = [];
+    for (const group of groups.values()) {
+      const last = group.at(-1);
+      if (last?.target === undefined) continue;
+      if (isSameDeployment(last.target, run.deployment) || (state && this.continuesResult(group, state)))
+        for (const observation of group) this.applyObservation(observation, isJudged);
+      else if (sample !== undefined && state === undefined) undecided.push(...group);
+    }
+    this.pending = undecided;
+  }
+
+  /** Returns whether a state continues the result of some operations instead of the last known state. */
+  private continuesResult(operations: readonly StreamObservation[], state: TimedState): boolean {
+    const { stream, tip } = this;
+    const result = decodeSample(operations.at(-1)?.sample ?? {});
+    if (result.lastSeq === '0' || findLoss(stream, result, state)?.kind === 'reset') return false;
+    if (result.messages > 0 && !hasMessageOf(result, state.sample)) return false;
+    const isConfirmed = operations.some((each) => each.isConfirmed);
+    // Without a confirmation, only a restore that repairs a reset matters. A rehearsal must not open one.
+    if (!isConfirmed && !this.endings.some((ending) => this.isRestoredBy(ending, result))) return false;
+    if (tip === undefined || !hasSurvived(tip, state.sample)) return true;
+    return (isConfirmed || result.messages > 0) && findLoss(stream, tip.sample, state) !== undefined;
+  }
+
+  /** Returns whether the result of a restore is the last good state before a reset that is not yet repaired. */
+  private isRestoredBy({ era, restoredAt }: Ending, result: StreamSample): boolean {
+    const lost = restoredAt === undefined ? this.findLastGoodPoint(era)?.sample : undefined;
+    return lost?.lastSeq === result.lastSeq && lost.lastTime === result.lastTime;
+  }
+
+  /** Ends the current era if a state reveals a reset, and resumes an earlier era if the state has its messages again. */
+  private compare(state: TimedState, find: FindLoss, change: Change = {}): void {
+    const { stream, tip } = this;
+    const { sample, time } = state;
+    const restored = this.endings.findLast((ending) => {
+      if (ending.restoredAt !== undefined) return false;
+      const lost = this.findLastGoodPoint(ending.era)?.sample;
+      if (lost === undefined) return false;
+      const isBack =
+        (change.isRestored && this.isRestoredBy(ending, sample)) || hasRegainedMessages(lost, sample, tip?.sample);
+      return isBack && find(stream, lost, state)?.kind !== 'reset';
+    });
+    const loss = change.isConfirmed || tip === undefined ? undefined : find(stream, tip.sample, state);
+    if (tip !== undefined && loss !== undefined) {
+      const finding = this.createFinding(loss.kind, tip.time, time, change.isMissing ? missingReason : loss.reason);
+      if (loss.kind === 'partialLoss') this.partialLosses.push(finding);
+      else if (this.current.hadMessages || tip.sample.messages > 0) this.end(finding);
+    }
+    if (restored !== undefined) this.resume(restored, time);
+  }
+
+  private applyFinding(finding: Finding): void {
+    const { kind, lastSeen, seenAt, deployment } = finding;
+    this.deployment = deployment ?? this.deployment;
+    if (kind === 'partialLoss') this.partialLosses.push(finding);
+    // A reset that was seen after this finding's last good state is the same reset.
+    else if (kind !== 'deleted' && this.currentSince > lastSeen) this.endings.at(-1)?.findings.push(finding);
+    else if (kind !== 'deleted') this.end(finding, { isRecorded: true });
+    if (kind === 'lost' || kind === 'deleted') this.missingSince ??= seenAt;
+  }
+
+  private applyRestoration(finding: Finding, time: number): void {
+    const ending = this.endings.find(({ findings }) => findings.includes(finding));
+    if (ending !== undefined) this.resume(ending, time);
+  }
+
+  /** A recorded reset is kept even without restore points, because a copy of the location may have some. */
+  private end(finding: Finding, { isRecorded = false } = {}): void {
+    if (isRecorded || this.current.points.length > 0)
+      this.endings.push({ era: this.current, findings: [finding], isRecorded });
+    this.current = { points: [], hadMessages: false };
+    this.currentSince = finding.seenAt;
+    this.tip = undefined;
+    this.witness = undefined;
+  }
+
+  private resume(ending: Ending, time: number): void {
+    if (ending.restoredAt !== undefined) return;
+    ending.restoredAt = time;
+    this.current = { points: [...ending.era.points], hadMessages: ending.era.hadMessages };
+    this.tip = undefined;
+    this.witness = undefined;
+    this.markPresent(time);
+  }
+
+  private markPresent(time: number): void {
+    this.lastSeen = time;
+    this.missingSince = undefined;
+    this.isDeletionConfirmed = false;
+  }
+
+  private isJudged({ isNew, started }: Run, previousTime: number): boolean {
+    return isNew !== true && this.rules.isJudged(previousTime, started);
+  }
+
+  private createFinding(kind: Finding['kind'], lastSeen: number, seenAt: number, reason: string): Finding {
+    return { stream: this.stream, kind, lastSeen, seenAt, reason };
+  }
+}
+
+/** How a state came about, if this product changed the stream. */
+interface Change {
+  isConfirmed?: boolean;
+  isRestored?: boolean | undefined;
+  isMissing?: boolean;
+}
+
+export const missingReason = 'it no longer exists';
+
+/** Returns the newest point, unless it lacks the consumers of an older point that ends at the same message. */
+export function selectLatestPoint(points: readonly DataRestorePoint[]): DataRestorePoint | undefined {
+  const newest = points.at(-1);
+  if (newest === undefined || newest.consumers !== undefined) return newest;
+  return (
+    points.findLast(({ consumers = 0, sample }) => consumers > 0 && sample.lastSeq === newest.sample.lastSeq) ?? newest
+  );
+}

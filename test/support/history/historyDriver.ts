@@ -1,0 +1,64 @@
+import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+
+/** `log` and `outbox` have limits retention, `queue` is a work queue, and `ttl` is a bucket whose keys expire overnight. */
+export type StreamKind = 'log' | 'outbox' | 'queue' | 'ttl';
+
+/** A change that an application or a fault makes, without the product. */
+export type ServerChange =
+  | { kind: 'create'; stream: string; streamKind: StreamKind }
+  | { kind: 'publish'; stream: string; count: number }
+  /** Consumers drain a queue, the keys of a bucket expire, or a client purges another stream. */
+  | { kind: 'empty'; stream: string }
+  /** The messages from `first` to `last` vanish, as they do when the server cuts off a damaged block. */
+  | { kind: 'cut'; stream: string; first: number; last: number }
+  | { kind: 'delete'; stream: string }
+  /** The server restarts with an empty disk. */
+  | { kind: 'wipe' };
+
+export interface BackupJob {
+  streams?: string[];
+  exclude?: string[];
+  expectResets: string[];
+  incremental: boolean;
+}
+
+export type LocationName = 'main' | 'copy';
+
+/** The options of a command that a refused restore prints. */
+export interface RestoreOptions {
+  before?: string;
+  exclude?: string[];
+}
+
+export interface RestoreOutcome {
+  exitCode: number;
+  /** The name of the set that each stream is restored from. */
+  sources: Map<string, string>;
+  /** Everything that the restore prints. Sets appear as paths that end with their names. */
+  output: string;
+}
+
+/** A server and the product, on which a simulated history is played. Sets are identified by their folder names. */
+export interface HistoryDriver {
+  /** Maximum number of sets that one kept increment can need. */
+  readonly maxChainLength: number;
+  startDay(): Promise<void>;
+  change(change: ServerChange): Promise<void>;
+  /** Returns the new set, or undefined if the job selected no stream. */
+  backUp(job: BackupJob): Promise<string | undefined>;
+  /** Copies a set and those that it needs. Without `withCatalog`, it copies as another program would. */
+  copy(set: string, withCatalog: boolean): Promise<void>;
+  /** Damages a restore point in the main location, and verifies it. */
+  damage(set: string, stream: string): Promise<void>;
+  /** Returns whether a restore point exists, and it and those that it needs are undamaged. */
+  isIntact(location: LocationName, set: string, stream: string): Promise<boolean>;
+  prune(location: LocationName, rule: RetentionRule): Promise<void>;
+  /** Returns whether the stream had an open reset. */
+  acceptReset(stream: string): Promise<boolean>;
+  /** Restores a stream from the main location. It must not exist in production if that is the target. */
+  restoreStream(set: string, stream: string, target: 'production' | 'scratch'): Promise<void>;
+  /** Plans a restore without a source into an empty server. */
+  planDefaultRestore(location: LocationName, options?: RestoreOptions): Promise<RestoreOutcome>;
+  readStatus(location: LocationName): Promise<{ exitCode: number; output: string }>;
+  listSets(location: LocationName): Promise<string[]>;
+}

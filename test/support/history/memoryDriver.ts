@@ -1,0 +1,350 @@
+import { basename } from 'node:path';
+import { formatSetFolderName } from '../../../src/engine/backupSet/layout/layout';
+import { toAcceptance } from '../../../src/engine/catalog/acceptResets';
+import { Catalog } from '../../../src/engine/catalog/catalog';
+import type { HistoryLog } from '../../../src/engine/catalog/historyLog';
+import { judgeRun } from '../../../src/engine/catalog/judgement/judgeRun';
+import type { CatalogSet, RestorePoint } from '../../../src/engine/catalog/restorePoint';
+import { applyRetention } from '../../../src/engine/catalog/retention';
+import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+import {
+  AmbiguousRestoreError,
+  selectDefaultRestorePoints,
+  type RestoreAlternative,
+} from '../../../src/engine/catalog/selectDefaultRestorePoints';
+import { decodeSample, encodeSample } from '../../../src/engine/catalog/streamSample';
+import { exitCodes } from '../../../src/engine/jobs/report/report';
+import { assessLocation } from '../../../src/engine/jobs/status/readStatus';
+import { reportStatus } from '../../../src/engine/jobs/status/reportStatus';
+import type { JsonObject, SequenceRange } from '../../../src/engine/model';
+import { appendRange } from '../../../src/engine/util/sequenceRanges';
+import { isStreamSelected } from '../../../src/engine/util/streamSelection';
+import type {
+  BackupJob,
+  HistoryDriver,
+  LocationName,
+  RestoreOptions,
+  RestoreOutcome,
+  ServerChange,
+  StreamKind,
+} from './historyDriver';
+
+const dayMs = 24 * 60 * 60 * 1000;
+
+const configs: Record<StreamKind, JsonObject> = {
+  log: { retention: 'limits' },
+  outbox: { retention: 'limits' },
+  queue: { retention: 'workqueue' },
+  ttl: { retention: 'limits', max_age: 3600e9, max_msgs_per_subject: 1, allow_rollup_hdrs: true },
+};
+
+interface MemoryStream {
+  config: JsonObject;
+  created: number;
+  messages: readonly { seq: number; time: number }[];
+  lastSeq: number;
+  lastTime: number;
+}
+
+class MemoryLocation {
+  sets: CatalogSet[] = [];
+  log: HistoryLog = { observations: [], acceptances: [], findings: [] };
+  readonly damaged = new Set<RestorePoint>();
+
+  findPoint(set: string, stream: string): RestorePoint | undefined {
+    return this.sets
+      .find(({ directory }) => basename(directory) === set)
+      ?.points.find((point) => point.stream === stream);
+  }
+
+  findParent({ parent, stream }: RestorePoint): RestorePoint | undefined {
+    return parent && this.findPoint(parent.sha256, stream);
+  }
+
+  isIntact(point: RestorePoint | undefined): boolean {
+    if (point === undefined || this.damaged.has(point)) return false;
+    return point.parent === undefined || this.isIntact(this.findParent(point));
+  }
+}
+
+/** Plays a history on the catalog's pure functions, with a server and two locations that exist only in memory. */
+export class MemoryDriver implements HistoryDriver {
+  readonly maxChainLength = 3;
+  private now = Date.UTC(2026, 0, 1);
+  private serverStarts = 0;
+  private readonly streams = new Map<string, MemoryStream>();
+  private readonly archives = new Map<string, MemoryStream>();
+  private readonly locations = { main: new MemoryLocation(), copy: new MemoryLocation() };
+
+  /** @param hasServerName Without a name, a server is named after its ID, which changes at every start. */
+  constructor(private readonly hasServerName: boolean) {}
+
+  startDay(): Promise<void> {
+    this.now += dayMs;
+    return Promise.resolve();
+  }
+
+  change(change: ServerChange): Promise<void> {
+    const time = this.tick();
+    if (change.kind === 'wipe') {
+      this.streams.clear();
+      this.serverStarts += 1;
+    } else if (change.kind === 'delete') this.streams.delete(change.stream);
+    else if (change.kind === 'create')
+      this.streams.set(change.stream, {
+        config: configs[change.streamKind],
+        created: time,
+        messages: [],
+        lastSeq: 0,
+        lastTime: 0,
+      });
+    else {
+      const stream = this.streams.get(change.stream)!;
+      if (change.kind === 'empty') stream.messages = [];
+      else if (change.kind === 'cut')
+        stream.messages = stream.messages.filter(({ seq }) => seq < change.first || seq > change.last);
+      else {
+        const added = Array.from({ length: change.count }, (_, index) => ({
+          seq: stream.lastSeq + 1 + index,
+          time: time + index,
+        }));
+        Object.assign(stream, {
+          messages: [...stream.messages, ...added],
+          lastSeq: stream.lastSeq + change.count,
+          lastTime: added.at(-1)!.time,
+        });
+      }
+    }
+    return Promise.resolve();
+  }
+
+  async backUp({ expectResets, incremental, ...selection }: BackupJob): Promise<string | undefined> {
+    const { main } = this.locations;
+    const started = this.tick();
+    const sightings = [...this.streams].map(([name, stream]) => {
+      const sample = decodeSample({ ...encodeState(stream), created: formatTime(stream.created) });
+      return [name, { time: started, sample, ranges: listRanges(stream) }] as const;
+    });
+    const selected = sightings.filter(([name]) => isStreamSelected(name, selection));
+    const deployment = this.identify('production');
+    const { verdict, streams, revealed } = await judgeRun(await this.readCatalog('main'), {
+      started,
+      deployment,
+      sightings: new Map(selected),
+      witnesses: new Map(sightings.filter((each) => !selected.includes(each))),
+      listed: selection,
+      expectResets,
+    });
+    if (selected.length === 0) {
+      main.log.findings.push(...revealed.map((finding) => ({ ...finding, deployment })));
+      return undefined;
+    }
+    const name = formatSetFolderName(new Date(started));
+    const takenAt = new Date(started).toISOString();
+    const set: CatalogSet = {
+      directory: `/main/${name}`,
+      context: 'test',
+      started,
+      finished: started,
+      bytes: 1,
+      safety: undefined,
+      account: undefined,
+      scope: { ...selection, data: true, consumers: true },
+      recipientsId: undefined,
+      mayLackStreams: false,
+      failures: new Map(),
+      verdict,
+      points: [],
+    };
+    for (const [stream, { sample }] of selected) {
+      const point = {
+        set,
+        stream,
+        takenAt,
+        time: started,
+        sample,
+        verdict: streams.get(stream)!,
+        consumers: 1,
+        isComplete: true,
+        wasVerified: true,
+      };
+      set.points.push(incremental ? this.chain(point, name) : point);
+      this.archives.set(`${name} ${stream}`, { ...this.streams.get(stream)! });
+    }
+    main.sets.push(set);
+    return name;
+  }
+
+  copy(set: string, withCatalog: boolean): Promise<void> {
+    const { main, copy } = this.locations;
+    const original = main.sets.find(({ directory }) => basename(directory) === set)!;
+    if (withCatalog) {
+      const merge = <T>(own: T[], added: T[]) => [...new Set([...own, ...added])];
+      copy.log = {
+        observations: merge(copy.log.observations, main.log.observations),
+        acceptances: merge(copy.log.acceptances, main.log.acceptances),
+        findings: merge(copy.log.findings, main.log.findings),
+      };
+    }
+    if (copy.sets.some(({ directory }) => basename(directory) === set)) return Promise.resolve();
+    const copied: CatalogSet = { ...original, directory: `/copy/${set}`, points: [] };
+    copied.points = original.points.map((point) => ({ ...point, set: copied }));
+    copy.sets.push(copied);
+    for (const { parent } of original.points) if (parent !== undefined) void this.copy(parent.sha256, false);
+    return Promise.resolve();
+  }
+
+  damage(set: string, stream: string): Promise<void> {
+    const { main } = this.locations;
+    main.damaged.add(main.findPoint(set, stream)!);
+    return Promise.resolve();
+  }
+
+  isIntact(name: LocationName, set: string, stream: string): Promise<boolean> {
+    const location = this.locations[name];
+    return Promise.resolve(location.isIntact(location.findPoint(set, stream)));
+  }
+
+  async prune(name: LocationName, rule: RetentionRule): Promise<void> {
+    const catalog = await this.readCatalog(name);
+    const { decisions } = await applyRetention(catalog, rule);
+    const kept = [...decisions].flatMap(([set, { isKept }]) => (isKept ? set : []));
+    this.locations[name].sets = [...new Set([...kept, ...catalog.chains.findNeededSets(kept).keys()])];
+  }
+
+  async acceptReset(stream: string): Promise<boolean> {
+    const resets = (await this.readCatalog('main')).histories.get(stream)?.resets ?? [];
+    this.locations.main.log.acceptances.push(...resets.map(toAcceptance));
+    return resets.length > 0;
+  }
+
+  restoreStream(set: string, stream: string, target: 'production' | 'scratch'): Promise<void> {
+    const archive = this.archives.get(`${set} ${stream}`)!;
+    const time = this.tick();
+    if (target === 'production') this.streams.set(stream, { ...archive });
+    this.locations.main.log.observations.push({
+      stream,
+      time,
+      sample: encodeState(archive),
+      isConfirmed: false,
+      isRestored: true,
+      target: this.identify(target),
+    });
+    return Promise.resolve();
+  }
+
+  async planDefaultRestore(name: LocationName, { before, exclude }: RestoreOptions = {}): Promise<RestoreOutcome> {
+    try {
+      const { points, notes, omissions, alternatives, gaps, unavailable } = selectDefaultRestorePoints(
+        { catalog: await this.readCatalog(name), unreadableSets: [] },
+        { before: before === undefined ? undefined : Date.parse(before), exclude },
+      );
+      const problems = [...omissions, ...gaps, ...[...unavailable.values()].map(({ message }) => message)];
+      return {
+        exitCode: problems.length === 0 ? exitCodes.ok : exitCodes.incomplete,
+        sources: new Map([...points].map(([stream, { directory }]) => [stream, basename(directory)])),
+        output: [...notes, ...problems, ...alternatives.map(formatCommand)].join('\n'),
+      };
+    } catch (error) {
+      if (!(error instanceof AmbiguousRestoreError)) throw error;
+      return {
+        exitCode: 2,
+        sources: new Map(),
+        output: [error.message, ...error.alternatives.map(formatCommand)].join('\n'),
+      };
+    }
+  }
+
+  async readStatus(name: LocationName): Promise<{ exitCode: number; output: string }> {
+    const records = {
+      catalog: await this.readCatalog(name),
+      contextFolder: `/${name}`,
+      unreadableSets: [],
+      jobs: [],
+      drills: [],
+      scheduledFailure: undefined,
+    };
+    const { status, details } = reportStatus(await assessLocation(records, { context: 'test' }));
+    return { exitCode: exitCodes[status], output: details.join('\n') };
+  }
+
+  listSets(name: LocationName): Promise<string[]> {
+    return Promise.resolve(this.locations[name].sets.map(({ directory }) => basename(directory)).sort());
+  }
+
+  /** Makes a restore point an increment if the product would. The set's name stands in for the hash of the archive. */
+  private chain(point: RestorePoint, name: string): RestorePoint {
+    const { main } = this.locations;
+    const { set, stream, takenAt } = point;
+    const previous = main.sets
+      .flatMap(({ points }) => points.filter((each) => each.stream === stream))
+      .sort((a, b) => a.time - b.time)
+      .at(-1);
+    const depth = previous?.set.chainDepth ?? Infinity;
+    const isContinued =
+      depth < this.maxChainLength &&
+      previous!.set.points.every((each) => main.isIntact(each)) &&
+      previous!.sample?.created === point.sample?.created;
+    set.chainDepth = Math.max(set.chainDepth ?? 0, isContinued ? depth + 1 : 0);
+    return {
+      ...point,
+      reference: { started: takenAt, sha256: name },
+      ...(isContinued && { parent: previous!.reference! }),
+    };
+  }
+
+  private identify(server: 'production' | 'scratch') {
+    const serverId = `${server} ${this.serverStarts}`;
+    return {
+      addresses: [`${server}:4222`],
+      apiPrefix: '$JS.API',
+      name: this.hasServerName ? 'nats-0' : serverId,
+      serverId,
+    };
+  }
+
+  private readCatalog(name: LocationName): Promise<Catalog> {
+    const { sets, log, damaged } = this.locations[name];
+    return Catalog.build({
+      context: 'test',
+      sets: [...sets],
+      log,
+      damaged,
+      drillFailures: new Map(),
+      decrypted: new Set(),
+      now: this.now,
+    });
+  }
+
+  private tick(): number {
+    return (this.now += 1000);
+  }
+}
+
+function encodeState({ config, messages, lastSeq, lastTime }: MemoryStream): JsonObject {
+  const [first] = messages;
+  return encodeSample(config, {
+    messages: messages.length,
+    first_seq: first?.seq ?? (lastSeq === 0 ? 0 : lastSeq + 1),
+    first_ts: first && formatTime(first.time),
+    last_seq: lastSeq,
+    last_ts: lastSeq === 0 ? undefined : formatTime(lastTime),
+  });
+}
+
+function listRanges({ messages }: MemoryStream): SequenceRange[] {
+  const ranges: SequenceRange[] = [];
+  for (const { seq } of messages) appendRange(ranges, seq);
+  return ranges;
+}
+
+/** Formats a time as the server does, without trailing zeros. */
+function formatTime(time: number): string {
+  return new Date(time).toISOString().replace(/(\.000|0{0,2})Z$/, 'Z');
+}
+
+function formatCommand(alternative: RestoreAlternative): string {
+  if ('before' in alternative) return `restore --before ${alternative.before}`;
+  if ('exclude' in alternative) return `restore ${alternative.exclude.map((each) => `--exclude ${each}`).join(' ')}`;
+  return `restore ${alternative.source} --stream ${alternative.stream}`;
+}

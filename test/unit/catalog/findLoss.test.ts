@@ -1,0 +1,160 @@
+import assert from 'node:assert/strict';
+import { findLoss, type TimedState } from '../../../src/engine/catalog/judgement/compareStates';
+import { findLegacyLoss } from '../../../src/engine/catalog/judgement/findLegacyLoss';
+import type { ArchiveSummary } from '../../../src/engine/model';
+import {
+  decodeSample,
+  encodeArchiveSample,
+  encodeSample,
+  type StreamSample,
+} from '../../../src/engine/catalog/streamSample';
+import { dayMs, buildStreamState, type FakeStream } from './catalogSets';
+
+const streamCreatedAt = Date.UTC(2026, 0, 1);
+const comparisonTime = streamCreatedAt + dayMs;
+const hourNs = 3600e9;
+
+const toSample = (stream: FakeStream) => decodeSample(encodeSample(stream.config ?? {}, buildStreamState(stream)));
+
+for (const find of [findLoss, findLegacyLoss])
+  describe(find.name, () => {
+    const findReset = (name: string, older: StreamSample, sample: StreamSample, time: number) => {
+      const loss = find(name, older, { sample, time });
+      return loss?.kind === 'reset' ? loss.reason : undefined;
+    };
+    const findResetBetween = (newer: FakeStream, older: FakeStream = { first: 1, last: 500 }, name = 'A') =>
+      findReset(name, toSample(older), toSample(newer), comparisonTime);
+    const bucketConfig = { max_msgs_per_subject: 5, allow_rollup_hdrs: true };
+    const bucketStream = { first: 1, last: 500, state: { num_subjects: 100 } };
+
+    const casesWithoutReset: Record<string, Parameters<typeof findResetBetween>> = {
+      'is unchanged': [{ first: 1, last: 500 }],
+      grew: [{ first: 1, last: 900 }],
+      'lost half of its messages': [{ first: 251, last: 500 }],
+      'is a work queue that drained': [{ first: 501, last: 500, config: { retention: 'workqueue' } }],
+      'is an interest stream that drained': [{ first: 901, last: 900, config: { retention: 'interest' } }],
+      'lost its messages to max_age': [{ first: 501, last: 500, config: { max_age: hourNs } }],
+      'rolled over at max_msgs': [{ first: 2001, last: 2500, config: { max_msgs: 500 } }],
+      'rolled over at max_bytes': [{ first: 2001, last: 2500, config: { max_bytes: 20_010 } }],
+      'allows a time to live per message': [{ first: 501, last: 500, config: { allow_msg_ttl: true } }],
+      'was rolled up': [{ first: 501, last: 501, config: { allow_rollup_hdrs: true } }],
+      'had all its keys overwritten': [
+        { first: 901, last: 1000, config: bucketConfig, state: { num_subjects: 100 } },
+        bucketStream,
+        'KV_A',
+      ],
+      'reports no time for its first message': [{ first: 1, last: 600, state: { first_ts: '1970-01-01T00:00:00Z' } }],
+    };
+    for (const [description, args] of Object.entries(casesWithoutReset)) {
+      it(`finds no reset if the stream ${description}`, () => assert.equal(findResetBetween(...args), undefined));
+    }
+
+    const casesWithReset: Record<string, [RegExp, ...Parameters<typeof findResetBetween>]> = {
+      'was recreated empty': [/ends at sequence 0, but it had reached 500/, { first: 0, last: 0, messages: 0 }],
+      'was rewound': [/ends at sequence 400/, { first: 1, last: 400 }],
+      'was recreated and grew past its backup': [
+        /sequence 7 is now a different/,
+        { first: 7, last: 900, created: comparisonTime },
+      ],
+      'is an older stream of another server': [
+        /sequence 1 is now a different/,
+        { first: 1, last: 900, created: streamCreatedAt - dayMs },
+      ],
+      'was rewound and grew again': [/moved back from 501 to 1/, { first: 1, last: 900 }, { first: 501, last: 600 }],
+      'is a queue of another server with later sequences': [
+        /its first message \(sequence 9000\) is older than/,
+        { first: 9000, last: 9010, created: streamCreatedAt - dayMs, config: { retention: 'workqueue' } },
+      ],
+      'was purged': [/none of the 500 messages/, { first: 501, last: 500 }],
+      'was purged and refilled': [/none of the 500 messages/, { first: 501, last: 2000 }],
+      'was purged except for a few messages': [/at most 10 of/, { first: 491, last: 500 }],
+      'lost nearly everything in the middle': [/at most 2 of/, { first: 1, last: 500, messages: 2 }],
+      'was purged before max_age': [/none of/, { first: 501, last: 500, config: { max_age: 48 * hourNs } }],
+      'was purged far below max_msgs': [/none of/, { first: 501, last: 510, config: { max_msgs: 1000 } }],
+      'is a bucket that was purged': [
+        /none of/,
+        { first: 501, last: 501, config: bucketConfig, state: { num_subjects: 1 } },
+        bucketStream,
+        'KV_A',
+      ],
+      'is a work queue that was recreated': [
+        /ends at sequence 3/,
+        { first: 1, last: 3, config: { retention: 'workqueue' } },
+      ],
+    };
+    it('reports a purge despite allow_msg_ttl if the lost messages had no TTL', () => {
+      const config = { allow_msg_ttl: true };
+      const purged = decodeSample(encodeSample(config, buildStreamState({ first: 501, last: 500 })));
+      const createSampleWithTtl = (expiring: number) => {
+        const archive = { messages: 500, lastSeq: 500n, expiring } as ArchiveSummary;
+        return decodeSample(encodeArchiveSample(config, buildStreamState({ first: 1, last: 500 }), archive));
+      };
+      assert.equal(findReset('A', createSampleWithTtl(500), purged, comparisonTime), undefined);
+      assert.match(findReset('A', createSampleWithTtl(3), purged, comparisonTime) ?? 'no reset', /none of the 500/);
+    });
+
+    for (const [description, [reason, ...args]] of Object.entries(casesWithReset)) {
+      it(`finds a reset if the stream ${description}`, () =>
+        assert.match(findResetBetween(...args) ?? 'no reset', reason));
+    }
+  });
+
+describe('the losses that only a set with a verdict reports', () => {
+  const older = toSample({ first: 1, last: 1000 });
+  const classify = (newer: FakeStream | StreamSample, ranges?: TimedState['ranges'], from = older) => {
+    const state = { sample: 'last' in newer ? toSample(newer) : newer, time: comparisonTime, ranges };
+    assert.equal(findLegacyLoss('A', from, state), undefined);
+    return findLoss('A', from, state)?.kind;
+  };
+
+  it('include the recreation of a drained queue', () => {
+    const drained = toSample({ first: 501, last: 500, config: { retention: 'workqueue' } });
+    assert.equal(classify({ first: 0, last: 0, messages: 0 }, undefined, drained), 'reset');
+    assert.equal(classify({ first: 1, last: 900, created: comparisonTime }, undefined, drained), 'reset');
+  });
+
+  it("include a fall of the server's last sequence that the archive's index does not show", () => {
+    const archived = { messages: 499, bytes: 0, firstSeq: '1', lastSeq: '1000' };
+    const cut = decodeSample(encodeSample({}, buildStreamState({ first: 1, last: 499 })), archived);
+    assert.equal(classify(cut), 'reset');
+    const grown = { sample: toSample({ first: 1, last: 520 }), time: comparisonTime };
+    assert.equal(findLoss('A', cut, grown), undefined);
+  });
+
+  it('are a reset from half of the messages if the first one survived', () => {
+    assert.equal(classify({ first: 1, last: 1000, messages: 500 }), 'reset');
+    assert.equal(classify({ first: 1, last: 1000, messages: 501 }), 'partialLoss');
+    assert.equal(classify({ first: 801, last: 1000 }), 'partialLoss');
+  });
+
+  it('are partial from a tenth of the messages', () => {
+    assert.equal(classify({ first: 101, last: 1000 }), 'partialLoss');
+    assert.equal(classify({ first: 100, last: 1000 }), undefined);
+  });
+
+  it('do not include overwritten messages', () => {
+    for (const config of [{ max_msgs_per_subject: 1 }, { allow_rollup_hdrs: true }])
+      assert.equal(classify({ first: 1, last: 1000, messages: 200, config }), undefined);
+  });
+
+  it('are not hidden by new messages', () => {
+    const newer = { first: 1, last: 3000, messages: 2200 };
+    const earlierGap: TimedState['ranges'] = [
+      [1, 100],
+      [901, 3000],
+    ];
+    const laterGap: TimedState['ranges'] = [
+      [1, 1500],
+      [2301, 3000],
+    ];
+    assert.deepEqual([classify(newer, earlierGap), classify(newer, laterGap)], ['reset', undefined]);
+    assert.equal(classify(newer, 'unavailable'), 'reset');
+  });
+
+  it('are not explained by max_age or max_msgs if an older message survived', () => {
+    for (const config of [{ max_age: hourNs }, { max_msgs: 300 }]) {
+      assert.equal(classify({ first: 11, last: 1000, messages: 200, config }), 'reset');
+      assert.equal(classify({ first: 801, last: 1000, config }), undefined);
+    }
+  });
+});

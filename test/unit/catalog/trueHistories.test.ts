@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { MemoryDriver } from '../../support/history/memoryDriver';
+import { TrueHistory, type HistoryEvents } from '../../support/history/trueHistory';
+import { SeededRandom } from '../../support/mutation/seededRandom';
+
+const seedCount = Number(process.env['JETSTREAM_TEST_TRUE_HISTORIES'] ?? 1000);
+
+describe('the catalog, compared with what really happened', () => {
+  async function playSeeds(play: (history: TrueHistory) => Promise<void>, expectedEvents: string[]): Promise<void> {
+    const events: HistoryEvents = new Map();
+    for (let seed = 1; seed <= seedCount; seed += 1) {
+      const history = new TrueHistory(new MemoryDriver(seed % 2 === 0), new SeededRandom(seed), events);
+      await play(history).catch((error: Error) => assert.fail(`Seed ${seed}: ${error.message}`));
+    }
+    const rareEvents = expectedEvents.filter((event) => (events.get(event) ?? 0) < seedCount / 20);
+    assert.deepEqual(rareEvents, [], 'The histories hardly contain these events.');
+  }
+
+  it('restores the last state from before each loss, or fails and prints a way to it', async function () {
+    this.timeout(0);
+    await playSeeds(
+      (history) => history.checkSafe(6),
+      ['purge', 'cut', 'damage', 'acceptance', 'rehearsal', 'restore', 'recovery', 'exit 0', 'exit 2', 'exit 3'],
+    );
+  });
+
+  it('reports no problem and keeps a bounded number of sets if nothing is lost', async function () {
+    this.timeout(0);
+    await playSeeds((history) => history.checkQuiet(8), ['acceptance', 'rehearsal']);
+  });
+});
