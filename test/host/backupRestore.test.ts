@@ -70,6 +70,12 @@ describe('the backup and restore commands @quick', () => {
     assert.equal(skipped.streams[0]?.outcome, 'skipped');
   });
 
+  it('reject a stream with messages if "existing" is "replace-empty"', async () => {
+    const created = await backup({ context: 'host', streams: 'EVENTS' });
+    const { streams } = await restore({ context: 'host', source: created.directory, existing: 'replace-empty' });
+    assert.equal(streams[0]?.error?.code, 'streamNotEmpty');
+  });
+
   it('reject with "cancelled" if the token is already canceled', async () => {
     const source = new CancellationTokenSource();
     source.cancel();

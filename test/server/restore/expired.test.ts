@@ -1,15 +1,17 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { AckPolicy, nanos, RetentionPolicy, type StreamConfig } from 'nats';
+import { AckPolicy, headers, nanos, RetentionPolicy, type StreamConfig } from 'nats';
 import { rollBackStream } from '../../../src/engine/jobs/delete/rollback';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
-import { plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
+import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { backUpStream } from '../../support/engine/replaceRun';
 import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';
 import { eachServerTiered } from '../../support/servers/eachServer';
+import { hasArchiveV2 } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
+import { writeStreamFolder } from '../../support/streams/streamFolder';
 
 const maxAgeMs = 5000;
 
@@ -59,12 +61,12 @@ function useExpiredBackups(url: () => string, replicas = 1) {
     });
   }
 
-  return { tool, backUpAndExpire, readInfo };
+  return { tool, create, backUpAndExpire, readInfo };
 }
 
 eachServerTiered('a stream whose messages have all expired', (server, version) => {
   const url = () => server().url;
-  const { tool, backUpAndExpire, readInfo } = useExpiredBackups(url);
+  const { tool, create, backUpAndExpire, readInfo } = useExpiredBackups(url);
 
   it('is a success of the tool, whose advice keeps the messages', async () => {
     const set = await backUpAndExpire('LEADER', { max_msgs_per_subject: 1 });
@@ -84,6 +86,76 @@ eachServerTiered('a stream whose messages have all expired', (server, version) =
     const [stream] = (await runRestore(restoreRequest(plainSettings(url()), set))).result.streams;
     assert.deepEqual([stream?.outcome, stream?.compared], ['restored', 'equal'], JSON.stringify(stream));
     assert.equal(stream?.expired?.messages, 3);
+  });
+
+  it('is restored from a chain of increments', async () => {
+    await create('CHAIN', { max_age: nanos(2 * maxAgeMs) });
+    const backUp = async () =>
+      (
+        await runBackup(
+          backupRequest(plainSettings(url()), tool.folder('sets'), { streams: ['CHAIN'], incremental: true }),
+        )
+      ).result;
+    await backUp();
+    await withClient(url(), (nc) => nc.jetstream().publish('CHAIN.d'));
+    const { directory = '', streams } = await backUp();
+    assert.deepEqual(streams[0]?.increment, { messages: 1 }, streams[0]?.fullBecause);
+    await eventually(async () => assert.equal((await readInfo('CHAIN')).state.messages, 0));
+    await deleteStream(url(), 'CHAIN');
+    const [stream] = (await runRestore(restoreRequest(plainSettings(url()), directory))).result.streams;
+    assert.deepEqual(
+      [stream?.compared, stream?.expired, stream?.actual?.lastSeq, stream?.actual?.consumers],
+      ['equal', { messages: 4, exact: true }, '4', 1],
+      JSON.stringify(stream),
+    );
+  });
+
+  for (const storage of ['file', 'memory']) {
+    it(`is empty when the restore ends, even if max_age is long (${storage})`, async function () {
+      if (storage === 'memory' && !hasArchiveV2(version)) this.skip();
+      const subjects = Array.from({ length: 2000 }, () => storage);
+      const source = await writeStreamFolder(tool.folder(storage), {
+        format: hasArchiveV2(version) ? 'v2' : 'v1',
+        config: { name: storage, subjects: [storage], storage, retention: 'limits', max_age: nanos(3_600_000) },
+        subjects,
+        times: subjects.map(() => Date.now() - 7_200_000),
+      });
+      const [stream] = (await runRestore(restoreRequest(plainSettings(url()), source))).result.streams;
+      assert.deepEqual(
+        [stream?.compared, stream?.expired?.messages, stream?.actual?.messages],
+        ['equal', 2000, 0],
+        JSON.stringify(stream),
+      );
+    });
+  }
+
+  it('keeps a message that never expires, or gives advice that keeps it', async function () {
+    if (!isServerVersionAtLeast(version, 11)) this.skip();
+    const allowsTtl: object = { allow_msg_ttl: true };
+    await create('LASTING', allowsTtl);
+    await withClient(url(), async (nc) => {
+      const never = headers();
+      never.set('Nats-TTL', 'never');
+      await nc.jetstream().publish('LASTING.d', '', { headers: never });
+    });
+    const set = await backUpStream(url(), 'LASTING', tool.folder('sets'));
+    await eventually(async () => assert.equal((await readInfo('LASTING')).state.messages, 1));
+    await deleteStream(url(), 'LASTING');
+    const [stream] = (await runRestore(restoreRequest(plainSettings(url()), set))).result.streams;
+    const counts = [stream?.expired?.messages, stream?.actual?.messages];
+    if (hasArchiveV2(version)) return assert.deepEqual([counts, stream?.nextSteps], [[3, 1], undefined]);
+    // The server ignores the header while it loads the files of a V1 archive (`expireMsgsOnRecover`).
+    assert.deepEqual(counts, [4, 0]);
+    assert.match(stream?.nextSteps?.join() ?? '', /"Nats-TTL: never".*max_age 0, then set max_age again/);
+    await deleteStream(url(), 'LASTING');
+    await runRestore(restoreRequest(plainSettings(url()), set, { overrides: { config: { max_age: 0 } } }));
+    await withClient(url(), (_, jsm) =>
+      jsm.streams.update('LASTING', { max_age: nanos(maxAgeMs), duplicate_window: 0 }),
+    );
+    await eventually(async () => {
+      const { messages, first_seq: first } = (await readInfo('LASTING')).state;
+      assert.deepEqual([messages, first], [1, 4]);
+    });
   });
 
   it('is rolled back from its safety backup', async () => {

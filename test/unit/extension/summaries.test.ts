@@ -88,6 +88,15 @@ describe('the notification after a restore', () => {
   const formatNotification = (streams: StreamRestoreResult[]) =>
     shortenNotification(summarizeRestore('prod', { streams, seconds: 2 }, displayPath));
 
+  it('states how many messages had expired, and does not claim that the stream matches', () => {
+    const expired = { messages: 3, exact: true };
+    assert.equal(
+      formatNotification([stream('KV_leader', { outcome: 'restored', compared: 'equal', expired })]),
+      'Restored KV_leader into prod: 0 messages in 2.0 s. KV_leader: 3 messages had expired. ' +
+        'To keep them, restore the stream with a longer max_age, or with max_age 0.',
+    );
+  });
+
   it('reports a cancellation first and counts the streams that were not restored', () => {
     assert.equal(
       formatNotification([

@@ -8,7 +8,7 @@ import { minServerVersionForIndex, serverRules } from '../../nats/api/serverRule
 import { withOverrides } from '../configuration/plan/overrides';
 import { checkArchive, buildReappearingMessageWarnings } from '../restore/checks/archiveChecks';
 import { checkMaxAge } from '../restore/checks/checkMaxAge';
-import { describeLimitRemovals } from '../restore/checks/limitRemovals';
+import { describeIgnoredTtls, describeLimitRemovals } from '../restore/checks/limitRemovals';
 import { resumeAfterSequence } from '../../config/fields/consumerSettings';
 import type { VerifiedSource } from '../restore/plan/verifySources';
 import { describeMalformedMessages } from '../verify/compareArchive';
@@ -84,7 +84,8 @@ export function buildStoredForm(
   }
   if (summary.oddMessages !== undefined) warnings.push(`the archive ${describeMalformedMessages(summary.oddMessages)}`);
   warnings.push(...buildReappearingMessageWarnings(config, summary, rules));
-  warnings.push(...describeLimitRemovals({ summary, sent: config, now: Date.now(), rules }));
+  const limitedArchive = { summary, sent: config, now: Date.now(), rules };
+  warnings.push(...describeLimitRemovals(limitedArchive), ...describeIgnoredTtls(limitedArchive));
   return { form: { config, added, replaced }, indexVersion: rules.streamIndexVersion, warnings };
 }
 

@@ -225,6 +225,15 @@ eachServerTiered(
       assert.deepEqual((await stream.readInfo()).config.subjects, [stream.name()]);
     });
 
+    it('gives the same advice in an ordinary replace if it is recreated after the deletion', async () => {
+      const replace = await stream.plan({ existing: 'replace', cleanUp: [stream.name()] });
+      const recreated = stream.during('RESTORE', () => stream.create());
+      const { error, replaced } = await runReplace(replace);
+      await recreated;
+      assert.equal(replaced?.now, 'onlyInBackup');
+      assert.match(error?.message ?? '', /Stop the application or controller/);
+    });
+
     it('is created again with its settings and consumers if the restore fails', async () => {
       await stream.recreate({ description: 'new' });
       await stream.addConsumer('NEW');

@@ -81,6 +81,24 @@ export function describeLimitRemovals(archive: ArchiveWithLimits): string[] {
   });
 }
 
+/**
+ * Returns a warning if the restore may remove messages with `Nats-TTL: never`. A server that loads the files of a V1
+ * archive applies `max_age` by timestamp alone, unless the stream has delete markers (`expireMsgsOnRecover`, 2.14.9 and
+ * 2.15.2). An archive's summary does not distinguish `never` from other TTLs.
+ */
+export function describeIgnoredTtls(
+  archive: ArchiveWithLimits & { summary: Pick<ArchiveSummary, 'format'> },
+): string[] {
+  const { summary, sent } = archive;
+  const hasTtls = sent['allow_msg_ttl'] === true && summary.expiring !== undefined;
+  if (summary.format !== 'v1' || !hasTtls || Number(sent['subject_delete_marker_ttl'] ?? 0) > 0) return [];
+  if (!predictLimitRemovals(archive).some(({ field, messages }) => field === 'max_age' && messages > 0)) return [];
+  return [
+    `If ${sent.name} has messages with "Nats-TTL: never" that are older than max_age, the server removes them too when it loads this ` +
+      'backup. To keep them, restore the stream with max_age 0, then set max_age again.',
+  ];
+}
+
 /** Returns whether an archive has messages, and even the newest is older than the configuration's `max_age`. */
 export function haveAllExpired(
   summary: Pick<ArchiveSummary, 'messages' | 'lastTime' | 'declared'>,
