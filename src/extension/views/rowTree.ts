@@ -16,6 +16,9 @@ import { ErrorRow } from './noteRows';
 import type { Row } from './row';
 import { preloadExpandedRows } from './preloadExpandedRows';
 
+/** Time to wait for VS Code to request the root rows after a change, before the change is announced again. */
+const rootRequestTimeoutMs = 2000;
+
 /** Creates a tree view. All views are created here, so that secrets are redacted from every row. */
 export function createRowView(
   id: string,
@@ -30,6 +33,7 @@ export function createRowView(
   // Track the selection separately, because the view's own list is incomplete while VS Code reloads the rows.
   view.onDidChangeSelection(({ selection }) => (tree.selected = selection));
   tree.getCurrentSelection = () => view.selection;
+  tree.isVisible = () => view.visible;
   return view;
 }
 
@@ -45,6 +49,10 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   private renderedRows: readonly Row[] = [];
   /** Root rows that were loaded in advance, to be returned the next time VS Code requests them. */
   private preloadedRoots: readonly Row[] | undefined;
+  /** Runs from the announcement of new root rows until VS Code requests them. */
+  private rootRequestTimer: NodeJS.Timeout | undefined;
+  /** Returns whether the view is visible. VS Code requests no rows of a hidden view. */
+  isVisible: () => boolean = () => false;
   /** The rows that are selected in the view. */
   selected: readonly Row[] = [];
   /** Returns the selection as VS Code reports it, based on the rows that it currently has. */
@@ -58,7 +66,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
     if (row === undefined) this.preloadedRoots = undefined;
     // If one of several selected rows is rendered alone, VS Code stops showing it as selected.
     const isOneOfSeveral = row !== undefined && this.selected.length > 1 && this.selected.includes(row);
-    this.changes.fire(isOneOfSeveral ? row.parent : row);
+    this.announce(isOneOfSeveral ? row.parent : row);
   }
 
   /**
@@ -71,7 +79,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
       const rows = await this.readRoots();
       if (await preloadExpandedRows(rows, this.preloadedRoots ?? this.renderedRows)) return;
       this.preloadedRoots = rows;
-      this.changes.fire(undefined);
+      this.announce(undefined);
     });
     // Also wait for earlier reloads, because one that is in progress may perform this reload too.
     this.pendingReloads = Promise.allSettled([this.pendingReloads, run]).then(() => undefined);
@@ -95,10 +103,24 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
 
   async getChildren(row?: Row): Promise<Row[]> {
     if (row !== undefined) return [...(await row.children())];
+    clearTimeout(this.rootRequestTimer);
     const rows = this.preloadedRoots ?? (await this.readRoots());
     this.preloadedRoots = undefined;
     this.renderedRows = rows;
     return [...rows];
+  }
+
+  /**
+   * Announces a change of a row or of the root rows. VS Code can lose a change of the roots that arrives while it opens the
+   * view. The window then keeps rows that the extension host has discarded, without children and without working
+   * commands. The change is therefore repeated until VS Code requests the roots.
+   */
+  private announce(row: Row | undefined): void {
+    if (row === undefined) {
+      clearTimeout(this.rootRequestTimer);
+      this.rootRequestTimer = setTimeout(() => this.isVisible() && this.announce(undefined), rootRequestTimeoutMs);
+    }
+    this.changes.fire(row);
   }
 
   private async readRoots(): Promise<readonly Row[]> {
@@ -120,6 +142,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   }
 
   dispose(): void {
+    clearTimeout(this.rootRequestTimer);
     this.changes.dispose();
   }
 }
