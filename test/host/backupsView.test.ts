@@ -15,6 +15,8 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { TreeItemCollapsibleState, workspace } from 'vscode';
+import { readManifest } from '../../src/engine/backupSet/manifest/manifestFile';
+import { GapLog } from '../../src/engine/catalog/gapLog';
 import { BackupSets } from '../../src/extension/services/backups/backupSets';
 import { OpenedFolders } from '../../src/extension/services/backups/openedFolders';
 import { RefreshRequests } from '../../src/extension/services/refreshRequests';
@@ -71,6 +73,17 @@ describe('the rows of the Backups view', () => {
 
   it('are empty if there is no backup, so that the welcome view appears', async () => {
     assert.deepEqual(await tree.getChildren(), []);
+  });
+
+  it('mark a set as incomplete if a verification has found a skipped block', async () => {
+    const set = await createSampleSet(backupFolder, ['ORDERS']);
+    const { context, started } = await readManifest(set);
+    const gap = { context, started: Date.parse(started), stream: 'ORDERS', problem: 'It lacks a block.' };
+    await new GapLog().record(dirname(set), { ...gap, kind: 'skippedBlock' });
+    sets.refresh();
+    await eventually(async () =>
+      assert.match(accessibleLabelOf(row(await readLocalRows(), anySetRow)), /, incomplete, verified, /),
+    );
   });
 
   it('show a new set with its streams and files until it is deleted', async () => {

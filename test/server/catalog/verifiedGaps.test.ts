@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { headers } from 'nats';
 import type { BackupListing, VerifyResult } from '../../../src/engine';
 import type { ManifestStream } from '../../../src/engine/backupSet/manifest/manifest';
 import { readManifest, writeManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
@@ -12,7 +13,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, workerFile } from '../../support/engine/engineRun';
 import { useLocationTool } from '../../support/engine/locationTool';
 import { parseTarFiles, serializeTarFile } from '../../support/mutation/mutateTar';
-import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { startNatsServer, withNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { deleteStream, readStream, withClient } from '../../support/streams/sampleStreams';
 import { encodeS2, tarEnd } from '../../unit/archive/makeArchive';
 import { verify } from '../../unit/archive/verify';
@@ -85,6 +86,37 @@ describe('a backup in which only a later check finds a skipped block', () => {
     const request = { source: newer, parallel: 1, workerFile, verifications: reader.verifications };
     await finishRun<VerifyResult>(verifyBackup(request, new AbortController().signal));
     assert.equal((await findLatest())?.set.directory, older);
+  });
+});
+
+describe('a backup in which only a later check finds an unrestorable message', () => {
+  const folder = useTempDir();
+  let url: string;
+  const { run, runForResult } = useLocationTool(folder, () => url);
+
+  it('is incomplete after a verification', async () => {
+    // Servers before 2.11 accept any Nats-TTL value, and later servers keep it.
+    await withNatsServer({ version: '2.9.10' }, async (server) => {
+      ({ url } = server);
+      await withClient(url, async (nc, jsm) => {
+        await jsm.streams.add({ name: 'S', subjects: ['s'] });
+        const invalid = headers();
+        invalid.set('Nats-TTL', 'soon');
+        await nc.jetstream().publish('s', 'body', { headers: invalid });
+      });
+      await run(0, 'backup');
+    });
+    const { directory } = await withNatsServer({ version: '2.15.2' }, async (server) => {
+      ({ url } = server);
+      await run(0, 'restore', '--yes');
+      return await runForResult<{ directory: string }>(3, 'backup');
+    });
+    const manifest = readFileSync(join(directory, 'manifest.json'), 'utf8');
+    writeFileSync(join(directory, 'manifest.json'), manifest.replace('"notRestorable"', '"unknown"'));
+    const readCondition = async () => (await runForResult<BackupListing>(0, 'list')).sets.at(-1)?.condition;
+    assert.equal(await readCondition(), 'good');
+    await run(3, 'verify', directory);
+    assert.equal(await readCondition(), 'incomplete');
   });
 });
 
