@@ -5,7 +5,7 @@ import { withNatsServer } from '../support/servers/natsServer';
 import { readAccount, type StreamContents } from './streamContents';
 import type { Finding } from './finding';
 import {
-  compareStreamCopy,
+  compareRestoredStream,
   restoreWithNatsCli,
   type AccountContents,
   type AccountBeforeAndAfter,
@@ -38,8 +38,8 @@ export async function checkReplace(
       const text = `${name} is complete neither on the server nor in a safety backup (${reported?.outcome ?? 'no result'})`;
       findings.push({ broken: 'lost messages', text });
     }
-    if (reported?.outcome !== 'restored' || reported.compared === 'differs') continue;
-    const problem = compareStreamCopy(after.get(name), { ...observed, before: backedUp, after: backedUp }, name, []);
+    if (reported?.outcome !== 'restored') continue;
+    const problem = compareRestoredStream(reported, { ...observed, before: backedUp });
     if (problem !== undefined) findings.push({ broken: 'false success', text: `replacement of ${name}: ${problem}` });
   }
   return findings;

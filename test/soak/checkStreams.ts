@@ -1,8 +1,15 @@
-import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../src/engine/results/runResults';
+import type {
+  BackupResult,
+  RestoreResult,
+  StreamBackupResult,
+  StreamRestoreResult,
+} from '../../src/engine/results/runResults';
 import { discardDownloads } from '../../src/engine/backupSet/remote/sharedDownloads';
 import { plainSettings, restoreRequest, runRestore } from '../support/engine/engineRun';
 import { natsCli } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
+import { deleteStream } from '../support/streams/sampleStreams';
+import type { Outage } from './deployment';
 import { join } from 'node:path';
 import { readAccount, type StreamContents } from './streamContents';
 import type { Finding } from './finding';
@@ -13,15 +20,15 @@ export type AccountContents = ReadonlyMap<string, StreamContents | undefined>;
 export interface AccountBeforeAndAfter {
   before: AccountContents;
   after: AccountContents;
-  /** Whether a server was killed, which can lose the latest consumer state. */
-  serverKilled: boolean;
+  outage: Outage;
   /** Name of the stream whose keys were rewritten during the run. */
   busyBucket?: string | undefined;
 }
 
 /**
  * Restores each stream that is reported as backed up onto a new server, and compares it with the original. The NATS CLI
- * restores everything except increments.
+ * restores everything except increments. If the manifest has consumers that the archive lacks, the engine then restores
+ * the stream again, which must bring them back.
  */
 export async function checkSoakBackup(
   version: string,
@@ -38,39 +45,71 @@ export async function checkSoakBackup(
   }
   return await withNatsServer({ version }, async ({ url }) => {
     const findings: Finding[] = [];
-    for (const { name, increment } of saved) {
-      const problem = await (increment === undefined
-        ? restoreWithNatsCli(url, join(directory, 'data', name))
-        : restoreWithEngine(url, directory, name));
+    for (const stream of saved) {
+      const problem = await findBackupProblem(url, directory, stream, observed);
       if (problem !== undefined)
-        findings.push({ broken: 'false success', text: `${name} cannot be restored: ${problem}` });
-    }
-    const restored = await readAccount(url);
-    for (const { name, missingConsumers, error } of saved) {
-      // An incomplete backup may lack the consumers that its error names.
-      const consumersNamedInError = [...(observed.before.get(name)?.consumers.keys() ?? [])].filter((each) =>
-        error?.message.includes(each),
-      );
-      const problem =
-        name === observed.busyBucket
-          ? compareBucketKeys(restored.get(name), observed.before.get(name), error === undefined)
-          : compareStreamCopy(restored.get(name), observed, name, [...missingConsumers, ...consumersNamedInError]);
-      if (problem !== undefined) findings.push({ broken: 'false success', text: `backup of ${name}: ${problem}` });
+        findings.push({ broken: 'false success', text: `backup of ${stream.name}: ${problem}` });
     }
     return findings;
   });
 }
 
-/** Checks that a copy of a bucket has the original or a newer revision of each key. An incomplete copy may lack keys. */
+async function findBackupProblem(
+  url: string,
+  directory: string,
+  result: StreamBackupResult,
+  observed: AccountBeforeAndAfter,
+): Promise<string | undefined> {
+  const { name, increment, missingConsumers } = result;
+  const compare = async (failure: string | undefined, mayBeMissing: readonly string[]) => {
+    if (failure !== undefined) return `it cannot be restored: ${failure}`;
+    const copy = (await readAccount(url)).get(name);
+    if (copy !== undefined) await deleteStream(url, name);
+    return compareBackedUpStream(copy, result, observed, mayBeMissing);
+  };
+  if (increment === undefined) {
+    const problem = await compare(await restoreWithNatsCli(url, join(directory, 'data', name)), missingConsumers);
+    if (problem !== undefined || missingConsumers.length === 0) return problem;
+  }
+  return await compare(await restoreWithEngine(url, directory, name), []);
+}
+
+/**
+ * Describes how the restored copy of a backup differs from its stream, or returns undefined if it matches.
+ *
+ * @param mayBeMissing Consumers that the restoring program could not read.
+ */
+export function compareBackedUpStream(
+  copy: StreamContents | undefined,
+  { name, error }: Pick<StreamBackupResult, 'name' | 'error'>,
+  observed: AccountBeforeAndAfter,
+  mayBeMissing: readonly string[] = [],
+): string | undefined {
+  if (name === observed.busyBucket) return compareBucketKeys(copy, observed, name, error === undefined);
+  // An incomplete backup may lack the consumers that its error names, if a server was unavailable.
+  const consumers = observed.outage === 'none' ? [] : [...(observed.before.get(name)?.consumers.keys() ?? [])];
+  const offline = consumers.filter((each) => error?.message.includes(each));
+  return compareStreamCopy(copy, observed, name, {
+    mayBeMissing: (consumer) => mayBeMissing.includes(consumer) || offline.includes(consumer),
+    mayBeBehind: observed.outage === 'killed',
+  });
+}
+
+/**
+ * Checks that a copy of a bucket has the original or a newer revision of each key. An incomplete copy may lack the keys
+ * that were rewritten during the run.
+ */
 function compareBucketKeys(
   copy: StreamContents | undefined,
-  original: StreamContents | undefined,
+  { before, after }: AccountBeforeAndAfter,
+  name: string,
   isComplete: boolean,
 ): string | undefined {
+  const original = before.get(name);
   if (copy === undefined || original === undefined) return 'the bucket does not exist';
   const lost = [...original.latestSeqBySubject].filter(([key, seq]) => {
     const copied = copy.latestSeqBySubject.get(key);
-    if (copied === undefined) return isComplete;
+    if (copied === undefined) return isComplete || after.get(name)?.latestSeqBySubject.get(key) === seq;
     return copied <= seq && copy.messages.get(seq) !== original.messages.get(seq);
   });
   return lost.length === 0
@@ -127,28 +166,43 @@ function findRestoreProblem(
   observed: AccountBeforeAndAfter,
   isForeign: boolean,
 ): string | undefined {
-  const { name, outcome, leftBehind, compared } = result;
-  if (outcome === 'restored') {
-    if (isForeign) return 'it is the stream of another client';
-    // Wrong consumer positions do not count as a false success if the result warns the user to check them.
-    const serverKilled = observed.serverKilled || /positions of its consumers/.test(result.notComparedBecause ?? '');
-    const expected = { ...observed, after: observed.before, serverKilled };
-    const problem = compareStreamCopy(observed.after.get(name), expected, name, []);
-    return compared === 'differs' ? undefined : problem;
-  }
+  const { name, outcome, leftBehind } = result;
+  if (outcome === 'restored')
+    return isForeign ? 'it is the stream of another client' : compareRestoredStream(result, observed);
   const exists = observed.after.has(name) && !isForeign;
   return exists && leftBehind === 'nothing' ? `${outcome}, no leftover is reported, but the stream exists` : undefined;
+}
+
+/**
+ * Describes how a restored stream differs from `observed.before`, or returns undefined if it matches. A cluster creates
+ * the consumers after its reply, so a server outage can reset or lose them. Messages must always match.
+ */
+export function compareRestoredStream(
+  { name, compared }: Pick<StreamRestoreResult, 'name' | 'compared'>,
+  observed: AccountBeforeAndAfter,
+): string | undefined {
+  const { before, after, outage } = observed;
+  return compareStreamCopy(after.get(name), { ...observed, after: before }, name, {
+    mayBeMissing: () => outage !== 'none' && compared === 'differs',
+    mayBeBehind: outage === 'killed' || (outage === 'suspended' && compared !== 'equal'),
+  });
+}
+
+interface ConsumerTolerance {
+  mayBeMissing: (consumer: string) => boolean;
+  /** Whether an ack floor may be lower than the original, which redelivers messages. */
+  mayBeBehind: boolean;
 }
 
 /**
  * Describes how a copy differs from its stream, or returns undefined if it matches. Messages that were added or removed
  * during the run may be present or absent.
  */
-export function compareStreamCopy(
+function compareStreamCopy(
   copy: StreamContents | undefined,
-  { before, after, serverKilled }: AccountBeforeAndAfter,
+  { before, after }: AccountBeforeAndAfter,
   name: string,
-  mayBeMissing: readonly string[],
+  { mayBeMissing, mayBeBehind }: ConsumerTolerance,
 ): string | undefined {
   const original = before.get(name);
   if (original === undefined) return 'no client created this stream';
@@ -165,10 +219,18 @@ export function compareStreamCopy(
     // A killed backup leaves its temporary consumer for 30 seconds.
     if (consumer.startsWith('jetstream-backup-reader-')) continue;
     const copied = copy.consumers.get(consumer);
-    if (copied === undefined && !mayBeMissing.includes(consumer)) return `consumer ${consumer} is missing`;
-    if (copied !== undefined && copied !== floor && !serverKilled) {
-      return `consumer ${consumer} is at ${copied} instead of ${floor}`;
+    if (copied === undefined) {
+      if (mayBeMissing(consumer)) continue;
+      return `consumer ${consumer} is missing`;
     }
+    // Two floors are equivalent if the stream has no message between them.
+    const hasMessageIn = (from: number, to: number) => [...copy.messages.keys()].some((seq) => seq > from && seq <= to);
+    if (
+      copied > Math.max(floor, newest) ||
+      hasMessageIn(floor, copied) ||
+      (!mayBeBehind && hasMessageIn(copied, floor))
+    )
+      return `consumer ${consumer} is at ${copied} instead of ${floor}`;
   }
   return undefined;
 }

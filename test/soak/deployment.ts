@@ -5,12 +5,17 @@ import { startCluster } from '../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import type { Scenario } from './scenario';
 
+/** A server that was stopped or that crashed counts as `killed`. It can lose the latest consumer state. */
+export type Outage = 'none' | 'suspended' | 'killed';
+
 /** The servers of a scenario: a standalone server or a three-server cluster. */
 export class Deployment {
   private readonly allStartedServers: NatsServer[];
   private readonly restarts: Promise<void>[] = [];
   /** Servers that were stopped on purpose. */
   private readonly killed = new Set<NatsServer>();
+
+  private wasSuspended = false;
 
   private constructor(private readonly servers: NatsServer[]) {
     this.allStartedServers = [...servers];
@@ -61,6 +66,7 @@ export class Deployment {
   /** Suspends a server for the given duration. */
   suspend(index: number, milliseconds: number): void {
     const server = this.server(index);
+    this.wasSuspended = true;
     server.signal('SIGSTOP');
     this.restarts.push(delay(milliseconds).then(() => server.signal('SIGCONT')));
   }
@@ -71,8 +77,10 @@ export class Deployment {
     return crashed === undefined ? undefined : /^(?:fatal error|panic): .*$/m.exec(crashed.log())?.[0];
   }
 
-  get wasKilled(): boolean {
-    return this.killed.size > 0 || this.crashMessage !== undefined;
+  /** The most severe outage that a server has had. */
+  get outage(): Outage {
+    if (this.killed.size > 0 || this.crashMessage !== undefined) return 'killed';
+    return this.wasSuspended ? 'suspended' : 'none';
   }
 
   /** Restarts any stopped servers, and resolves when all servers respond. */

@@ -165,7 +165,7 @@ class ScenarioRunner {
     this.runs.push(run);
     await run.ended;
     if (run.backup === undefined) return run.checkCompletion(false);
-    return await checkSoakBackup(scenario.version, run.backup, { before, after: before, serverKilled: false });
+    return await checkSoakBackup(scenario.version, run.backup, { before, after: before, outage: 'none' });
   }
 
   private async runWithFaults(source: string | undefined): Promise<void> {
@@ -210,7 +210,7 @@ class ScenarioRunner {
     // Streams can still be electing leaders after the meta group has one.
     const after = await eventually(() => readAccount(deployment.url));
     const busyBucket = scenario.streams.filter(({ kind }) => kind === 'busy bucket').map(streamNameOnServer)[0];
-    const observed = { before, after, serverKilled: deployment.wasKilled, busyBucket };
+    const observed = { before, after, outage: deployment.outage, busyBucket };
     for (const run of this.runs) {
       const { backup, restore } = run;
       const otherRuns = this.runs.filter((other) => other !== run);
