@@ -7,7 +7,6 @@ import { deletedSetDirectories, runPrune } from '../support/engine/catalogRun';
 import { plainSettings, restoreRequest, runRestore } from '../support/engine/engineRun';
 import type { NatsServer } from '../support/servers/natsServer';
 import { deleteStream } from '../support/streams/sampleStreams';
-import type { StreamBackupStates } from './checkResults';
 import { createLedger } from './ledger';
 import {
   applyRandomOperations,
@@ -21,6 +20,7 @@ import {
 import { PlainClient } from './plainClient';
 import { Random } from './random';
 import { randomFilter } from './randomFilter';
+import type { StreamBackupStates } from './streamBackupStates';
 
 /** The remaining sets, each with the states of its streams. */
 type Sets = Map<string, Map<string, StreamBackupStates>>;
@@ -91,5 +91,7 @@ async function rewind(model: ModelStream, origin: NatsServer, sets: Sets, source
   if (!isRestored) await client.sendRequest(`STREAM.CREATE.${stream}`, config);
   const saved = isRestored ? sets.get(source)?.get(stream)?.ledger : undefined;
   model.ledger = structuredClone(saved) ?? createLedger();
+  // The backup can contain a message that was deleted while it ran.
+  model.ledger.deleted.clear();
   history.push(isRestored ? `rewind to ${source}` : 'recreate');
 }

@@ -1,32 +1,25 @@
-import { isDeepStrictEqual } from 'node:util';
-import type { PlannedStream } from '../../src/engine/jobs/restore/plan/restorePlan';
-import type { StreamRestoreResult } from '../../src/engine/results/runResults';
 import { minorVersionOf } from '../../src/engine/util/serverVersion';
-import type { NatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2 } from '../support/servers/tools';
+import { findMatchingMessages, hasPassedPending, isAckFloorSafe } from './compareConsumers';
 import {
-  findMatchingMessages,
-  isAckFloorSafe,
-  listConfigs,
-  normalizePositions,
-  wasIdleDuringBackup,
-  type StreamBackupStates,
-} from './checkResults';
-import { findUnsettledSequences, wasPublished } from './ledger';
-import { isOverLimit, type ObservedConsumer, type ObservedMessage, type ObservedStream } from './observedStream';
+  countExtraMessages,
+  countsLaterSequencesAsPending,
+  findKeptMessages,
+  findOwedSequences,
+  findRemovalsKnownOnlyToIndex,
+  isConvertedToV1,
+  isReappearanceReported,
+  lacksOnly,
+  matchConsumer,
+  matchesExtraMessages,
+  parseConsumerChange,
+  parseMissingSequence,
+  type DifferenceContext,
+  type DifferenceMatcher,
+} from './matchDifferences';
+import { isOverLimit } from './observedStream';
 import { hasReportedBlockDamage, isBlockDamagedOnDisk } from './serverDamage';
-
-/** Servers, results and stream states that determine whether a known server limitation explains a difference. */
-export interface DifferenceContext {
-  origin: Pick<NatsServer, 'version' | 'storeDirectory'>;
-  target?: Pick<NatsServer, 'version'>;
-  backedUp: StreamBackupStates;
-  /** All operations on the stream, with the server's errors. */
-  history: readonly string[];
-  planned?: Pick<PlannedStream, 'warnings' | 'trimmed'>;
-  reported?: Pick<StreamRestoreResult, 'explained'>;
-  restored?: ObservedStream;
-}
+import { listConfigs } from './streamBackupStates';
 
 /**
  * Server behavior that makes a backup or a restore differ from the original. `matches` must rest on evidence from the
@@ -42,15 +35,7 @@ export interface Limitation {
   isAbsentFromChains?: boolean;
   /** Whether it can take hundreds of runs to occur. Default: false. */
   isRare?: boolean;
-  matches: (difference: string, context: DifferenceContext) => boolean;
-}
-
-/** A changed field of a consumer. Both states have normalized positions. */
-interface ConsumerChange {
-  field: string;
-  saved: ObservedConsumer;
-  found: ObservedConsumer;
-  restored: ObservedStream;
+  matches: DifferenceMatcher;
 }
 
 /** Minor version that introduced each field of the model's stream configurations, from the server's `StreamConfig`. */
@@ -150,13 +135,17 @@ export const limitations: readonly Limitation[] = [
     name: 'a purge by subject can move an ack floor past pending messages, which makes the backup incomplete',
     origin: isAfter29,
     isRare: true,
-    matches: matchConsumer(({ field, saved, found }, { backedUp: { ledger, result } }) => {
-      const { name, ack_floor: floor, delivered } = saved;
-      const isReported = new RegExp(`unacknowledged messages to .*\\b${name}\\b`).test(result.error?.message ?? '');
-      const hasPassedPending = findUnsettledSequences(ledger, name).some((seq) => seq <= floor.stream_seq);
-      if (!isReported || !ledger.purgedBySubject.has(name) || !hasPassedPending) return false;
-      if (field === 'delivered' || field === 'ack_floor') return found[field].stream_seq <= delivered.stream_seq;
-      return (field === 'num_ack_pending' || field === 'num_redelivered') && found[field] < saved[field];
+    matches: matchConsumer((change, { backedUp: { ledger, result } }) => {
+      const { field, saved, found, restored } = change;
+      const isReported = new RegExp(`unacknowledged messages to .*\\b${saved.name}\\b`).test(
+        result.error?.message ?? '',
+      );
+      if (!isReported || !hasPassedPending(saved, ledger)) return false;
+      if (field === 'ack_floor') return isAckFloorSafe(saved, found, restored, ledger);
+      if (field !== 'num_ack_pending' && field !== 'num_redelivered') return false;
+      const owed = findOwedSequences(change, ledger);
+      const redelivered = owed.filter((seq) => ledger.deliveries.get(saved.name)?.get(seq)?.count !== 1);
+      return found[field] < saved[field] && found[field] >= (field === 'num_ack_pending' ? owed : redelivered).length;
     }),
   },
   {
@@ -210,9 +199,8 @@ export const limitations: readonly Limitation[] = [
     origin: (version) => isAfter29(version) && !hasArchiveV2(version),
     isRare: true,
     matches: (difference, context) =>
-      !wasIdleDuringBackup(context.backedUp) &&
       isReappearanceReported(context) &&
-      matchesExtraMessages(difference, context, findRemovedSequences(context.backedUp)),
+      matchesExtraMessages(difference, context, findRemovalsKnownOnlyToIndex(context.backedUp)),
   },
   {
     name: '2.9 can report another message count than it has, which fails the backup',
@@ -245,7 +233,8 @@ export const limitations: readonly Limitation[] = [
     // In 2.9.10, `processAckMsg` in consumer.go and `UpdateAcks` in filestore.go apply acknowledgments differently.
     name: 'a 2.9 snapshot has the stored acknowledgments of a consumer, which can differ from the reported ones',
     origin: is29,
-    matches: matchConsumer(({ field, saved, found, restored }, { backedUp: { ledger, result } }) => {
+    matches: matchConsumer((change, { backedUp: { ledger, result } }) => {
+      const { field, saved, found, restored } = change;
       if (result.chunks === 0) return false;
       if (field === 'ack_floor') return isAckFloorSafe(saved, found, restored, ledger);
       const deliveries = [...(ledger.deliveries.get(saved.name)?.values() ?? [])];
@@ -253,9 +242,7 @@ export const limitations: readonly Limitation[] = [
         return (
           found.num_redelivered <= Math.max(saved.num_redelivered, deliveries.filter(({ count }) => count > 1).length)
         );
-      const owed = findUnsettledSequences(ledger, saved.name).filter(
-        (seq) => seq > saved.ack_floor.stream_seq && restored.messages.has(seq),
-      );
+      const owed = findOwedSequences(change, ledger);
       return (
         field === 'num_ack_pending' &&
         found.num_ack_pending >= Math.min(saved.num_ack_pending, owed.length) &&
@@ -346,84 +333,4 @@ function is29(version: string): boolean {
 
 function isAfter29(version: string): boolean {
   return minorVersionOf(version) > 9;
-}
-
-/** An increment is merged into an archive that is written in the same way as a converted one. */
-function isConvertedToV1({ backedUp: { result } }: DifferenceContext): boolean {
-  return result.format === 'v2' || result.increment !== undefined;
-}
-
-/** Returns a matcher that considers only changed fields of a consumer that exists before and after the restore. */
-function matchConsumer(
-  matches: (change: ConsumerChange, context: DifferenceContext) => boolean,
-): Limitation['matches'] {
-  return (difference, context) => {
-    const change = parseConsumerChange(difference, context);
-    return change !== undefined && matches(change, context);
-  };
-}
-
-function parseConsumerChange(
-  difference: string,
-  { backedUp, restored }: DifferenceContext,
-): ConsumerChange | undefined {
-  const [, name = '', field = ''] = /^consumer (\S+): (\w+) is /.exec(difference) ?? [];
-  const original = backedUp.before.consumers.get(name);
-  const actual = restored?.consumers.get(name);
-  if (original === undefined || actual === undefined || restored === undefined) return undefined;
-  const saved = normalizePositions(original, restored);
-  return { field, saved, found: normalizePositions(actual, restored, original), restored };
-}
-
-/** Returns whether the restored consumer has the saved configuration without these fields. */
-function lacksOnly(fields: readonly string[], saved: ObservedConsumer, found: ObservedConsumer): boolean {
-  const kept = Object.entries(saved.config).filter(([field]) => !fields.includes(field));
-  return isDeepStrictEqual(Object.fromEntries(kept), found.config);
-}
-
-/** Returns whether the pending count has risen, at most to the number of sequences after the saved position. */
-function countsLaterSequencesAsPending({ field, saved, found, restored }: ConsumerChange): boolean {
-  const position = restored.consumers.get(saved.name)?.delivered.stream_seq ?? restored.lastSeq;
-  return (
-    field === 'num_pending' && found.num_pending > saved.num_pending && found.num_pending <= restored.lastSeq - position
-  );
-}
-
-/** Returns the messages that existed during the entire backup. */
-function findKeptMessages({ before, after }: StreamBackupStates): ObservedMessage[] {
-  return [...before.messages.values()].filter(({ seq }) => after.messages.has(seq));
-}
-
-/** Returns the sequences that the model published and that no longer existed when the backup began. */
-function findRemovedSequences(backedUp: StreamBackupStates): number[] {
-  const { before, ledger } = backedUp.unfiltered ?? backedUp;
-  return [...ledger.published.keys()].filter((seq) => seq <= before.lastSeq && !before.messages.has(seq));
-}
-
-function isReappearanceReported({ backedUp: { result } }: DifferenceContext): boolean {
-  return result.differsBecause?.endsWith('the server did not record which') === true;
-}
-
-/** Returns how many more messages a backup has than its stream, or NaN if the difference is of another kind. */
-function countExtraMessages(difference: string, { before, result }: StreamBackupStates): number {
-  return difference.startsWith('backup is ') ? result.messages - before.messages.size : NaN;
-}
-
-/** Returns whether a difference results from additional messages that the model published at one of `sequences`. */
-function matchesExtraMessages(difference: string, context: DifferenceContext, sequences: readonly number[]): boolean {
-  const { backedUp, restored } = context;
-  const extraCount = countExtraMessages(difference, backedUp);
-  if (restored === undefined) return sequences.length > 0 && extraCount >= 0 && extraCount <= sequences.length;
-  const extra = [...restored.messages.values()].filter(
-    (message) => sequences.includes(message.seq) && wasPublished(backedUp.ledger, message),
-  );
-  const change = parseConsumerChange(difference, context);
-  if (change === undefined) return extra.some(({ seq }) => difference === `message ${seq} did not exist`);
-  const increase = change.found.num_pending - change.saved.num_pending;
-  return change.field === 'num_pending' && increase > 0 && increase <= extra.length;
-}
-
-/** Extracts the sequence from a "message N is missing" difference, or returns NaN. */
-function parseMissingSequence(difference: string): number {
-  return Number(/^message (\d+) is missing/.exec(difference)?.[1] ?? NaN);
 }

@@ -11,6 +11,8 @@ export interface Delivery {
 export interface Ledger {
   /** Base64-encoded bodies of the published messages, by sequence. */
   published: Map<number, string>;
+  /** Sequences of the messages that were deleted individually. */
+  deleted: Set<number>;
   /** Deliveries by consumer name and stream sequence. */
   deliveries: Map<string, Map<number, Delivery>>;
   /** Names of the consumers that existed during a purge by subject. */
@@ -20,7 +22,7 @@ export interface Ledger {
 }
 
 export function createLedger(): Ledger {
-  return { published: new Map(), deliveries: new Map(), purgedBySubject: new Set(), configs: [] };
+  return { published: new Map(), deleted: new Set(), deliveries: new Map(), purgedBySubject: new Set(), configs: [] };
 }
 
 /** Records the delivery of a message to a consumer, and the model's response to it. */

@@ -6,15 +6,10 @@ import type { BackupRequest } from '../../src/engine';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../support/engine/engineRun';
 import type { NatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2 } from '../support/servers/tools';
-import {
-  findRestoreDifferences,
-  wasIdleDuringBackup,
-  checkModelBackup,
-  checkModelRestore,
-  type StreamBackupStates,
-} from './checkResults';
-import { findKnownLimitation, type DifferenceContext } from './knownLimitations';
+import { findRestoreDifferences, checkModelBackup, checkModelRestore } from './checkResults';
+import { findKnownLimitation } from './knownLimitations';
 import { createLedger } from './ledger';
+import type { DifferenceContext } from './matchDifferences';
 import { applyRandomOperation, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
 import { Random } from './random';
@@ -22,6 +17,7 @@ import { randomStreamConfig } from './randomConfigs';
 import { applyModelFilter, randomFilter, type ModelFilter } from './randomFilter';
 import { readObservedStream, type ObservedStream } from './observedStream';
 import { readStoredSequences } from './serverDamage';
+import { wasIdleDuringBackup, type StreamBackupStates } from './streamBackupStates';
 import { minorVersionOf } from '../../src/engine/util/serverVersion';
 
 export interface ModelRunOptions {
@@ -168,6 +164,7 @@ export async function backUp(
       before: stateBefore,
       after: stateAfter,
       inUse,
+      isIncremental: options.incremental === true,
       result: reported,
       ledger: structuredClone(stream.ledger),
       unrecordedRemovals: [...stored].filter((seq) => seq <= stateBefore.lastSeq && !stateBefore.messages.has(seq)),

@@ -111,3 +111,13 @@ export function isOverLimit(
   const sameSubject = newer.filter((message) => message.subject === subject);
   return isOver(config['max_msgs'], newer.length) || isOver(config['max_msgs_per_subject'], sameSubject.length);
 }
+
+/**
+ * Returns whether `max_age` or a message's own TTL could have removed the message before the restored stream was read.
+ */
+export function mayHaveExpired({ time, hdrs = '' }: ObservedMessage, { config, at }: ObservedStream): boolean {
+  const age = Number(config['max_age'] ?? 0) / 1e6;
+  const ttl = /Nats-TTL: (\d+)s/.exec(Buffer.from(hdrs, 'base64').toString())?.[1];
+  const lifetimeMs = Math.min(age > 0 ? age : Infinity, ttl === undefined ? Infinity : Number(ttl) * 1000);
+  return Date.parse(time) + lifetimeMs <= at;
+}

@@ -67,13 +67,14 @@ function randomHeaders(random: Random, ttl: boolean): MsgHdrs | undefined {
   return result;
 }
 
-const deleteMessage: Operation = async ({ client, random, stream }) => {
+const deleteMessage: Operation = async ({ client, random, stream, ledger }) => {
   const { state } = await client.requestOrThrow<{ state: { first_seq: number; last_seq: number } }>(
     `STREAM.INFO.${stream}`,
   );
   const seq = random.pick(state.first_seq, state.last_seq, random.between(state.first_seq, state.last_seq));
   const no_erase = random.chancePercent(50);
   const { error } = await client.sendRequest(`STREAM.MSG.DELETE.${stream}`, { seq, no_erase });
+  if (error === undefined) ledger.deleted.add(seq);
   return `${no_erase ? 'delete' : 'erase'} message ${seq}${describeRejection(error)}`;
 };
 

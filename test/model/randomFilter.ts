@@ -1,8 +1,8 @@
 import type { MessageFilter } from '../../src/engine/model';
 import { parseTimeToNanoseconds } from '../../src/engine/util/serverTime';
-import type { StreamBackupStates } from './checkResults';
 import type { ObservedMessage, ObservedStream } from './observedStream';
 import type { Random } from './random';
+import type { StreamBackupStates } from './streamBackupStates';
 
 /** A restore filter, with an independent implementation of the same condition. */
 export interface ModelFilter {

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { checkModelBackup, findRestoreDifferences } from '../../model/checkResults';
-import { findKnownLimitation, limitations, type DifferenceContext } from '../../model/knownLimitations';
+import { findKnownLimitation, limitations } from '../../model/knownLimitations';
+import { recordDelivery } from '../../model/ledger';
+import type { DifferenceContext } from '../../model/matchDifferences';
 import type { ObservedConsumer, ObservedStream } from '../../model/observedStream';
 import { buildBackup, buildConsumer, buildLedger, buildMessage, buildPosition, buildStream } from './modelStates';
 
@@ -37,7 +39,10 @@ const reappeared = { compared: 'differs', differsBecause: 'the server did not re
 const lostSequence = { compared: 'differs', differsBecause: 'the server saved 0 as the last sequence' } as const;
 const pastPending = { error: { code: 'serverError', message: 'unacknowledged messages to consumer C' } } as const;
 const purged = { ledger: buildLedger({ purgedBySubject: new Set(['C']) }) };
+const purgedAfterRedelivery = structuredClone(purged);
+recordDelivery(purgedAfterRedelivery.ledger, buildConsumer(), 4, '');
 const raisedFloor = { ack_floor: buildPosition(3) };
+const grown = { inUse: true, after: { ...buildStream([1, 4, 5, 6]), lastSeq: 6 } };
 const filters = { filter_subjects: ['S.a', 'S.b'] };
 const unused = { delivered: buildPosition(8, 0), num_ack_pending: 0, num_pending: 0 };
 const lateStart = { ...unused, config: { opt_start_seq: 9 } };
@@ -145,6 +150,16 @@ const boundaries: Record<string, Boundary> = {
     outside: {
       'a missing consumer': { restored: buildStream() },
       'a position after the last delivery': { restored: withConsumer({ ...raisedFloor, delivered: buildPosition(5) }) },
+      'an ack floor at an unacknowledged message': {
+        restored: withConsumer({ ack_floor: buildPosition(4), num_ack_pending: 1 }),
+      },
+      'a lost pending message above the floor': { restored: withConsumer({ ...raisedFloor, num_ack_pending: 0 }) },
+      'a lost redelivery count above the floor': {
+        backedUp: buildBackup(withConsumer({ ...raisedFloor, num_redelivered: 1 }), pastPending, purgedAfterRedelivery),
+      },
+      'a position before the last delivery': {
+        restored: withConsumer({ ...raisedFloor, delivered: buildPosition(3), num_pending: 2 }),
+      },
       'no purge by subject': { backedUp: buildBackup(withConsumer(raisedFloor), pastPending) },
       'a floor below every pending message': {
         backedUp: buildBackup(withConsumer(), pastPending, purged),
@@ -206,11 +221,19 @@ const boundaries: Record<string, Boundary> = {
     inside: {
       origin: v214,
       target: v214,
-      backedUp: buildBackup(buildStream([1, 4, 5]), reappeared, { inUse: true }),
+      backedUp: buildBackup(buildStream([1, 4, 5]), reappeared, grown),
       restored: buildStream([1, 2, 4, 5]),
     },
     outside: {
-      'an idle stream': { backedUp: buildBackup(buildStream([1, 4, 5]), reappeared) },
+      'a stream in use whose messages did not change': {
+        backedUp: buildBackup(buildStream([1, 4, 5]), reappeared, { inUse: true }),
+      },
+      'a message that has a tombstone': {
+        backedUp: buildBackup(buildStream([1, 4, 5]), reappeared, {
+          ...grown,
+          ledger: buildLedger({ deleted: new Set([2]) }),
+        }),
+      },
       'a body that was never published': { restored: withForgedMessage(buildStream([1, 4, 5]), 2) },
     },
   },

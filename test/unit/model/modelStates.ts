@@ -1,7 +1,7 @@
 import type { StreamBackupResult } from '../../../src/engine/results/runResults';
-import type { StreamBackupStates } from '../../model/checkResults';
 import { createLedger, recordDelivery, type Ledger } from '../../model/ledger';
 import type { ObservedConsumer, ObservedMessage, ObservedStream } from '../../model/observedStream';
+import type { StreamBackupStates } from '../../model/streamBackupStates';
 
 const hourMs = 3_600_000;
 
@@ -62,6 +62,7 @@ export function buildBackup(
     before,
     after: before,
     inUse: false,
+    isIncremental: false,
     ledger: buildLedger(),
     unrecordedRemovals: [],
     result: {
